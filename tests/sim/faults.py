@@ -431,7 +431,7 @@ def no_timeout_for_a_hung_disk() -> Iterator[None]:
 def admission_without_counting() -> Iterator[None]:
     """Every gate owner admits cars into all the spaces that it sees as free."""
 
-    def always(self: LocalAdmission, free: int, now: Any) -> bool:
+    def always(self: LocalAdmission, free: int, others: Any) -> bool:
         return True
 
     with replaced(LocalAdmission, "may_admit", always):

@@ -198,7 +198,9 @@ class Entering:
         """Respond to the request, or forward it to the owner and keep it pending."""
         is_ours = self._gates.served_under(car.gate) is not None
         car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
-        if not self._settle(car, now):
+        if self._settle(car, now):
+            self.waiting.pop(car, None)
+        else:
             self.waiting[car] = None
 
     def _settle(self, car: PendingEnter, now: Now) -> bool:
@@ -599,7 +601,6 @@ class Entering:
         is_changed, self.should_retry = self.should_retry, False
         for car in list(self.waiting):
             if is_changed or now.mono_ms >= min(car.next_ms, car.deadline_ms):
-                del self.waiting[car]
                 self._consider(car, now)
         if not self.waiting and self._mode is not None:
             self._mode.on_idle()

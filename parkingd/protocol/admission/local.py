@@ -6,9 +6,10 @@ free spaces, it admits at once, and the owners together cannot exceed the capaci
 spaces than owners, each owner may be one car ahead. To admit more, an owner starts an anti-entropy
 exchange with the other owners and briefly waits for their acknowledgements.
 
-An owner that does not respond, because it is paused or partitioned, is ignored. The lot may then be
-overbooked, which `status` reports. Under the rule ``share``, the spaces that such a member may give
-away are reserved for it: see `fair_shares`.
+An owner that does not respond, because it is paused or partitioned, is ignored. Each request has
+its own timeout for each owner, so the admission of other cars does not prolong its wait for a
+silent owner. The lot may then be overbooked, which `status` reports. Under the rule ``share``, the
+spaces that such a member may give away are reserved for it: see `fair_shares`.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.modes import Verdict
-from parkingd.protocol.admission.pending import PendingEnter
+from parkingd.protocol.admission.pending import AwaitedAck, PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.members import Member
@@ -31,6 +32,9 @@ from parkingd.protocol.node_context import NodeContext
 QUERY_DELAY_MS = 15
 """Delay between two queries to the other owners. A response may have crossed this node's latest
 admission in transit, and the query must then be retried."""
+RESPONSE_MS_MIN = 100
+"""The least time that an owner has to acknowledge an admission once it is on the local disk, and so
+can be replicated. It is what a commit of 0.15 s (P13) leaves of ``owner_ack_ms``."""
 
 
 class LocalAdmission:
@@ -51,8 +55,8 @@ class LocalAdmission:
         self.fair_shares = FairShares(shared, exchange, self._unacked_by, own_goodbye)
         self._unacked: deque[int] = deque()
         """The seqs of this node's admissions that some other owner may not have yet."""
-        self._blocked_ms: int | None = None
-        """Since when a request has been waiting for acknowledgements; None if none is."""
+        self._is_blocked = False
+        """Whether a request waits for acknowledgements."""
         self._queried_ms = 0
         """When the other owners were last queried."""
         self._kept_from: KeptSpaces | None = None
@@ -63,12 +67,15 @@ class LocalAdmission:
         state = self._shared.replica.state
         if state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
+        others = self._owners_in_time(car, now)  # First, because it may reserve shares.
         groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
         free = groups.room(car.group) - self.fair_shares.total
         if free <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL
-        if not self.may_admit(free, now):
+        self._is_blocked = not self.may_admit(free, others)
+        if self._is_blocked:
+            self._await_acks(car, others, now)
             return Verdict.WAIT
         if state.stays.visible(car.key):
             self.fair_shares.on_readmission()
@@ -83,17 +90,11 @@ class LocalAdmission:
             why.insert(0, kept_for_groups(self._kept_from))
         return "; ".join(why)
 
-    def may_admit(self, free: int, now: Now) -> bool:
-        """Whether this node may fill one of ``free`` spaces without querying the other owners."""
-        others = self._other_owners(now)
+    def may_admit(self, free: int, others: list[Member]) -> bool:
+        """Whether this node may fill one of ``free`` spaces without querying these owners."""
         self._drop_acked(others)
         share = (free + len(self._unacked)) // (1 + len(others))
-        if len(self._unacked) < max(1, share):
-            self._blocked_ms = None
-            return True
-        if self._blocked_ms is None:
-            self._blocked_ms = now.mono_ms
-        return False
+        return len(self._unacked) < max(1, share)
 
     def admitted(self, seq: int) -> None:
         """Note that the local event ``seq`` has admitted a car."""
@@ -106,38 +107,56 @@ class LocalAdmission:
         for member in self._shared.members.all():
             member.holds_own_seq, member.reported_held = 0, (0, member.reported_held[1])
 
-    def _other_owners(self, now: Now) -> list[Member]:
-        settings = self._shared.settings
-        is_late = (
-            self._blocked_ms is not None and now.mono_ms - self._blocked_ms >= settings.owner_ack_ms
-        )
+    def _other_owners(self) -> list[Member]:
         peers = self._shared.peers_in_lot()
         claimants = () if all(map(attrgetter("gates"), peers)) else self._claimants()
         # A member without gates has a share too, and claims them all in a partition.
         is_sharing = self.fair_shares.is_on
-        others = [
+        return [
             m
             for m in peers
             if (m.gates or m.name in claimants or (is_sharing and m.gates is not None))
             and not self.fair_shares.has_reservation(m)
         ]
-        if not is_late:
-            return others
-        for member in others:
-            if self._is_ack_missing(member):
+
+    def _await_acks(self, car: PendingEnter, others: list[Member], now: Now) -> None:
+        """Start the request's timeout for each owner that lacks an admission, unless one runs."""
+        shared = self._shared
+        for member in filter(self._is_ack_missing, others):
+            if self._awaited(car, member) is None:
+                seq = next(seq for seq in self._unacked if seq > member.holds_own_seq)
+                due_ms = now.mono_ms + shared.settings.owner_ack_ms
+                car.awaited[member.name] = AwaitedAck(shared.replica_id, seq, due_ms)
+
+    def _awaited(self, car: PendingEnter, member: Member) -> AwaitedAck | None:
+        """The acknowledgement that the request still awaits from this member."""
+        ack = car.awaited.get(member.name)
+        if ack is None or ack.origin != self._shared.replica_id or member.holds_own_seq >= ack.seq:
+            return None
+        return ack
+
+    def _owners_in_time(self, car: PendingEnter, now: Now) -> list[Member]:
+        """The other owners that have not timed out for this request. The rest fall silent."""
+        in_time = []
+        for member in self._other_owners():
+            self._accept_ack(member)
+            ack = self._awaited(car, member)
+            if ack is not None and ack.seq > self._shared.replica.durable_seq:
+                ack.due_ms = max(ack.due_ms, now.mono_ms + RESPONSE_MS_MIN)
+            if ack is None or now.mono_ms < ack.due_ms:
+                in_time.append(member)
+            else:
                 self.fair_shares.fell_silent(member, now)
-        return [m for m in others if not self._is_ack_missing(m)]
+        return in_time
 
     def _is_ack_missing(self, member: Member) -> bool:
-        return bool(self._unacked) and member.holds_own_seq < self._unacked[0]
+        return bool(self._unacked) and member.holds_own_seq < self._unacked[-1]
 
     def _unacked_by(self, member: Member) -> int:
         self._accept_ack(member)
         return sum(seq > member.holds_own_seq for seq in self._unacked)
 
     def _drop_acked(self, others: list[Member]) -> None:
-        for member in others:
-            self._accept_ack(member)
         acked = min([m.holds_own_seq for m in others]) if others else None
         while self._unacked and (acked is None or self._unacked[0] <= acked):
             self._unacked.popleft()
@@ -156,16 +175,16 @@ class LocalAdmission:
     def tick(self, now: Now) -> None:
         """While a request waits for room, query the owners that have not acknowledged the latest
         admissions."""
-        if self._blocked_ms is None or now.mono_ms - self._queried_ms < QUERY_DELAY_MS:
+        if not self._is_blocked or now.mono_ms - self._queried_ms < QUERY_DELAY_MS:
             return
         replica = self._shared.replica
         if replica.durable_seq < replica.own_seq:
             return  # An admission is not replicated before it is on the local disk.
         self._queried_ms = now.mono_ms
-        for member in self._other_owners(now):
+        for member in self._other_owners():
             if self._is_ack_missing(member):
                 self._exchange(member, now)
 
     def on_idle(self) -> None:
         """Note that no request waits for room any more."""
-        self._blocked_ms = None
+        self._is_blocked = False

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from parkingd.core.events.records import GROUP, Listed, Stay
 from parkingd.core.lot.gates import FencingToken
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.car_events.passages import Placed
@@ -18,6 +19,15 @@ class Refusal(NamedTuple):
 
     reason: Denial
     hint: str = ""
+
+
+@dataclass(slots=True)
+class AwaitedAck:
+    """The admission that another owner must acknowledge, and when that owner times out."""
+
+    origin: ReplicaId
+    seq: int
+    due_ms: int
 
 
 @dataclass(slots=True, eq=False)
@@ -61,6 +71,8 @@ class PendingEnter:
     """The members to which the request was sent under that claim, in order."""
     waiting_ms: int | None = None
     """Since when the request has been waiting for the owner of its gate."""
+    awaited: dict[str, AwaitedAck] = field(default_factory=dict)
+    """The acknowledgements for which the request has waited, by member."""
     resend_ms: int = 0
     """When the request is forwarded again under the same claim."""
     next_ms: int = 0

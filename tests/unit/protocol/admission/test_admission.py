@@ -282,6 +282,83 @@ def test_an_unresponsive_owner_is_ignored_after_250_ms() -> None:
     assert enter(a, "K3", gate_of(a)).reason == "full"
 
 
+def test_a_queue_of_cars_waits_only_once_for_an_unresponsive_owner() -> None:
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c", spaces=10)
+    fill(a, 4)
+    stage.pass_ms(100)
+    c.pause()
+    handles = [ask_in(a, f"K{number}", gate_of(a)) for number in range(7)]
+    stage.pass_ms(350)
+    assert [decision(a, handle).reason for handle in handles] == ["ok"] * 6 + ["full"]
+
+
+def test_owners_that_lack_different_admissions_time_out_together() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", spaces=3)
+    gate = gate_of(a)
+    c.pause()
+    enter(a, "K1", gate)
+    ask_in(a, "K2", gate, wait_ms=50)  # Makes b acknowledge K1, and expires.
+    stage.pass_ms(100)
+    b.pause()
+    a.ask(SetSpaces(10, None), Change)
+    enter(a, "K3", gate)
+    a.ask(SetSpaces(3, None), Change)
+    handle = ask_in(a, "K4", gate)
+    stage.pass_ms(300)
+    assert decision(a, handle).reason == "ok"
+
+
+def test_cars_that_wait_for_room_keep_their_order() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b", spaces=10)
+    fill(a, 8)
+    stage.pass_ms(100)
+    stage.auto_deliver = False
+    assert enter(a, "K1", gate_of(a)).reason == "ok"
+    first = ask_in(a, "K2", gate_of(a))
+    stage.pass_ms(10)
+    second = ask_in(a, "K3", gate_of(a))
+    stage.pass_ms(15)  # Only the first request is retried.
+    stage.auto_deliver = True
+    stage.deliver_all()
+    stage.pass_ms(50)
+    assert (decision(a, first).reason, decision(a, second).reason) == ("ok", "full")
+
+
+def test_an_owner_that_keeps_acknowledging_is_awaited_however_long_the_queue_takes() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b", spaces=64)
+    gate = gate_of(a)
+    stage.auto_deliver = False
+    handles = [ask_in(a, f"K{number}", gate) for number in range(64)]
+    for admitted in (32, 48, 56, 60):
+        stage.pass_ms(200)
+        assert sum(a.answer(handle) is not None for handle in handles) == admitted
+        for _ in range(2):  # The queries, then the responses.
+            for packet in list(stage.packets):
+                stage.deliver(packet)
+
+
+def test_a_slow_disk_does_not_make_the_other_owners_time_out() -> None:
+    """b cannot acknowledge an admission that a has not committed."""
+    stage = Stage()
+    a, _ = stage.found("a", "b", spaces=10)
+    fill(a, 8)
+    stage.pass_ms(100)
+    gate = gate_of(a)
+    a.commits = False
+    ask_in(a, "K1", gate)
+    handle = ask_in(a, "K2", gate)
+    stage.pass_ms(400)
+    assert not a.shown("K2")
+    a.commits = True
+    a.persist()
+    stage.pass_ms(50)
+    assert decision(a, handle).reason == "ok"
+
+
 def test_an_owner_waits_for_acknowledgements_before_it_fills_the_last_space() -> None:
     """b's last admission is on its way to a."""
     stage = Stage()
