@@ -365,7 +365,7 @@ def plain(manifest: Manifest) -> Manifest:
             container["image"] = container["image"].split(":")[0]
         for claim in found["spec"]["volumeClaimTemplates"]:
             claim["metadata"].pop("creationTimestamp", None)
-    if found["kind"] == "ConfigMap":
+    if "parkingd.toml" in found.get("data", {}):
         found["data"] = {"parkingd.toml": tomllib.loads(found["data"]["parkingd.toml"])}
     return found
 

@@ -23,7 +23,7 @@ why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")
 
 ETCD = "parkingd-etcd"
-KINDS = ("NetworkPolicy", "PodDisruptionBudget", "Service", "StatefulSet")
+KINDS = ("ConfigMap", "NetworkPolicy", "PodDisruptionBudget", "Service", "StatefulSet")
 
 
 @pytest.fixture(scope="module", params=STRONG)
@@ -116,6 +116,12 @@ def test_kustomize_and_helm_make_the_same_etcd() -> None:
     for kind in KINDS:
         ours, theirs = (plain(named(made, kind, ETCD)) for made in (kustomized, chart))
         assert ours == theirs, kind
+
+
+def test_a_change_of_the_cluster_state_restarts_no_member() -> None:
+    new, existing = (helm_set(etcd={"enabled": True, "state": it}) for it in ("new", "existing"))
+    assert named(new, "StatefulSet", ETCD) == named(existing, "StatefulSet", ETCD)
+    assert named(existing, "ConfigMap", ETCD)["data"] == {"state": "existing"}
 
 
 def test_an_existing_etcd_is_used_by_its_address(tmp_path: Path) -> None:

@@ -75,9 +75,11 @@ spec:
               value: "parkingd-etcd-0=http://parkingd-etcd-0.parkingd-etcd:2380,\
                 parkingd-etcd-1=http://parkingd-etcd-1.parkingd-etcd:2380,\
                 parkingd-etcd-2=http://parkingd-etcd-2.parkingd-etcd:2380"
-            # Applies only to a member without data: see k8s/README.md.
             - name: ETCD_INITIAL_CLUSTER_STATE
-              value: new
+              valueFrom:
+                configMapKeyRef:
+                  name: parkingd-etcd
+                  key: state
             - name: ETCD_AUTO_COMPACTION_RETENTION
               value: 1h
           # Liveness ignores the quorum: restarting this member would not restore it.

@@ -46,13 +46,23 @@ class StrongProcedures(Procedures):
         self._under_load(lambda: self._manual.type(f"kubectl -n parking delete pod {MEMBER}"))
 
     def _lose_its_volume(self) -> None:
-        """The member is rejected, and rejoins by the documented procedure."""
+        """The member is rejected, and rejoins by the documented procedure. The other members keep
+        running, and so keep the quorum."""
         self._load.resume()
         shutil.rmtree(self._volumes / "parking" / f"data-{MEMBER}" / "member")
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
         until(self._is_refused, f"{MEMBER} is refused", READY_S, pause_s_max=POLL_S)
+        others = self._other_members()
         self._manual.follow(MAJORITY, 1)
         self._is_whole()
+        assert self._other_members() == others
+
+    def _other_members(self) -> set[str]:
+        """The uids of the pods of the other two members."""
+        found = (pod["metadata"] for pod in self._cluster.api.items(PODS))
+        uids = {it["uid"] for it in found if "etcd" in it["name"] and it["name"] != MEMBER}
+        assert len(uids) == 2
+        return uids
 
     def _is_refused(self) -> bool:
         """Whether the member has exited since it restarted empty."""

@@ -4,6 +4,15 @@
 {{- end }}
 {{- $name := include "parkingd.etcd" . }}
 apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "parkingd.etcdLabels" . | nindent 4 }}
+data:
+  state: {{ .Values.etcd.state }}
+---
+apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
@@ -97,7 +106,10 @@ spec:
             - name: ETCD_INITIAL_CLUSTER
               value: {{ include "parkingd.etcdMembers" . }}
             - name: ETCD_INITIAL_CLUSTER_STATE
-              value: {{ .Values.etcd.state }}
+              valueFrom:
+                configMapKeyRef:
+                  name: {{ $name }}
+                  key: state
             - name: ETCD_AUTO_COMPACTION_RETENTION
               value: 1h
           livenessProbe:
