@@ -21,6 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(757017, ("listings",), "c3ddc7ab", "P13: n3 has no reply for CAR23 within 3000 ms"),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()
