@@ -63,7 +63,7 @@ class Counter:
 
     def is_gone(self, plate: str, at_ms: int) -> bool:
         """See `verdicts.IsGone`."""
-        return at_ms == NO_BASIS or at_ms < self.oldest_ms or self.erased.erases(plate, at_ms)
+        return at_ms <= NO_BASIS or at_ms < self.oldest_ms or self.erased.erases(plate, at_ms)
 
     @property
     def has_backlog(self) -> bool:
@@ -88,9 +88,7 @@ class Counter:
                 break
             yield from self.pause(self._judge_backlog())
         if self._are_twins_due:
-            # A wrong clock puts twins into distant quarters, which are counted separately.
-            self._are_twins_due = False
-            self._put_twins(shared_lines.recent_twins(self._connection))
+            self._judge_recent_twins()
         yield from self.count_dirty()
         self._anchor()
 
@@ -124,6 +122,17 @@ class Counter:
         count = self._connection.execute(f"DELETE FROM unjudged WHERE seq IN {first}").rowcount
         self.judge(lines + moved, counted_seq(self._connection))
         return count
+
+    def _judge_recent_twins(self) -> None:
+        """A wrong clock puts repeats into distant quarters, which are counted separately."""
+        connection, upto = self._connection, counted_seq(self._connection)
+        while repeats := verdicts.distant_repeats(
+            lines := shared_lines.recent_twins(connection, upto)
+        ):
+            self._put([(it, verdicts.DISTANT) for it in repeats])
+            self.judge(repeats, upto)  # A repeat of one of these needs another original.
+        self._put_twins(lines)
+        self._are_twins_due = False
 
     def judge(self, lines: Sequence[Line], upto: int | None = None) -> None:
         """Update the verdicts that depend on these lines, which have appeared or gone.

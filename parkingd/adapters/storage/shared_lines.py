@@ -31,6 +31,7 @@ from parkingd.protocol.past.verdicts import (
     REPEAT_LINES,
     REPEAT_MS,
     STATE_TYPES,
+    TWIN_MS,
     VERDICT,
     Line,
     Verdict,
@@ -161,8 +162,9 @@ seq IN (SELECT seq FROM json_each(?1) CROSS JOIN journal INDEXED BY journal_dot
 
 _ARRIVALS: Final = f"""(seq > max(0, (SELECT max(seq) FROM journal) - {ARRIVALS_MAX})
     OR seq BETWEEN ?1 - {ARRIVALS_MAX} AND ?1)"""
-_RECENT_TWINS: Final = f"""{_ARRIVALS} AND request IN (SELECT request FROM journal
-    WHERE {_ARRIVALS} GROUP BY request HAVING min(plate) < max(plate))"""
+_RECENT_TWINS: Final = f"""{_ARRIVALS} AND +seq <= ?2 AND seq NOT IN unjudged
+    AND request IN (SELECT request FROM journal WHERE {_ARRIVALS} GROUP BY request
+        HAVING min(plate) < max(plate) OR max(at_ms) - min(at_ms) > {TWIN_MS})"""
 
 _DENIALS_OF_REQUESTS: Final = f"""
 seq IN (WITH asked AS (SELECT request AS id, min(at_ms) AS first, max(at_ms) AS last FROM journal
@@ -225,9 +227,10 @@ def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) ->
     )
 
 
-def recent_twins(connection: sqlite3.Connection) -> list[Line]:
-    """Those of the newest own lines and copies whose request has several plates among them."""
-    return select(connection, _RECENT_TWINS, last_copy(connection))
+def recent_twins(connection: sqlite3.Connection, upto: int) -> list[Line]:
+    """Those of the newest own lines and copies whose request has several plates or distant times
+    among them. Lines that wait to be judged are left out: see ``upto`` of `neighbours`."""
+    return select(connection, _RECENT_TWINS, last_copy(connection), upto)
 
 
 def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.plates.normalization import may_be_same_car
+from parkingd.core.plates.normalization import without_region
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.journal import MORE
@@ -112,6 +112,10 @@ class Verdict(NamedTuple):
         """The stored form."""
         return " ".join(map(str, self))
 
+
+DISTANT: Final = Verdict(0, 0, basis_ms=-1)
+"""The verdict of `distant_repeats`. Its basis has always expired, so it is final. No line repeats
+such a line, because a repair may move it before the one that counts."""
 
 IsGone: TypeAlias = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
@@ -219,7 +223,7 @@ def judge(
                 verdict = _against(line, is_inside, last_ms)
             if verdict != stored:
                 yield line, verdict
-        if line.request and line.type != "redated":
+        if line.request and line.type != "redated" and verdict != DISTANT:
             requests[request] = place, at_ms
         # The exit of a car may have either plate under which its entry was recorded.
         is_ignored = verdict is not None and not verdict.is_counted and verdict.basis_ms
@@ -262,6 +266,21 @@ class Twins:
         return found
 
 
+def distant_repeats(lines: Iterable[Line]) -> list[Line]:
+    """The repeats among these judged lines that a wrong clock has put out of the reach of `judge`
+    and `Twins`: more than `REPEAT_LINES` of their plate and `TWIN_MS` from their original."""
+    firsts: dict[tuple[str | None, str, str], Line] = {}
+    found = []
+    for line in sorted(lines, key=_original_order):
+        is_counted = (verdict := stored_verdict(line)) is None or verdict.is_counted
+        if is_counted and line.request and (line.type in ENTRIES or line.type in EXITS):
+            first = firsts.setdefault((line.plate, *_request_of(line)), line)
+            is_distant = TWIN_MS < abs(line.at_ms - first.at_ms) < REPEAT_MS
+            if is_distant and line.replica != first.replica and _is_later_copied(first, line):
+                found.append(line)
+    return found
+
+
 def _original_order(line: Line) -> tuple[int, ...]:
     return order(line._replace(at_ms=line.at_ms - line.integer(MOVED)))
 
@@ -276,13 +295,20 @@ def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.
     if one.plate is not None and one.plate == other.plate and lines_apart <= REPEAT_LINES // 2:
         return False
-    # The later time of an own line may yet yield to its time of arrival at another node.
-    is_later_copied = max(one, other, key=order).seq < 0
-    return apart_ms <= TWIN_MS or (is_later_copied and _are_similar(one.plate, other.plate))
+    if apart_ms <= TWIN_MS:
+        return True
+    return _is_later_copied(one, other) and _are_similar(one.plate, other.plate)
+
+
+def _is_later_copied(one: Line, other: Line) -> bool:
+    """The later time of an own line may yet yield to its time of arrival at another node."""
+    return max(one, other, key=order).seq < 0
 
 
 def _are_similar(one: str | None, other: str | None) -> bool:
     """Whether these are two readings of one plate. They continue a passage after `TWIN_MS`."""
     if not one or not other or one == other or not (one + other).isprintable():
         return False  # A copied line may have any text as its plate.
-    return may_be_same_car(one, other) or plate_distance(one, other) is not None
+    # Each node may complete a plate without a region from another stay.
+    is_same_text = without_region(one) == without_region(other)
+    return is_same_text or plate_distance(one, other) is not None

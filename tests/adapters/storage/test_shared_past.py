@@ -15,6 +15,7 @@ from parkingd.adapters.storage.history import History
 from parkingd.adapters.storage.journal_table import LineQuery, greatest_seq, read_lines
 from parkingd.adapters.storage.rebuild import rebuild_at_start
 from parkingd.core.events.erased import erased_key
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import ErasedLines, LineFilter, MovedLines, Occurrence
@@ -147,6 +148,56 @@ def test_a_passage_with_similar_plates_counts_once_if_one_node_has_a_wrong_clock
         pull(history, other)
         pull(other, history)
     assert totals(history) == totals(other) == [entries, 0, 0]
+
+
+@pytest.mark.parametrize("kind", ["entered", "denied"])
+def test_a_request_counts_once_if_two_nodes_have_given_its_plate_different_regions(
+    kind: str,
+) -> None:
+    history = history_of(line(0, kind, f"AB1234{REGION_MARK}CA", 1, 7))
+    pull(history, history_of(line(4 * QUARTER_MS, kind, f"AB1234{REGION_MARK}NV", 2, 7)))
+    assert sum(totals(history)) == 1
+
+
+def visits_from(at_ms: int) -> list[Occurrence]:
+    """A hundred exits and entries of one plate."""
+    return [line(at_ms + n * 1_000, ("exited", "entered")[n % 2], "A") for n in range(200)]
+
+
+@pytest.mark.parametrize("repaired_ms", [None, -1_000, 1_000])
+@pytest.mark.parametrize("error_ms", [4 * QUARTER_MS, -4 * QUARTER_MS])
+@pytest.mark.parametrize("records", [1, 2])
+def test_a_retry_counts_once_if_a_wrong_clock_puts_many_lines_of_its_plate_between(
+    records: int, error_ms: int, repaired_ms: int | None
+) -> None:
+    """Also after a repair has put it just before or after the other records of its request."""
+    right = [line(DAY_MS + n, "entered", "A", 3 + n, 7) for n in range(records)]
+    history = history_of(*right, *visits_from(DAY_MS + error_ms // 2))
+    other = history_of(line(DAY_MS + error_ms, "entered", "A", 2, 7))
+
+    def check() -> None:
+        for _ in range(2):
+            pull(history, other)
+            pull(other, history)
+        assert totals(history) == totals(other) == [101, 100, 0]
+
+    check()
+    if repaired_ms is not None:
+        write(other, journal_moved=(MovedLines(1, 1, 2, repaired_ms - error_ms),))
+        check()
+
+
+def test_a_distant_retry_counts_once_if_its_time_of_arrival_precedes_the_other_record() -> None:
+    """One node has discarded the retry by its future time, and another gave it the present."""
+    wrong = line(4 * QUARTER_MS, "entered", "A", 2, 7)
+    history = history_of(line(1_000, "entered", "A", 1, 7), *visits_from(QUARTER_MS))
+    pull(history, history_of(wrong))
+    assert totals(history) == [101, 100, 0]
+    other = history_of(wrong._replace(at_ms=MONDAY_MS))
+    for _ in range(2):
+        pull(history, other)
+        pull(other, history)
+    assert totals(history) == totals(other) == [101, 100, 0]
 
 
 def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
