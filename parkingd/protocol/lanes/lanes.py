@@ -43,6 +43,7 @@ class Lanes:
     def housekeep(self, now: Now) -> None:
         """Call this once a second."""
         self.relays.tick(now)
+        self.pulses.sample_context(now)
         self.pulses.forget(now)
         self.pulses.due_ms = now.mono_ms  # Only `advance` pulses: it sees the whole turn.
 

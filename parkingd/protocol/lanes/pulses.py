@@ -11,7 +11,9 @@ it first waits one turn, because the confirmation may be in its sockets.
 
 A node that lacks the first record of a request id takes its retry for a new request. A member that
 has that record objects, which ends the opening. So a node that has not caught up with a member
-waits half a turn, even if it is the first.
+waits half a turn, even if it is the first. A record that has just arrived may be the effect of this
+very reading, stamped by a slow clock that the member has never heard. If such a record looks old,
+the member neither objects nor pulses.
 
 A gate that is held open has a standing opening, which is due `RENEW_MS` after each confirmation.
 Every pulse ends by itself, so no relay stays closed when the nodes die.
@@ -19,13 +21,14 @@ Every pulse ends by itself, so no relay stays closed when the nodes die.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_TIME
+from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_TIME, effect_dot
 from parkingd.core.lot.registers import OPEN
+from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
@@ -109,6 +112,8 @@ class Pulses:
         self._barriers: dict[int, _Barrier] = {}
         self._duties: dict[tuple[int, bytes], Duty] = {}
         """By gate and request id, the oldest first."""
+        self._contexts: deque[tuple[int, CausalContext]] = deque()
+        """Samples of the causal context with their monotonic times, back to `LIVE_MS` ago."""
         self.due_ms: int | None = None
         """When `advance` has something to do."""
         self.failures: Counter[int] = Counter()
@@ -184,8 +189,11 @@ class Pulses:
             self._confirm(gate, served, at_ms, is_holding=message.is_holding)
             return
         if message.is_outdated or self._is_outdated(sender, message, now):
-            self._drop(message, now)
-            return
+            if message.is_outdated or self._has_long_held(message.request, now):
+                self._drop(message, now)
+                return
+            if self.known(gate, message.request) is None:
+                return
         read_ms = min(sent_ms, self.earliest_arrival_ms(now)) - message.age_ms
         duty = self._duty(gate, message.request, read_ms, now, is_again=message.is_again)
         if duty is not None and duty.result == OPENED and message.is_repeated and sender.link:
@@ -208,6 +216,14 @@ class Pulses:
         if self.is_new_by_any_clock(at_ms, now):
             return False
         return min(opening.wall_ms, shared.clock.cluster_time_ms(now)) - at_ms >= OUTDATED_MS
+
+    def _has_long_held(self, request: bytes, now: Now) -> bool:
+        """Whether this node had the record of the id `LIVE_MS` ago, which no clock can fake."""
+        effect = self._shared.replica.state.stays.request_effect(request)
+        return effect is not None and any(
+            now.mono_ms - at_ms >= LIVE_MS and context.contains(*effect_dot(effect))
+            for at_ms, context in self._contexts
+        )
 
     def _drop(self, opening: Opening, now: Now) -> None:
         """Object to an outdated opening, or follow the objection of a member."""
@@ -263,6 +279,13 @@ class Pulses:
             barrier = self._barriers.setdefault(gate, _Barrier())
             if barrier.renew_ms is None:
                 barrier.renew_ms = self.due_ms = now.mono_ms
+
+    def sample_context(self, now: Now) -> None:
+        """Note which events this node holds now."""
+        contexts = self._contexts
+        contexts.append((now.mono_ms, self._shared.replica.state.context.copy()))
+        while len(contexts) > 1 and now.mono_ms - contexts[1][0] >= LIVE_MS:
+            contexts.popleft()
 
     def forget(self, now: Now) -> None:
         """Drop the openings that no retry can ask for."""

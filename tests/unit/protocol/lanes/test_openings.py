@@ -204,6 +204,50 @@ def test_a_node_that_gets_only_the_record_of_a_slow_clock_does_not_say_skipped()
     assert barrier_of(b, handle) == "pending"
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("later_ms", [0, 3_000])
+def test_a_new_record_of_an_unknown_slow_clock_stops_no_pulse(
+    later_ms: int, restarts: bool
+) -> None:
+    relay, (a, b, c) = lane("a", "b", "c")
+    stage = relay.stage
+    stage.partition(c.name)
+    c.stop()
+    stage.pass_ms(30_000)
+    c.skew_ms = -30_000
+    c.start()
+    stage.pass_ms(3_000)
+    relay.faults[c.name] = BarrierFault.UNREACHABLE
+    c.submit(EXIT)
+    b.receive_events(a, *(it for it in c.minted if not b.node.state.context.contains(*it)))
+    assert b.node.state.stays.request_effect(OTHER_ID) is not None
+    stage.holds = (Delta, PullReply)
+    if restarts:
+        b.start(knows=[a.name])
+    stage.pass_ms(later_ms)
+    relay.faults[a.name] = BarrierFault.UNREACHABLE
+    handle = a.submit(EXIT)
+    stage.pass_ms(300)
+    del relay.faults[a.name]
+    stage.pass_ms(1_000)
+    assert barrier_of(a, handle) == "opened"
+
+
+def test_a_node_that_has_just_received_an_old_record_does_not_pulse_for_it() -> None:
+    relay, (a, b, c) = lane("a", "b", "c")
+    stage = relay.stage
+    stage.holds = (Delta, PullReply)
+    dot = c.track("KAPI314", ID)
+    stage.pass_ms(20_000)
+    b.receive_events(c, dot)
+    b.receive(a.sender(a.route), Opening(1, ID, a.now.wall_ms, 0))
+    stage.pass_ms(6_000)
+    assert not relay.commands
+    assert not b.has_sent(Opening)
+    b.receive(a.sender(a.route), Opening(1, ID, a.now.wall_ms, 0))
+    assert any(it.is_outdated for it in b.has_sent(Opening))
+
+
 def test_a_node_objects_only_to_an_id_that_is_old_by_the_clock_of_the_sender_too() -> None:
     relay, (a, b) = lane("a", "b")
     b.submit(EXIT)
