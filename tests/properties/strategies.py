@@ -356,7 +356,9 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | replicas,
         contexts,
     ),
-    msg.Refused: every_field(msg.Refused, names, texts, contexts, st.none() | st.booleans()),
+    msg.Refused: every_field(
+        msg.Refused, names, texts, contexts, st.none() | st.booleans(), st.booleans()
+    ),
     msg.Handover: every_field(
         msg.Handover,
         nonces,

@@ -225,6 +225,7 @@ LATER: dict[str, msg.Message] = {
         "10.0.0.2", (7744,), False, ("larry",), OTHER, CONTEXT
     ),
     "message/Refused/heard": msg.Refused(msg.REFUSED_NAME_TAKEN, "10.0.0.1:7744", CONTEXT, True),
+    "message/Refused/newcomer": msg.Refused(msg.REFUSED_NAME_TAKEN, "gary", CONTEXT, True, True),
     "message/Hello/process": MESSAGES[0]._replace(
         level=3, process=77, uptime_ms=5_000, is_welcomed=True, is_id_shared=True
     ),

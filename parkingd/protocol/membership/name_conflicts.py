@@ -4,7 +4,8 @@ A name belongs to the live process that holds it (docs/protocol-membership.md#na
 refuses every other process with that name, whatever its replica id and incarnation. A refusal
 carries the holder's address, so the two processes connect even if discovery does not show one to
 the other. The one with the lower process number then decides by seniority: a process that a member
-has admitted outranks one that none has, and then the longer uptime wins.
+has admitted outranks one that none has, and then the longer uptime wins. A process that
+is admitted while its hello or the refusal is in flight ignores that refusal, and asks again.
 
 A process *yields* while the other process refuses it, or any node does before a member has admitted
 it. It then records nothing and serves no gates. It retries for a while, because the holder may be
@@ -108,11 +109,14 @@ class NameConflicts:
             self._see(sender, now)
         self._send_refusal(sender, str(holder.address), is_holder_heard=is_heard)
 
-    def _send_refusal(self, sender: Sender, where: str, *, is_holder_heard: bool) -> None:
+    def _send_refusal(
+        self, sender: Sender, where: str, *, is_holder_heard: bool, is_for_newcomer: bool = False
+    ) -> None:
         shared = self._shared
         shared.counters["refused_name_taken"] += 1
         if isinstance(sender.link, Route):
-            refusal = Refused(REFUSED_NAME_TAKEN, where, shared.context_wire(), is_holder_heard)
+            held = shared.context_wire()
+            refusal = Refused(REFUSED_NAME_TAKEN, where, held, is_holder_heard, is_for_newcomer)
             shared.outbox.send(sender.link, refusal)
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
@@ -139,7 +143,8 @@ class NameConflicts:
             self._dial(address, sender.name, now)
             if has_won:
                 here = shared.advertised or shared.settings.name
-                self._send_refusal(sender, here, is_holder_heard=True)
+                is_newcomer = not hello.is_welcomed
+                self._send_refusal(sender, here, is_holder_heard=True, is_for_newcomer=is_newcomer)
             return not has_won
         self._see(sender, now)
         if is_judge and not has_won:
@@ -168,6 +173,9 @@ class NameConflicts:
             self._see(sender, now)
             if is_released and self._is_older(sender):
                 return  # Such a version refuses every node with its name.
+            if refusal.is_for_newcomer and self.is_welcomed:
+                self._dial(link, sender.name, now)  # The verdict is on an outdated hello.
+                return
         if is_rival or not self.is_welcomed:
             held = None if is_released else from_wire(refusal.held)
             defeat = Defeat(link, str(link) if is_rival else refusal.detail, held)

@@ -98,6 +98,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     2: layout(
         messages.Refused, 2,
         reason=CODE, detail=PROSE, held=CONTEXT, is_holder_heard=optional(BOOLEAN),
+        is_for_newcomer=BOOLEAN,
     ),
     3: cast("Layout[messages.Message]", HEARTBEAT),
     4: layout(messages.Goodbye, 1, final_seq=SEQ),

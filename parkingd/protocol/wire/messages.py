@@ -157,6 +157,8 @@ class Refused:
     is_holder_heard: bool | None = None
     """The holder of the name has been heard since the first refusal. None: a version up to 0.2.0,
     or another reason."""
+    is_for_newcomer: bool = False
+    """The sender has the same name, and has judged a hello that was not `Hello.is_welcomed`."""
 
 
 class Handover(NamedTuple):

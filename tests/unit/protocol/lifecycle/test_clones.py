@@ -27,7 +27,7 @@ from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
 from parkingd.protocol.replication.recovery import exits_first, record_again
-from parkingd.protocol.wire.messages import Delta, HandoverAck, Pull, PullReply, RootQuery
+from parkingd.protocol.wire.messages import Delta, HandoverAck, Pull, PullReply, Refused, RootQuery
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
@@ -344,6 +344,40 @@ def test_of_two_copies_that_boot_at_once_exactly_one_stays(names, delay_ms) -> N
     track(winner, "LAST1")
     assert all(inside(box) == ["LAST1"] for box in others)
     assert gates_are_settled([winner, *others])
+
+
+@pytest.mark.parametrize("clone_is", ["older", "admitted", "older and admitted"])
+def test_a_node_that_is_admitted_while_its_clone_refuses_it_is_judged_again(clone_is: str) -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    clone = clone_of(a)
+    a.stop()
+    for name in stage.boxes:
+        stage.partition(name)
+    for box in (clone, a) if "older" in clone_is else (a, clone):
+        box.start()
+        stage.pass_ms(3_000)
+    clone.node._shared.process = 1  # The lower number judges.
+
+    def connect(one: Box, other: Box) -> None:
+        stage.partitions.remove(frozenset((one.name, other.name)))
+        one.observe(Candidate(other.address, "mdns", other.settings.name))
+
+    if "admitted" in clone_is:
+        connect(clone, b)
+        wait_until(stage, lambda: clone.node._peering.name_conflicts.is_welcomed)
+    stage.holds = (Refused,)
+    connect(a, clone)
+    wait_until(stage, lambda: bool(stage.waiting(Refused, a)))
+    clone.pause()
+    connect(a, c)
+    wait_until(stage, lambda: a.node._peering.name_conflicts.is_welcomed)
+    stage.release()
+    assert not a.has_logged("namesake")
+    track(a, "LAST1")
+    clone.wake(sockets_first=True)
+    wait_until(stage, lambda: not (a.runs and clone.runs))
+    assert has_exited(a if clone_is == "older and admitted" else clone)
 
 
 @pytest.mark.parametrize("ending", ["kill", "stop"])
