@@ -154,8 +154,9 @@ class LateReadings:
         # A later stay at the same gate is the same car. One at another gate remains a conflict,
         # because no client would learn of the merge.
         if own and any(it[GATE] == own[0][GATE] for it in left_open if it not in earlier):
-            removal = Removal(plate, None, open_dots(own), requests_of(stays, own))
-            shared.replica.mint(removal, physical_ms)
+            # The request stays open, because its retry at another node may have replaced that stay.
+            copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == reading.entry)
+            shared.replica.mint(Removal(plate, None, open_dots(copies)), physical_ms)
 
     def _backdate(self, mark: Mark, at: HybridTime) -> None:
         """Restamp a future exit to before a reading, by the clock of any member."""

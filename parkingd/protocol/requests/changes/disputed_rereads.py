@@ -8,6 +8,9 @@ two decisions leave no stay.
 Every node that sees both decisions records the car again. The cause is derived from the request id,
 so the records of several nodes are one car.
 
+The retries of two entries of one plate may also replace each other, at two nodes. That leaves no
+stay either, so the latest of them is recorded again in the same way.
+
 If the first node has restamped the earlier stay, and the second node restamps its stay for a
 further reading, two stays remain. The second node then removes the earlier one. No other node may,
 because the second node may have removed its own stay meanwhile: see `Rereads.on_entered`.
@@ -85,6 +88,8 @@ class DisputedRereads:
             for stay in stays.stays_of(plate):
                 if not stays.visible(plate):
                     self._repair(stay)
+            if not stays.visible(plate):
+                self._repair_cycle(plate)
             if plate in stays.conflicts:
                 self._remove_doubles(plate, now)
 
@@ -135,6 +140,39 @@ class DisputedRereads:
         read = min(time_of(stay), effect[EFFECT_TIME])
         if read > stays.latest_mark_time(stay[PLATE]) and _has_ended_a_stay(stays, stay):
             replica.mint_at(reread_entry(stay, cause), read)
+
+    def _repair_cycle(self, plate: str) -> None:
+        replica = self._shared.replica
+        stays = replica.state.stays
+        cycle = _replaced_by_each_other(stays, plate)
+        if not cycle:
+            return
+        stay = max(cycle, key=stay_rank)
+        request = stay_cause(stay)
+        cause, came = restamp_cause(request), min(map(time_of, stays.stays_of_cause(request)))
+        if came > stays.latest_mark_time(plate) and stays.request_effect(cause) is None:
+            replica.mint_at(reread_entry(stay, cause), came)
+
+
+def _replaced_by_each_other(stays: Stays, plate: str) -> list[Stay]:
+    """The stays whose requests are closed, but only by the event after another of these stays: see
+    `mint_entry`. Corrected cars are not among them."""
+    closers: dict[bytes, set[Dot]] = {}
+    for mark in stays.marks_of(plate):
+        for cause in mark[CAUSES]:
+            closers.setdefault(cause, set()).add((mark[ORIGIN], mark[SEQ] - 1))
+    cycle = [
+        it
+        for it in stays.stays_of(plate)
+        if stay_cause(it) in closers
+        and not any(map(is_corrected, stays.stays_of_cause(stay_cause(it))))
+    ]
+    while True:
+        dots = set(map(dot_of, cycle))
+        rest = [it for it in cycle if closers[stay_cause(it)] <= dots]
+        if len(rest) == len(cycle):
+            return cycle
+        cycle = rest
 
 
 def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:

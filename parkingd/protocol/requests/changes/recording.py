@@ -188,9 +188,9 @@ class Recording:
         if at is not None and any(at <= time_of(mark) <= plausible for mark in marks):
             warnings = (WARNING_LEFT_LATER,)
         elif not all(is_before(s, at, plausible) for s in inside) and self._is_dated(command, now):
-            # The car has entered again since then, and the later stay takes precedence.
-            causes = () if command.request is None else (command.request,)
-            replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
+            # The car has entered again since then, and the later stay takes precedence. The
+            # request stays open, because its retry at another node may have replaced that stay.
+            replica.mint(Removal(plate, None, ((event.origin, event.seq),)), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
             self._recounting.note_already_left(inside, now)  # Its last exit was not recognised.
