@@ -4,8 +4,8 @@ A name belongs to the live process that holds it (docs/protocol-membership.md#na
 refuses every other process with that name, whatever its replica id and incarnation. A refusal
 carries the holder's address, so the two processes connect even if discovery does not show one to
 the other. The one with the lower process number then decides by seniority: a process that a member
-has admitted outranks one that none has, and then the longer uptime wins. A process that
-is admitted while its hello or the refusal is in flight ignores that refusal, and asks again.
+has admitted outranks one that none has, and then the longer uptime wins. A process that is admitted
+while its hello or the refusal is in flight ignores that refusal, and asks again.
 
 A process *yields* while the other process refuses it, or any node does before a member has admitted
 it. It then records nothing and serves no gates. It retries for a while, because the holder may be
