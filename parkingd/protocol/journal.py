@@ -499,7 +499,7 @@ class Journal:
         other line that a different clock has dated before the erasure.
 
         A second plate is erased with the margin of `erasures`, as at a node that had the line
-        first, because the exchange of lines does not compare second plates.
+        first, because the exchange of lines does not compare readings.
         """
         state, until = self._replica.state, {}
         if line.plate is not None:

@@ -121,15 +121,28 @@ class ErasedLines(NamedTuple):
         return bare != plate and at_ms <= _cut_off(cut_offs, bare)
 
     def without(self, line: Occurrence) -> Occurrence:
-        """The line without these plates; the same object if it has none."""
+        """The line without these plates; the same object if it has none.
+
+        A second plate is also erased by the time before a repair, as it is from the line's event.
+        """
         if line.seq > self.upto:
             return line
         if line.plate is not None and self.erases(line.plate, line.at_ms):
             line = without_plate(line)
         for name, value in line.detail:
-            if name in SECOND_PLATES and self.erases(str(value), line.at_ms):
-                line = line._replace(detail=tuple(d for d in line.detail if d[0] != name))
+            if name in SECOND_PLATES and self.erases(str(value), _earliest_ms(line)):
+                line = without_detail(line, name)
         return line
+
+
+def _earliest_ms(line: Occurrence) -> int:
+    moved_ms = dict(line.detail).get(MOVED)
+    return line.at_ms - max(0, moved_ms) if isinstance(moved_ms, int) else line.at_ms
+
+
+def without_detail(line: Occurrence, name: str) -> Occurrence:
+    """The line without the detail of this name."""
+    return line._replace(detail=tuple(each for each in line.detail if each[0] != name))
 
 
 def without_plate(line: Occurrence) -> Occurrence:

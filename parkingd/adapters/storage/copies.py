@@ -25,7 +25,7 @@ from parkingd.adapters.storage.shared_lines import (
     renumbered,
 )
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
-from parkingd.protocol.lines import LOCAL, Occurrence, without_plate
+from parkingd.protocol.lines import LOCAL, WAS, Occurrence, without_detail, without_plate
 from parkingd.protocol.past import merging
 from parkingd.protocol.past.values import QuarterCounts, Taken, TakePage
 from parkingd.protocol.past.verdicts import VERDICT, Line
@@ -144,7 +144,9 @@ class Copies:
     def _merge(self, own: Line, other: Line) -> list[Line]:
         """Store the merged line. Returns the versions of it that must be judged."""
         counter = self._counter
-        if is_lost := own.plate is not None and other.plate is None:
+        loses_plate = own.plate is not None and other.plate is None
+        loses_old_plate = other.is_old_plate_erased and not own.is_old_plate_erased
+        if is_lost := loses_plate or loses_old_plate:
             counter.judge_finally([own])
             (own,) = shared_lines.select(self._connection, "seq = ?", own.seq)
         merged = merging.merged_line(own, other, counter.is_gone, counter.oldest_ms)
@@ -152,7 +154,11 @@ class Copies:
             return [] if own.detail.get(VERDICT) == other.detail.get(VERDICT) else [own]
         counter.new_copies.clear()
         line = counter.erased.without(occurrence_of(merged, own.seq))
-        journal_table.insert_lines(self._connection, [without_plate(line) if is_lost else line])
+        if loses_plate:
+            line = without_plate(line)
+        if loses_old_plate:
+            line = without_detail(line, WAS)
+        journal_table.insert_lines(self._connection, [line])
         return [own, merged]
 
 

@@ -42,7 +42,7 @@ class Tally:
         for line in lines:
             _, at_ms, _, plate, _, _, replica, number, _, _, _ = line
             verdict = stored_verdict(line)
-            text = f"{number} {at_ms} {not plate!s} {line.has_name!s} "
+            text = f"{number} {at_ms} {not plate!s} {line.has_name!s} {line.is_old_plate_erased!s} "
             groups[replica, number < 0] += digest_of(text + verdict.text if verdict else text)
             if at_ms != self._at_ms:
                 if high > rise or total > rise:
@@ -83,5 +83,5 @@ class Tally:
     @property
     def groups(self) -> list[tuple[int, bool, int]]:
         """The digests of the added lines. They cover identity, time, verdict, and whether a line
-        has a plate and the name of its origin."""
+        has its plates and the name of its origin."""
         return [(*group, it & _DIGEST_MASK) for group, it in sorted(self._groups.items())]

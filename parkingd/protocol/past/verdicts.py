@@ -78,6 +78,11 @@ class Line(NamedTuple):
         """False: the node that wrote the line knew only the replica id of its origin."""
         return self.member != placeholder_name(self.replica)
 
+    @property
+    def is_old_plate_erased(self) -> bool:
+        """Whether this is a correction that has lost the plate which it replaced."""
+        return self.type == "corrected" and WAS not in self.detail
+
     def integer(self, key: str, default: int = 0) -> int:
         """The detail of this key, if it is a number that can be summed."""
         value = self.detail.get(key)

@@ -396,6 +396,30 @@ def test_a_repeat_stays_one_after_its_plate_is_erased_from_lines_and_copies() ->
         }
 
 
+def test_a_correction_loses_its_old_plate_if_another_node_has_erased_it() -> None:
+    """That node has applied the event after the erasure. The event has the time of its entry."""
+    made = corrected(QUARTER_MS, "B", "A")
+    entry, later = line(0, "entered", "A"), line(2 * QUARTER_MS, "exited", "A")
+    origin = history_of(entry, made, later)
+    other = history_of(entry, made._replace(detail=made.detail[1:]), later)
+    for history in (origin, other):
+        write(history, journal_erased=(erasure("A", 5),))
+    for _ in range(2):
+        pull(other, origin)
+        pull(origin, other)
+    for history in (origin, other):
+        assert [dict(it.detail).get("was") for it in past_of(history)] == [None] * 3
+        assert sum(more for _, more, _ in all_counts(history).lot) == 1
+
+
+def test_a_reading_is_erased_although_a_repair_has_moved_its_line_past_the_erasure() -> None:
+    """A node that applies the event after the erasure knows only the original time."""
+    history = history_of(line(0, "entered", "B", read_as="A"))
+    write(history, journal_moved=(MovedLines(1, 1, 1, QUARTER_MS),))
+    write(history, journal_erased=(erasure("A", 5),))
+    assert [(it.plate, "read_as" in dict(it.detail)) for it in past_of(history)] == [("B", False)]
+
+
 def test_expired_lines_are_not_copied_but_their_counts_are() -> None:
     old = history_of(line(0, "entered", "A"), line(2 * DAY_MS, "exited", "A"))
     new = History.in_memory()
