@@ -26,7 +26,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_TIME, effect_dot
+from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_TIME, RequestEffect, effect_dot
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
@@ -189,7 +189,8 @@ class Pulses:
             self._confirm(gate, served, at_ms, is_holding=message.is_holding)
             return
         if message.is_outdated or self._is_outdated(sender, message, now):
-            if message.is_outdated or self._has_long_held(message.request, now):
+            effect = self._shared.replica.state.stays.request_effect(message.request)
+            if message.is_outdated or self.has_long_held(effect, now):
                 self._drop(message, now)
                 return
             if self.known(gate, message.request) is None:
@@ -217,9 +218,8 @@ class Pulses:
             return False
         return min(opening.wall_ms, shared.clock.cluster_time_ms(now)) - at_ms >= OUTDATED_MS
 
-    def _has_long_held(self, request: bytes, now: Now) -> bool:
-        """Whether this node had the record of the id `LIVE_MS` ago, which no clock can fake."""
-        effect = self._shared.replica.state.stays.request_effect(request)
+    def has_long_held(self, effect: RequestEffect | None, now: Now) -> bool:
+        """Whether this node had this record `LIVE_MS` ago, which no clock can fake."""
         return effect is not None and any(
             now.mono_ms - at_ms >= LIVE_MS and context.contains(*effect_dot(effect))
             for at_ms, context in self._contexts

@@ -13,7 +13,13 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_SEQ, EFFECT_TIME, RequestEffect
+from parkingd.core.events.records import (
+    EFFECT_ORIGIN,
+    EFFECT_SEQ,
+    EFFECT_TIME,
+    RequestEffect,
+    effect_dot,
+)
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
@@ -148,15 +154,19 @@ class LaneRequests:
     def _first_effect_ms(self, reading: Reading, now: Now, *, is_known: bool) -> int | None:
         """When the request id took effect, by the monotonic clock. A time in the future is wrong,
         and counts as equally far in the past. A record from before the machine booted is never
-        live, because the clock may have resumed where it stopped."""
+        live, because the clock may have resumed where it stopped. Nor is one that the monotonic
+        clock proves old, because a wrong wall clock may show its time again."""
         effect = self._record_of(reading, is_known=is_known)
         if effect is None:
             return None
         shared, at_ms = self._shared, physical_ms(effect[EFFECT_TIME])
         age_ms = abs(shared.clock.cluster_time_ms(now) - at_ms)
         was_loaded = effect[EFFECT_SEQ] <= self._loaded.get(effect[EFFECT_ORIGIN], 0)
-        if was_loaded and at_ms <= shared.clock_offsets.recorded_ms:
+        is_from_last_boot = was_loaded and at_ms <= shared.clock_offsets.recorded_ms
+        if is_from_last_boot or self._pulses.has_long_held(effect, now):
             age_ms = max(age_ms, LIVE_MS)
+        if (minted_ms := shared.clock_offsets.minted_by_ms(effect_dot(effect), at_ms)) is not None:
+            age_ms = max(age_ms, now.mono_ms - minted_ms)
         return now.mono_ms - age_ms
 
     def _record_of(self, reading: Reading, *, is_known: bool) -> RequestEffect | None:

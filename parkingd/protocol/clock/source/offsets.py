@@ -216,6 +216,15 @@ class ClockOffsets:
         begun = (it for it in reversed(self.periods) if it.replica == origin and it.first <= seq)
         return next(begun, None)
 
+    def minted_by_ms(self, dot: Dot, at_ms: int) -> int | None:
+        """A monotonic time by which this event with this time had been minted; None: this node has
+        not minted it since this boot."""
+        if (period := self.minted_in(dot)) is None:
+            return None
+        stamped_ms = max(period.since_ms, at_ms - period.offset_ms) + STEP_MS_MIN
+        later = self.periods[self.periods.index(period) + 1 :]  # The time may have run ahead.
+        return min([stamped_ms, *(it.since_ms for it in later)])
+
     def of(self, record: Stay | Mark) -> Period | None:
         """The period whose offset stamped this record; None: it was not stamped since this boot.
 

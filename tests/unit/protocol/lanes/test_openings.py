@@ -138,6 +138,32 @@ def test_an_id_from_before_a_reboot_opens_nothing_although_the_clock_missed_the_
     assert barrier_of(a, handle) == "skipped"
 
 
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_an_old_id_opens_nothing_although_the_clocks_show_its_time_again(
+    is_restarted: bool,
+) -> None:
+    """A node knows how long it has held a record. After a restart, only the origin does."""
+    relay, boxes = lane("a", "b", "c", boot="first")
+    stage, origin = relay.stage, boxes[0]
+    origin.submit(PulseGate(1, ID))
+    recorded_ms = origin.now.wall_ms
+    stage.pass_ms(70_000)
+    for box in boxes:
+        box.skew_ms = -90_000
+    stage.pass_ms(19_000)
+    if is_restarted:
+        origin.stop()
+        origin.start(knows=["b", "c"])
+    stage.pass_ms(1_500)
+    asked = origin if is_restarted else boxes[1]
+    assert abs(asked.node._shared.clock.cluster_time_ms(asked.now) - recorded_ms) < 2_000
+    relay.reset()
+    handle = asked.submit(PulseGate(1, ID))
+    stage.pass_ms(6_000)
+    assert not relay.commands
+    assert "no pulse was sent" in asked.answer(handle).what
+
+
 def test_a_live_id_opens_the_barrier_after_a_restart_of_the_daemon() -> None:
     relay, (a,) = lane("a", boot="first")
     relay.stalled["a"] = []
