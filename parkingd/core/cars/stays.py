@@ -355,6 +355,10 @@ class Stays(StayTable):
             return True
         return any(map(is_corrected, self.stays_of_cause(request)))
 
+    def closing_count(self, request: bytes) -> int:
+        """How many marks close this request, under any plate."""
+        return self._closed.get(request, 0) + self._removed.get(request, 0)
+
     def remember(self, request: bytes, effect: RequestEffect) -> None:
         """Store the effect of a request, so that it outlives the record that the request
         created."""

@@ -1,15 +1,11 @@
-"""Repair for a request that one node took for a second reading, and another for a new entry.
+"""Repair for readings of one car about which two nodes have decided differently.
 
-A client retries a `track` at a second node, and the two decide differently, for example because the
-duplicate window ends in between. The first node closes the request, so that the earlier stay
-represents the car. The second node replaces that stay with the stay of the request. Together the
-two decisions leave no stay.
+Each of two requests may be merged into the other, at different nodes: see `successors`. For
+example, one node takes a `track` for a second reading, and another replaces the earlier stay with
+its retry. Together the two decisions leave no stay.
 
-Every node that sees both decisions records the car again. The cause is derived from the request id,
-so the records of several nodes are one car.
-
-The retries of two entries of one plate may also replace each other, at two nodes. That leaves no
-stay either, so the latest of them is recorded again in the same way.
+Every node that sees such a cycle records the car again. The cause is derived from a request id, so
+the records of several nodes are one car.
 
 If the first node has restamped the earlier stay, and the second node restamps its stay for a
 further reading, two stays remain. The second node then removes the earlier one. No other node may,
@@ -25,8 +21,16 @@ from __future__ import annotations
 from collections.abc import Callable
 from itertools import combinations
 
-from parkingd.core.cars.stays import VERB_REREAD, Stays, is_corrected, is_restamped, stay_rank
-from parkingd.core.events.kinds import Correction, Removal
+from parkingd.core.cars.stays import (
+    VERB_ENTER,
+    VERB_REREAD,
+    VERB_TRACK,
+    Stays,
+    is_corrected,
+    is_restamped,
+    stay_rank,
+)
+from parkingd.core.events.kinds import FLAG_ADMITTED, Correction, Removal
 from parkingd.core.events.records import (
     CAUSES,
     EFFECT_TIME,
@@ -42,6 +46,7 @@ from parkingd.core.events.records import (
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.car_events.entries import open_dots
+from parkingd.protocol.car_events.successors import merge_cycle, merged_into
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.rereads import reread_entry, restamp_cause
 from parkingd.protocol.requests.changes.waiting_cars import may_be_one_car
@@ -64,8 +69,8 @@ class DisputedRereads:
         self._is_all_due = True
 
     def on_removal(self, removal: Removal) -> None:
-        """Note a removal of another node. Each decision includes one that only closes requests."""
-        if removal.causes and not removal.covers:
+        """Note a removal of another node. Each decision includes one that closes requests."""
+        if removal.causes:
             self._due[removal.plate] = None
 
     def on_correction(self, correction: Correction, dot: Dot) -> None:
@@ -85,11 +90,8 @@ class DisputedRereads:
         while self._corrected:
             self._separate_cars(*self._corrected.popitem(), now)
         for plate in due:
-            for stay in stays.stays_of(plate):
-                if not stays.visible(plate):
-                    self._repair(stay)
             if not stays.visible(plate):
-                self._repair_cycle(plate)
+                self._repair_cycle(plate, now)
             if plate in stays.conflicts:
                 self._remove_doubles(plate, now)
 
@@ -128,51 +130,44 @@ class DisputedRereads:
         doubles = {restamp_cause(request) for mark in closing for request in mark[CAUSES]}
         for stay in earlier:
             if (cause := stay_cause(stay)) in doubles:
-                removal = Removal(plate, None, (dot_of(stay),), (cause,))
+                removal = Removal(
+                    plate, None, (dot_of(stay),), merged_into(stay_cause(latest), (cause,))
+                )
                 shared.replica.mint(removal, shared.event_time_ms(now))
 
-    def _repair(self, stay: Stay) -> None:
-        replica, request = self._shared.replica, stay_cause(stay)
-        stays = replica.state.stays
-        effect, cause = stays.requests.get(request), restamp_cause(request)
-        if effect is None or effect[EFFECT_VERB] != VERB_REREAD or stays.request_effect(cause):
-            return
-        read = min(time_of(stay), effect[EFFECT_TIME])
-        if read > stays.latest_mark_time(stay[PLATE]) and _has_ended_a_stay(stays, stay):
-            replica.mint_at(reread_entry(stay, cause), read)
-
-    def _repair_cycle(self, plate: str) -> None:
+    def _repair_cycle(self, plate: str, now: Now) -> None:
         replica = self._shared.replica
         stays = replica.state.stays
-        cycle = _replaced_by_each_other(stays, plate)
-        if not cycle:
+        cycle = merge_cycle(stays, plate)
+        held = [stay for request in cycle for stay in stays.stays_of_cause(request)]
+        held = held or [it for request in cycle if (it := _covered_stay(stays, request))]
+        if not held:
             return
-        stay = max(cycle, key=stay_rank)
-        request = stay_cause(stay)
-        cause, came = restamp_cause(request), min(map(time_of, stays.stays_of_cause(request)))
-        if came > stays.latest_mark_time(plate) and stays.request_effect(cause) is None:
+        stay = max(held, key=stay_rank)
+        cause = stay_cause(stay)
+        came = min(time_of(it) for it in held if stay_cause(it) == cause)
+        if (effect := stays.requests.get(cause)) is not None:
+            came = min(came, effect[EFFECT_TIME])
+        if any(
+            stays.visible(it[PLATE]) or came <= stays.latest_mark_time(it[PLATE]) for it in held
+        ):
+            return
+        while cause in cycle:
+            cause = restamp_cause(cause)
+        if stays.request_effect(cause) is None:
             replica.mint_at(reread_entry(stay, cause), came)
+            removal = Removal(stay[PLATE], None, (), merged_into(cause, cycle))
+            replica.mint(removal, self._shared.event_time_ms(now))
 
 
-def _replaced_by_each_other(stays: Stays, plate: str) -> list[Stay]:
-    """The stays whose requests are closed, but only by the event after another of these stays: see
-    `mint_entry`. Corrected cars are not among them."""
-    closers: dict[bytes, set[Dot]] = {}
-    for mark in stays.marks_of(plate):
-        for cause in mark[CAUSES]:
-            closers.setdefault(cause, set()).add((mark[ORIGIN], mark[SEQ] - 1))
-    cycle = [
-        it
-        for it in stays.stays_of(plate)
-        if stay_cause(it) in closers
-        and not any(map(is_corrected, stays.stays_of_cause(stay_cause(it))))
-    ]
-    while True:
-        dots = set(map(dot_of, cycle))
-        rest = [it for it in cycle if closers[stay_cause(it)] <= dots]
-        if len(rest) == len(cycle):
-            return cycle
-        cycle = rest
+def _covered_stay(stays: Stays, request: bytes) -> Stay | None:
+    """The stay of this request, as far as its remembered effect describes it."""
+    effect = stays.requests.get(request)
+    if effect is None or effect[EFFECT_VERB] not in (VERB_TRACK, VERB_ENTER):
+        return None
+    time, verb, plate, origin, seq, gate, _, _ = effect
+    extra = (None, None, FLAG_ADMITTED) if verb == VERB_ENTER else None
+    return seq, origin, time, plate, gate, request, extra
 
 
 def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:
@@ -182,14 +177,3 @@ def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:
     marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
     effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
     return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
-
-
-def _has_ended_a_stay(stays: Stays, stay: Stay) -> bool:
-    """Whether this stay has replaced one that nothing else has ended or corrected. The event after
-    a replacing entry closes the requests of the stays that it replaced: see `mint_entry`."""
-    following = {(it[ORIGIN], it[SEQ] + 1) for it in stays.stays_of_cause(stay_cause(stay))}
-    replaced: set[bytes] = set()
-    ended: set[bytes] = set()
-    for mark in stays.marks_of(stay[PLATE]):
-        (replaced if dot_of(mark) in following else ended).update(mark[CAUSES])
-    return any(not any(map(is_corrected, stays.stays_of_cause(it))) for it in replaced - ended)

@@ -33,6 +33,7 @@ from parkingd.core.events.kinds import (
     Removal,
 )
 from parkingd.core.events.records import (
+    CAUSE,
     GATE,
     ORIGIN,
     PLATE,
@@ -48,6 +49,7 @@ from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
 from parkingd.protocol.car_events.entries import requests_of
+from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
@@ -183,7 +185,7 @@ class Rereads:
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """Handle a duplicate reading of an entry. Returns the dot of the event that represents it.
         ``at``: the time of the reading, if it is recorded late."""
-        self.record_request_id(stay[PLATE], request, now, came=True)
+        self.record_request_id(stay[PLATE], request, now, came=True, into=stay[CAUSE])
         replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else restamp_cause(request)
@@ -191,7 +193,7 @@ class Rereads:
         is_earlier = at is not None and at <= time_of(stay) and not self.is_future(stay, now)
         if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
-        earlier = requests_of(stays, (stay,))
+        earlier = merged_into(cause, requests_of(stays, (stay,)))
         event = self._record(reread_entry(stay, cause), now, at)
         if earlier:
             replica.mint(Removal(stay[PLATE], None, (), earlier), physical_ms)
@@ -221,10 +223,13 @@ class Rereads:
             return replica.mint_at(body, at)
         return replica.mint(body, self._shared.event_time_ms(now))
 
-    def record_request_id(self, plate: str, request: bytes | None, now: Now, *, came: bool) -> None:
-        """Record the request id, so that a retry is idempotent on every node."""
+    def record_request_id(
+        self, plate: str, request: bytes | None, now: Now, *, came: bool, into: bytes | None = None
+    ) -> None:
+        """Record the request id, so that a retry is idempotent on every node. ``into``: the request
+        whose stay represents the car."""
         if request is not None:
-            body = Removal(plate, request, (), (request,) if came else ())
+            body = Removal(plate, request, (), merged_into(into, (request,)) if came else ())
             self._shared.replica.mint(body, self._shared.event_time_ms(now))
 
     def has_just_read(self, now: Now) -> bool:
@@ -253,8 +258,9 @@ class Rereads:
         # An old entry may also arrive just now, ahead of its exit.
         others = (stay for stay in inside if dot_of(stay) != dot_of(latest))
         within_ms = shared.settings.ambiguous_ms
-        if any(abs(_read_ms(latest) - _read_ms(stay)) < within_ms for stay in others):
-            requests = requests_of(stays, (latest,))
+        kept = next((it for it in others if abs(_read_ms(latest) - _read_ms(it)) < within_ms), None)
+        if kept is not None:
+            requests = merged_into(kept[CAUSE], requests_of(stays, (latest,)))
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
             shared.replica.mint(removal, shared.event_time_ms(now))
 

@@ -1,0 +1,103 @@
+"""Readings of one car leave it inside, whichever of them each node merges into which."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import Correct, RecordExit, Remove
+from parkingd.protocol.car_events import entries
+from parkingd.protocol.requests.changes import rereads
+from tests.unit.scripted import Box, Stage
+
+ENDINGS = {
+    "exit": RecordExit("KA1", 1, None),
+    "remove": Remove("KA1", None, None),
+    "correct": Correct("KA1", "XY77", None),
+}
+
+
+def play(script: str, *, is_member_down: bool = False) -> tuple[Stage, list[Box]]:
+    """Run these steps at the nodes a, b and c, whose messages wait meanwhile.
+
+    ``a1``: node a records request 1 for KA1 at gate 1. Request 8 has a look-alike plate, and
+    request 9 another gate. ``a>b``: b gets the messages of a. ``a+``: a records another car.
+    ``500``: so many milliseconds pass. While a member is down, second readings restamp their stays.
+    """
+    stage = Stage()
+    boxes = stage.found(*"abcd"[: 3 + is_member_down], gates=3)
+    if is_member_down:
+        boxes.pop().stop()
+        stage.pass_ms(3_000)
+    stage.auto_deliver = False
+    for step in script.split():
+        if step.isdigit():
+            stage.pass_ms(int(step))
+        elif ">" in step:
+            for packet in [it for it in stage.packets if f"{it.source}>{it.target}" == step]:
+                stage.deliver(packet)
+        elif step[1] == "+":
+            stage.boxes[step[0]].track(f"OTHER{step[0]}", gate=3)
+        else:
+            plate, gate = {"8": ("KAI", 1), "9": ("KA1", 2)}.get(step[1], ("KA1", 1))
+            stage.boxes[step[0]].track(plate, step[1].encode() * 16, gate)
+            stage.pass_ms(5)
+    return stage, boxes
+
+
+def stays_after_delivery(stage: Stage, boxes: list[Box]) -> int:
+    stage.auto_deliver = True
+    stage.deliver_all()
+    stage.pass_ms(4_000)
+    (shown,) = {frozenset(box.shown("KA1") | box.shown("KAI")) for box in boxes}
+    return len(shown)
+
+
+CYCLES = {
+    "simultaneous readings": "a1 b2 c1 a>b b>c",
+    "second readings in opposite order": "a1 b2 a+ b+ a2 b1 500",
+    "a second reading and a simultaneous one": "a2 b1 b2 a>b",
+    "three requests": "a1 b2 c3 a+ a2 b3 c1 500",
+    "look-alike plates": "a1 b8 a8 b1 500",
+}
+
+
+@pytest.mark.parametrize("cycle", CYCLES)
+def test_requests_that_are_merged_into_each_other_leave_one_stay(cycle: str) -> None:
+    assert stays_after_delivery(*play(CYCLES[cycle])) == 1
+
+
+def test_a_car_is_recorded_again_although_every_stay_of_it_is_covered() -> None:
+    assert stays_after_delivery(*play("a1 b2 a3 a>b b>a", is_member_down=True)) == 1
+
+
+@pytest.mark.parametrize("is_repaired_first", [False, True])
+@pytest.mark.parametrize("ending", ENDINGS)
+def test_a_cycle_does_not_bring_back_a_stay_that_has_ended(
+    ending: str, is_repaired_first: bool
+) -> None:
+    stage, boxes = play(CYCLES["three requests"])
+    if is_repaired_first:
+        assert stays_after_delivery(stage, boxes) == 1
+    boxes[0].submit(ENDINGS[ending])
+    assert stays_after_delivery(stage, boxes) == 0
+    boxes[1].start(knows=["a"])  # A node checks all plates at its start.
+    assert stays_after_delivery(stage, boxes) == 0
+
+
+def test_a_cycle_is_found_in_the_stored_marks_after_a_restart() -> None:
+    stage, boxes = play(CYCLES["three requests"])
+    stage.auto_deliver = True
+    stage.deliver_all()
+    assert not any(box.shown("KA1") for box in boxes)
+    for box in boxes:
+        box.start()
+    assert stays_after_delivery(stage, boxes) == 1
+
+
+@pytest.mark.parametrize("script", ["a1 b9 a9 b1 500", "a1 a>b a2 11000 b2"])
+def test_replacements_by_older_versions_are_repaired_without_a_named_successor(
+    script: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for module in entries, rereads:
+        monkeypatch.setattr(module, "merged_into", lambda _, requests: tuple(requests))
+    assert stays_after_delivery(*play(script)) == 1
