@@ -120,11 +120,17 @@ class PreMergeState:
         return join is not None and join.founder in self.new_replicas and not is_founder
 
     def _is_other_lot(self, lot: bytes | None, theirs: CausalContext) -> bool:
-        """Whether neither lot has the other's founding event. Common events prove nothing, because
-        a new machine that reaches both lots may have sent its events to both."""
-        if lot is None or self._founding is None or theirs.contains(*self._founding):
+        """Whether the sender has a lot whose founding event is unknown here, and with which no
+        member has merged yet. Common events prove nothing, because a new machine that reaches both
+        lots may have sent its events to both."""
+        if lot is None or self._founding is None or self.context.upto(founder_of(lot)):
             return False
-        return not self.context.upto(founder_of(lot))
+        if not theirs.contains(*self._founding):
+            return True
+        # A member has given this lot's record away. If it has not written since, it may have
+        # failed before it could defend the settings.
+        has_written = any(0 < upto < theirs.upto(it) for it, upto in self.context.vector.items())
+        return bool(theirs.upto(founder_of(lot))) and not has_written
 
     def brought_by(self, dot: Dot, set_ms: int) -> NewReplica | None:
         """The new replica that brought this write from another lot, or None. A member that has

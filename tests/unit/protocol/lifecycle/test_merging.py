@@ -8,7 +8,7 @@ from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import Candidate
-from parkingd.protocol.wire.messages import Delta, PullReply
+from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings, warns
 
@@ -172,3 +172,40 @@ def test_a_merge_does_not_undo_a_value_that_a_member_set_behind_a_partition(
     minted = [len(box.minted) for box in stage.boxes.values()]
     stage.pass_ms(20_000)
     assert [len(box.minted) for box in stage.boxes.values()] == minted, "no node writes for ever"
+
+
+def beside_an_older_spare(stage: Stage) -> tuple[Box, Box, Box]:
+    """Two lanes with 400 spaces, and a spare whose earlier founding has other values."""
+    older = stage.box("spare", 90, spaces=60).start()
+    stage.pass_ms(6_000)
+    near, far = stage.found("near", "far", spaces=400)
+    near.track("KA1")
+    stage.partition("far")
+    return older, near, far
+
+
+def test_a_lot_keeps_its_settings_if_the_member_that_gave_its_record_away_has_died() -> None:
+    stage = Stage()
+    older, near, far = beside_an_older_spare(stage)
+    stage.holds = (SnapshotTrailer,)
+    older.observe(Candidate(near.address, "static", near.name))
+    stage.pass_ms(100)
+    near.stop(keep=False)
+    stage.release()
+    stage.pass_ms(100)
+    assert older.node.state.context.contains(*far.node.state.metadata.founding_dot())
+    assert settings(older)[0] == 60
+    connect(stage)
+    stage.pass_ms(10_000)
+    assert settings(older)[0] == settings(far)[0] == 400
+
+
+def test_a_member_that_missed_a_merge_does_not_undo_a_later_setting() -> None:
+    stage = Stage()
+    older, near, far = beside_an_older_spare(stage)
+    older.observe(Candidate(near.address, "static", near.name))
+    stage.pass_ms(5_000)
+    older.ask(SetSpaces(50, None), Change)
+    connect(stage)
+    stage.pass_ms(10_000)
+    assert {settings(box)[0] for box in (older, near, far)} == {50}
