@@ -56,6 +56,25 @@ def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
         assert not a.shown("KA1")
 
 
+def test_a_postponed_entry_that_yields_leaves_its_retry_at_another_node_open() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    reboot_apart(stage, b, HOUR_MS)
+    asked_ms = stage.mono_ms - 3_000
+    came = b.track("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, came))
+    stage.partition("c")
+    late = a.ask(Track("KA1", 1, REQUEST, asked_ms=asked_ms), Entry, wait_ms=0)
+    assert late.dot in a.shown("KA1")
+    b.skew_ms = 0
+    stage.pass_ms(WAIT_MS_MAX + 2_000)
+    assert late.dot not in a.shown("KA1")
+    retry = c.track("KA1", REQUEST)
+    heal_and_sync(stage)
+    assert retry in a.shown("KA1")
+
+
 def test_a_late_entry_at_another_gate_conflicts_with_a_stay_that_turns_out_later() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
