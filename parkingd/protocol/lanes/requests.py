@@ -65,7 +65,7 @@ class _Client:
     was_recorded: bool
     """This node had a record of the id when the request arrived."""
     is_decided: bool = False
-    """The request was granted while its gate had a barrier."""
+    """A decision has asked for the opening. Otherwise the response decides."""
     is_retried_here: bool = False
     """This node has forwarded the request twice, and a member has found its id repeated."""
 
@@ -127,15 +127,18 @@ class LaneRequests:
 
     def on_granted(self, reading: Reading, warnings: tuple[str, ...]) -> None:
         """Open the barrier, if the gate has one and the request is live."""
-        if self.has_barrier(reading.gate) and _GONE.isdisjoint(warnings):
+        if self._may_open(reading, warnings):
             self._decided.append((reading, warnings))
+
+    def _may_open(self, reading: Reading, warnings: tuple[str, ...]) -> bool:
+        return self.has_barrier(reading.gate) and _GONE.isdisjoint(warnings)
 
     def on_outcome(self, handle: int, outcome: Outcome, *, is_repeated: bool = False) -> None:
         """Note the decision on a request, whose response may still wait for the disk.
         ``is_repeated``: its id had an effect before, even if the response does not say so."""
         client = self._clients.get(handle)
         if client is not None and (granted := _granted(outcome)) is not None:
-            client.is_decided = self.has_barrier(client.reading.gate)
+            client.is_decided = self._may_open(client.reading, granted.warnings)
             client.is_retried_here = is_repeated and WARNING_REPEATED not in granted.warnings
             repeated = (WARNING_REPEATED,) if is_repeated else ()
             self.on_granted(client.reading, granted.warnings + repeated)

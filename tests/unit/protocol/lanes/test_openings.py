@@ -591,3 +591,15 @@ def test_in_the_mode_strong_the_pulse_follows_the_quorum() -> None:
     b.answer_consults()
     assert barrier_of(b, handle) == b.ask(EXIT, Exit).barrier == "opened"
     assert relay.commands == [Command("a", 0)] * 2
+
+
+def test_the_response_of_a_member_opens_although_this_node_found_the_message_superseded() -> None:
+    relay, (a, _) = lane("a", "b")
+    relay.stage.holds = (Delta, PullReply)
+    a.submit(Track("KA1", 1, b"2" * 16, passage=Passage(b"p" * 16, 2)))
+    a.commits = False
+    handle = a.submit(RecordExit("KA1", 1, ID, passage=Passage(b"p" * 16, 1)))
+    relay.stage.pass_ms(3_000)
+    assert "superseded" not in a.answer(handle).warnings
+    assert barrier_of(a, handle) == "opened"
+    assert len(relay.commands) == 1
