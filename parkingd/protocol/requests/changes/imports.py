@@ -22,6 +22,7 @@ from parkingd.core.events.records import (
     SINCE,
     Stay,
     is_of_removal,
+    stay_cause,
     time_of,
 )
 from parkingd.core.plates.normalization import is_unreadable, unreadable_key
@@ -274,7 +275,7 @@ class Importer:
         at = backdated_time(row.since_ms, physical_ms)
         if at is not None and stays.latest_mark_time(plate) >= at:
             return _LEFT
-        if (earlier := self._earlier_entry(row, plate, at)) is not None:
+        if (earlier := self._earlier_entry(row, plate, at, physical_ms)) is not None:
             return earlier
         is_future = row.since_ms is not None and row.since_ms > physical_ms + AHEAD_MS_MAX
         since_ms = row.since_ms or 0
@@ -304,10 +305,12 @@ class Importer:
             replica.intended_times_ms[event.origin, event.seq] = row.since_ms
         return None
 
-    def _earlier_entry(self, row: ImportRow, plate: str, at: HybridTime | None) -> _Skipped | None:
+    def _earlier_entry(
+        self, row: ImportRow, plate: str, at: HybridTime | None, physical_ms: int
+    ) -> _Skipped | None:
         """Why this entry adds nothing to an entry that is known; None if it begins a stay."""
         state = self._shared.replica.state
-        inside = state.stays.visible(plate)
+        inside = self._inside(plate, physical_ms)
         earlier_rows = requests_of(state.stays, inside)
         if any(row.request == successor_request(row.plate, row.gate, it) for it in earlier_rows):
             return None
@@ -351,7 +354,7 @@ class Importer:
         at = backdated_time(row.left_ms, physical_ms, is_exit=True)
         is_future = row.left_ms > physical_ms + AHEAD_MS_MAX
         if is_future:
-            at = self._before_readings(plate)
+            at = self._before_readings(plate, physical_ms)
             if at is None and self._has_left_since(plate, row.left_ms, physical_ms):
                 return _LEFT
         is_doubtful = row.left_ms >= self._doubtful_ms
@@ -419,9 +422,22 @@ class Importer:
     # An import describes the past. So a row with a future timestamp means that this node's clock is
     # behind, and that the local readings happened after that row.
 
-    def _before_readings(self, plate: str) -> HybridTime | None:
+    def _inside(self, plate: str, physical_ms: int) -> tuple[Stay, ...]:
+        """The visible stays, or else those that only a future exit hides until clock repair."""
+        stays = self._shared.replica.state.stays
+        latest = hybrid.from_ms(physical_ms + AHEAD_MS_MAX)
+        if (visible := stays.visible(plate)) or stays.latest_mark_time(plate) <= latest:
+            return visible
+        left = max((it for it in map(time_of, stays.marks_of(plate)) if it <= latest), default=0)
+        return tuple(
+            it
+            for it in stays.stays_of(plate)
+            if left < time_of(it) <= latest and not stays.is_settled(stay_cause(it))
+        )
+
+    def _before_readings(self, plate: str, physical_ms: int) -> HybridTime | None:
         """The time for an exit with a future timestamp: before the local readings; None: now."""
-        stays = self._shared.replica.state.stays.visible(plate)
+        stays = self._inside(plate, physical_ms)
         read = [time_of(stay) for stay in stays if not is_imported(stay)]
         return min(read) - 1 if read else None
 

@@ -73,3 +73,31 @@ def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) 
     stage.pass_ms(15_000)
     assert len(a.shown("KA1")) == 1
     assert since_ms(a, "KA1") == came_ms + 20_000
+
+
+@pytest.mark.parametrize("kind", ["imported entry", "imported exit", "imported visit"])
+def test_an_import_spares_a_late_entry_that_a_slow_cluster_time_hides(kind: str) -> None:
+    """The last exit of the car has the right time, which lies in the future for both nodes."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.track("KA1")
+    stage.pass_ms(1_000)
+    a.exit("KA1")
+    stage.pass_ms(40_000)
+    b.skew_ms = -HOUR_MS
+    b.stop()
+    a.start(knows=["b"])
+    a.skew_ms = -HOUR_MS
+    b.start(knows=["a"])
+    stage.pass_ms(4_000)
+    b.stop()
+    came_ms = wall_ms(stage) - 2_000
+    a.submit(Track("KA1", 1, b"1" * 16, asked_ms=stage.mono_ms - 2_000))
+    assert a.node.state.stays.stays_of("KA1")
+    assert not a.shown("KA1")
+    a.submit(backdated(kind, came_ms - 15_000))
+    a.skew_ms = b.skew_ms = 0
+    b.start(knows=["a"])
+    stage.pass_ms(15_000)
+    assert len(a.shown("KA1")) == 1
+    assert abs(since_ms(a, "KA1") - came_ms) < 1_000
