@@ -71,6 +71,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
 from parkingd.protocol.lines import (
     AFTER,
+    AHEAD,
     COUNT,
     DENIAL_SUMMARY,
     LOCAL,
@@ -306,7 +307,7 @@ class Journal:
             if extra is not None and extra[EXTRA_RAW] is not None:
                 detail += _text(extra[EXTRA_RAW], plate)
             if (at_ms := time >> COUNTER_BITS) > latest_ms:
-                at_ms = wall_ms
+                at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
             number += 1
             what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
             add(new(Occurrence, what))
@@ -344,14 +345,14 @@ class Journal:
             )
             detail += (("by", by),) if by else ()
             reason = body.reason or None if isinstance(body, _EVENTS_WITH_REASON) else None
-        if at_ms > latest_ms:
-            at_ms = wall_ms
         state = self._replica.state
         if state.stays.erased:
             plate = _unless_erased(plate)
             detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
         if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
             detail += _text(body.raw, plate)
+        if at_ms > latest_ms:
+            at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
         name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
         return tuple.__new__(Occurrence, what)

@@ -55,6 +55,8 @@ FREE_TEXT_REASON_TYPES: Final = frozenset({"removed", "listed", "unlisted"})
 
 MOVED: Final = "moved_ms"
 """The detail key that holds the correction applied to a line's time, in milliseconds."""
+AHEAD: Final = "ahead_ms"
+"""The detail key of a line that got its arrival time: how far its event was ahead of that time."""
 
 
 class MovedLines(NamedTuple):

@@ -33,6 +33,7 @@ from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.lines import (
+    AHEAD,
     MOVED,
     SECOND_PLATES,
     ErasedLines,
@@ -315,5 +316,7 @@ def line_document(line: Occurrence) -> Document:
             item["dot"] = dot_document((replica, event))
     if request is not None:
         item["request"] = request.hex()
-    item.update((key, value) for key, value in detail if value is not None and key != MOVED)
+    item.update(
+        (key, value) for key, value in detail if value is not None and key not in (MOVED, AHEAD)
+    )
     return item

@@ -11,7 +11,7 @@ from parkingd.adapters.storage.counter import Steps
 from parkingd.adapters.storage.shared_lines import IS_REPEAT, NUMBER, occurrence_of, select
 from parkingd.protocol.api.event_types import RECOUNTED
 from parkingd.protocol.journal import MORE
-from parkingd.protocol.lines import MOVED, Occurrence
+from parkingd.protocol.lines import AHEAD, MOVED, Occurrence
 from parkingd.protocol.past.values import PastSlice, ReadPast
 from parkingd.protocol.past.verdicts import JUDGED_TYPES, Line, stored_verdict
 
@@ -20,7 +20,7 @@ FOUND_MAX: Final = 500
 """Lines that one step scans, and that it returns: each about 4 ms."""
 
 _KEY: Final = ("at_ms", "replica", NUMBER)
-_HIDDEN: Final = (MOVED, *journal_table.INTERNAL_DETAILS)
+_HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
 
 
 def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlice]:

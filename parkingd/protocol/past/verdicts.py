@@ -21,7 +21,7 @@ from parkingd.core.plates.normalization import without_region
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.journal import MORE
-from parkingd.protocol.lines import AFTER, MOVED, WAS
+from parkingd.protocol.lines import AFTER, AHEAD, MOVED, WAS
 
 VERDICT: Final = "verdict"
 """The detail key of a stored verdict."""
@@ -287,7 +287,8 @@ def distant_repeats(lines: Iterable[Line]) -> list[Line]:
 
 
 def _original_order(line: Line) -> tuple[int, ...]:
-    return order(line._replace(at_ms=line.at_ms - line.integer(MOVED)))
+    """The order by the time that the origin first gave, which is the same on every node."""
+    return order(line._replace(at_ms=line.at_ms - line.integer(MOVED) + line.integer(AHEAD)))
 
 
 def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:

@@ -18,7 +18,7 @@ from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import ErasedLines, LineFilter, MovedLines, Occurrence
+from parkingd.protocol.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED
 from parkingd.protocol.past.values import (
     Part,
@@ -198,6 +198,25 @@ def test_a_distant_retry_counts_once_if_its_time_of_arrival_precedes_the_other_r
         pull(history, other)
         pull(other, history)
     assert totals(history) == totals(other) == [101, 100, 0]
+
+
+@pytest.mark.parametrize("plate", ["AB1234", "AB1284"])
+def test_a_retry_counts_once_if_a_slow_node_has_dated_it_by_its_arrival(plate: str) -> None:
+    """One node first gets the retry from its origin, and another from the slow node."""
+    first = line(DAY_MS, "entered", "AB1234", 1, 7)
+    retry = line(DAY_MS + 900, "entered", plate, 2, 7)
+    ahead_ms = 4 * QUARTER_MS
+    slow = history_of(retry._replace(at_ms=retry.at_ms - ahead_ms, detail=((AHEAD, ahead_ms),)))
+    origin = history_of(retry)
+    for history in origin, slow:
+        write(history, *(it._replace(plate=plate) for it in visits_from(DAY_MS - 2 * QUARTER_MS)))
+    pull(origin, slow)
+    for history in origin, slow:
+        pull(history, history_of(first))
+    for _ in range(2):
+        pull(origin, slow)
+        pull(slow, origin)
+    assert totals(origin) == totals(slow) == [101, 100, 0]
 
 
 def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from parkingd.adapters.storage.journal import line_document
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -16,6 +17,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.journal import count_change
+from parkingd.protocol.lines import AHEAD
 from parkingd.protocol.requests.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.wire.messages import Delta
 from tests.unit.scripted import Box, Stage
@@ -111,6 +113,8 @@ def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
     assert line.at_ms <= a.now.wall_ms
     (own,) = b.lines("entered")
     assert own.at_ms > a.now.wall_ms + 39 * DAY_MS
+    assert line.at_ms + dict(line.detail)[AHEAD] == own.at_ms
+    assert line_document(line).keys() == line_document(own).keys()
 
 
 def test_a_node_that_follows_one_slow_clock_does_not_date_right_events_by_it() -> None:
