@@ -19,7 +19,6 @@ from parkingd.core.cars.stays import (
 )
 from parkingd.core.events.kinds import (
     MATCHED_NONE,
-    Event,
     Removal,
 )
 from parkingd.core.events.records import (
@@ -36,6 +35,7 @@ from parkingd.core.plates.normalization import is_unreadable, unreadable_key
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     HYBRID_MAX,
+    Dot,
     HybridTime,
     Now,
     dot_cause,
@@ -182,7 +182,7 @@ class Recording:
             spared=doubtful,
         )
         self._late_readings.order(event, doubtful, now, is_time_given=command.time_ms is not None)
-        self._note_time_source(command, event, physical_ms, at)
+        self._note_time_source(command, (event.origin, event.seq), at, now)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
         marks = () if at is None else replica.state.stays.marks_of(plate)
         if at is not None and any(at <= time_of(mark) <= plausible for mark in marks):
@@ -229,6 +229,8 @@ class Recording:
         self._note_reading(command, stay[PLATE] if stay and is_kept else plate, now)
         if stay is not None:
             dot, said = self._waiting_cars.read_again(stay, plate, command.plate, request, now, at)
+            if is_kept and dot != dot_of(stay):
+                self._note_time_source(command, dot, at, now)
             return Entry(plate, gate, dot, stay_since_ms(stay), said)
         if at is None or command.time_ms is None:
             return None
@@ -272,7 +274,7 @@ class Recording:
             spared=doubtful,
         )
         self._late_readings.order(event, doubtful, now)
-        self._note_time_source(command, event, physical_ms, at)
+        self._note_time_source(command, (event.origin, event.seq), at, now)
         warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
         if alike is not None and alike[MATCHED] == MATCHED_NONE:  # The first reading was wrong.
             self._waiting_cars.withdraw(alike, now)
@@ -318,6 +320,8 @@ class Recording:
         is_late = command.time_ms is None and reread_ms and self._is_dated(command, now)
         if latest is not None:
             dot = self._rereads.left_again(latest, command.request, now, at)
+            if dot != dot_of(latest):
+                self._note_time_source(command, dot, at, now)
         elif is_late and (latest := _exit_of_stay_at(stays, plate, at, plausible)) is not None:
             self._rereads.record_request_id(plate, command.request, now, came=False)
             dot = dot_of(latest)
@@ -421,14 +425,13 @@ class Recording:
         return ()
 
     def _note_time_source(
-        self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None
+        self, command: Track | RecordExit, dot: Dot, at: HybridTime | None, now: Now
     ) -> None:
         """Note the source of the event's timestamp, for restamping after a clock correction. Until
         then, a timestamp that is ahead of the clock counts as now."""
-        dot = event.origin, event.seq
         if command.time_ms is None and at is not None:
             self._shared.clock_offsets.note_delayed(dot)
-        elif command.time_ms is not None and command.time_ms > physical_ms:
+        elif command.time_ms is not None and command.time_ms > self._shared.event_time_ms(now):
             self._shared.replica.intended_times_ms[dot] = command.time_ms
 
     def _is_gate(self, gate: int) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import Correct, RecordExit, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.clock.repair.late_readings import WAIT_MS_MAX
@@ -254,3 +255,22 @@ def test_a_clock_step_that_restamps_nothing_does_not_reorder_a_postponed_reading
     stage.pass_ms(WAIT_MS_MAX + 1_000)
     expected = {came} if is_entry_later else {late.dot} if kind is Track else set()
     assert a.shown("KA1") == b.shown("KA1") == expected
+
+
+@pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
+def test_a_late_second_reading_from_before_a_wrong_clock_step_is_restamped(
+    kind: type[RecordExit | Track], outcome: type
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.ask(kind("KA1", 1, None), outcome)
+    stage.pass_ms(1_000)
+    read_ms, asked_ms = wall_ms(stage), stage.mono_ms
+    stage.pass_ms(10_000)
+    a.skew_ms = b.skew_ms = -HOUR_MS
+    stage.pass_ms(4_500)
+    assert "read_again" in a.ask(kind("KA1", 1, REQUEST, asked_ms=asked_ms), outcome).warnings
+    a.skew_ms = b.skew_ms = 0
+    stage.pass_ms(15_000)
+    left_ms = physical_ms(b.node.state.stays.latest_mark_time("KA1"))
+    assert abs((left_ms or since_ms(b, "KA1")) - read_ms) < 100
