@@ -7,6 +7,8 @@ and with what physically happened (P3, P4).
 
 from __future__ import annotations
 
+from collections import defaultdict
+from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from parkingd.core.cars.stays import stay_since_ms
@@ -239,7 +241,7 @@ class FinalChecker:
         # Another node may have taken the same request for a second reading, and restamped the stay.
         restamped = self.history.by_cause.get(restamp_cause(last.request), ())
         expected.update(self._cause((it.origin, it.seq)) for it in restamped)
-        expected.update(self._corrected_by(last.request))
+        expected.update(map(self._cause, self._corrections[last.request]))
         if expected.isdisjoint(causes):
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
         if self.cluster.options.boot_errors_ms:
@@ -254,22 +256,24 @@ class FinalChecker:
         elif clean and len(causes) != 1:
             raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
 
-    def _corrected_by(self, request: bytes) -> list[bytes]:
-        """The causes of the stays that got their plate from this request, as a second reading."""
-        events = self.history.events
-        following = (
-            events.get((it.origin, it.seq + 1))
-            for it in events.values()
-            if isinstance(it.body, Removal) and it.body.request == request
-        )
-        return [it.body.cause for it in following if it and isinstance(it.body, Correction)]
+    @cached_property
+    def _corrections(self) -> defaultdict[bytes | None, list[Dot]]:
+        """Request -> the stays that got their plate from it, as a second reading."""
+        events, corrections = self.history.events, defaultdict(list)
+        for (origin, seq), event in events.items():
+            before = events.get((origin, seq - 1))
+            is_reading = isinstance(event.body, Correction) and event.body.request is None
+            if is_reading and before and isinstance(before.body, Removal):
+                corrections[before.body.request].append((origin, seq))
+        return corrections
 
     def _admissions(self, event: GateEvent) -> list[Dot]:
-        """The entries that were first recorded for this request. An entry that is recovered from a
+        """The stays that were first recorded for this request. An entry that is recovered from a
         clone or in a repair keeps its time, and is the same admission."""
         first = {it.time: it for it in reversed(self.history.by_cause.get(event.request, ()))}
         dots = [(stay.origin, stay.seq) for stay in first.values()]
-        return [dot for dot in dots if not self._is_replacement(dot)]
+        entries = [dot for dot in dots if not self._is_replacement(dot)]
+        return entries + self._corrections[event.request]
 
     def _check_no_late_admission(self, car: Car) -> None:
         """No record of a car begins after its driver has given up."""
