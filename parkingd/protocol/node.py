@@ -71,7 +71,7 @@ from parkingd.protocol.facts import (
 )
 from parkingd.protocol.late_requests import IsLate, LateRequests
 from parkingd.protocol.members import LEFT, Member
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.outbox import NOTHING
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.requests.delegated_forms import LaneCommand
@@ -455,6 +455,8 @@ class Node:
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
         self._failure_detector.heard_unknown_node(sender, now)
+        if isinstance(message, Pull) and not self._own_id.is_sure:  # The disk may be rolled back.
+            self._own_id.on_context(sender.name, from_wire(message.context))
         host = sender.link.host if isinstance(sender.link, Route) else None
         is_elsewhere = known is not None and host not in (None, known.address.host)
         if known is not None and not is_elsewhere:

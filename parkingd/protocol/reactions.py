@@ -43,9 +43,10 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """See `PeeringListener`."""
-        self._parts.own_id.on_context(sender.name, from_wire(hello.context), hello.last_announced)
+        theirs = from_wire(hello.context)
+        self._parts.own_id.on_context(sender.name, theirs, hello.last_announced)
         if hello.answer or hello.dials_out_only:  # Such a node gets no hello to reply to.
-            self._parts.own_id.on_admitted(sender.name, is_id_shared=hello.is_id_shared)
+            self._parts.own_id.on_admitted(sender.name, theirs, is_id_shared=hello.is_id_shared)
         if not self._parts.shared.is_strong:
             self._parts.lot_merge.on_hello(sender, hello, now)
         self._parts.access.confirmation.on_hello(sender, hello, now)

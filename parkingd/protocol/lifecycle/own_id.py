@@ -11,6 +11,8 @@ So each hello also carries the last event that its receiver has announced to its
 
 Only a hello reply confirms the id, because a member replies to one process of a name at a time. If
 the member last knew the id on another machine that may still run, the node takes a new id too.
+A member without any event of the id cannot confirm it. It may have lost its disk, after it had
+passed later events on to a member that this disk does not know.
 
 A disk that names no member may have been copied before members joined. Its node first waits for the
 nodes that discovery finds, for at most `amnesia_check_ms`. If none of them objects, the node keeps
@@ -91,10 +93,13 @@ class OwnId:
         """Whether this member has yet to confirm the id."""
         return member in self._unconfirmed and self._given_up is None
 
-    def on_admitted(self, member: str, *, is_id_shared: bool) -> None:
+    def on_admitted(self, member: str, theirs: CausalContext, *, is_id_shared: bool) -> None:
         """Handle a hello reply from this member, after `on_context`."""
         if is_id_shared and self.awaits(member):
             self.give_up(MOVED)
+        replica = self._shared.replica
+        if self.awaits(member) and replica.own_seq and not theirs.highest(replica.id):
+            self.give_up(UNCONFIRMED)
         self._unconfirmed.discard(member)
         self._shared.replica.is_id_old = bool(self._unconfirmed)
 

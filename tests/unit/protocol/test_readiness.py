@@ -9,7 +9,7 @@ from parkingd.protocol.api.outcomes import Decision, Entry
 from parkingd.protocol.facts import StorageFailed
 from parkingd.protocol.lifecycle.own_id import SUPERSEDED
 from parkingd.protocol.readiness import FIRST_EXCHANGE_TIMEOUT_MS
-from parkingd.protocol.wire.messages import PullReply
+from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import wait_until
 
@@ -137,3 +137,41 @@ def test_a_clone_that_gets_its_own_id_late_claims_only_the_gates_of_a_dead_origi
     stage.pass_ms(2_300)
     assert b.has_logged("replica_renewed")
     assert b.has_logged("gate_claimed") is not is_owner_alive
+
+
+def rolled_back_before_a_join(stage: Stage) -> tuple[Box, Box, Box]:
+    """Node a is stopped, and its disk knows only b. Only c holds its last event."""
+    a, b = stage.found("a", "b", gates=1)
+    image = a.disk.snapshot()
+    c = stage.box("c", 3, gates=1)
+    stage.partition("b")
+    c.start(knows=["a"])
+    stage.pass_ms(4_000)
+    assert {a.track("KA1")} == c.shown("KA1")
+    stage.pass_ms(11_000)
+    a.stop()
+    a.disk.restore(image, noticed=False)
+    stage.heal()
+    stage.partition("c")
+    return a, b, c
+
+
+def test_a_member_with_a_new_disk_cannot_confirm_a_replica_id(stage: Stage) -> None:
+    a, b, _ = rolled_back_before_a_join(stage)
+    before = a.replica
+    b.stop(keep=False)
+    b.start(has_peers=True)
+    a.start(knows=["b"])
+    stage.pass_ms(3_000)
+    assert a.replica != before
+
+
+def test_a_pull_from_an_unknown_member_reveals_a_rolled_back_disk(stage: Stage) -> None:
+    a, b, c = rolled_back_before_a_join(stage)
+    before = a.replica
+    b.pause()
+    a.start(knows=["b"])
+    a.receive(c.sender(c.route), c.has_sent(Pull)[-1])
+    b.wake(sockets_first=True)
+    stage.pass_ms(1_000)
+    assert a.replica != before
