@@ -24,6 +24,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import (
     EFFECT_PLATE,
     MATCHED,
+    ORIGIN,
     PLATE,
     SINCE,
     Mark,
@@ -225,6 +226,8 @@ class Recording:
         """If this reading duplicates an earlier entry, the response of that entry."""
         gate, request, read = command.gate, command.request, self._read_at(command, at, now)
         stay = self._waiting_cars.entry(plate, gate, read)
+        if self._may_be_later_visit(stay, at, now):
+            stay = None
         is_kept = stay is not None and not self._waiting_cars.is_better(plate, stay, now)
         self._note_reading(command, stay[PLATE] if stay and is_kept else plate, now)
         if stay is not None:
@@ -312,6 +315,8 @@ class Recording:
         read = self._read_at(command, at, now)
         if not self._rereads.is_duplicate(latest, command.gate, read, came=False):
             latest = alike
+        if self._may_be_later_visit(latest, at, now):
+            latest = None
         is_inside = any(is_before(stay, at, plausible) for stay in stays.visible(plate))
         self._note_reading(command, plate if is_inside or not latest else latest[PLATE], now)
         if is_inside:
@@ -341,6 +346,19 @@ class Recording:
         came, read_ms = isinstance(command, Track), now.mono_ms - late_ms
         note = partial(self._rereads.note, plate, command.gate, read_ms, came=came)
         self._shared.replies.when_decided(note)
+
+    def _may_be_later_visit(
+        self, known: Stay | Mark | None, at: HybridTime | None, now: Now
+    ) -> bool:
+        """Whether the fast clock of another node may have stamped this record after a backdated
+        reading. As a second reading, that would move the record into an earlier visit."""
+        shared = self._shared
+        return (
+            known is not None
+            and at is not None
+            and time_of(known) > latest_plausible_time(shared, now)
+            and shared.replica.state.metadata.name_of(known[ORIGIN]) != shared.settings.name
+        )
 
     def _read_at(self, command: Track | RecordExit, at: HybridTime | None, now: Now) -> Now:
         """When the car was read."""

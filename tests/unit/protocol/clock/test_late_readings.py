@@ -274,3 +274,27 @@ def test_a_late_second_reading_from_before_a_wrong_clock_step_is_restamped(
     stage.pass_ms(15_000)
     left_ms = physical_ms(b.node.state.stays.latest_mark_time("KA1"))
     assert abs((left_ms or since_ms(b, "KA1")) - read_ms) < 100
+
+
+@pytest.mark.parametrize("enters", [True, False])
+def test_a_late_second_reading_does_not_backdate_the_future_record_of_a_later_visit(
+    enters: bool,
+) -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    same, opposite = (Track, RecordExit) if enters else (RecordExit, Track)
+    a.submit(same("KA1", 1, b"1" * 16))
+    asked_ms = stage.mono_ms + 1_000
+    stage.partition("c")
+    reboot_apart(stage, b, HOUR_MS)
+    c.submit(opposite("KA1", 1, b"2" * 16))
+    stage.pass_ms(6_000)
+    later = (b.track if enters else b.exit)("KA1", b"3" * 16)
+    stage.heal()
+    stage.partition("c")
+    wait_until(stage, lambda: has_received(a, later))
+    a.submit(same("KA1", 1, REQUEST, asked_ms=asked_ms))
+    b.skew_ms = 0
+    heal_and_sync(stage)
+    stage.pass_ms(10_000)
+    assert len(a.shown("KA1")) == len(c.shown("KA1")) == enters
