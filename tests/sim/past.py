@@ -18,6 +18,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.clock.source.offsets import REPAIR_DELAY_MS
+from parkingd.protocol.clock.source.selection import STARTED_TOGETHER_MS
 from parkingd.protocol.effects import PastJob, Persist
 from parkingd.protocol.facts import PastDone
 from parkingd.protocol.lines import LineFilter, Occurrence
@@ -143,7 +144,9 @@ class PastChecker:
         assert machine.node is not None
         if not machine.node._shared.clock.is_agreed:
             # Among clocks that all differ, the longest uptime wins. So any restart may change the
-            # cluster time and move lines to other quarters. Let that happen with the old disk.
+            # cluster time and move lines to other quarters. Let that happen with the old disk,
+            # and so late that the node does not count as started together with another.
+            cluster.run(cluster.time_ms + 2 * STARTED_TOGETHER_MS)
             cluster.kill(machine, keep=True, torn=False)
             cluster.start(machine)
             cluster.run(cluster.time_ms + REPAIR_DELAY_MS)
