@@ -55,6 +55,10 @@ STALL_MS: Final = 4_000
 busy disk at the sender is mistaken for a network fault. Double: an operator who adds a node checks
 `status` before the warning appears."""
 
+REPEAT_MS: Final = 250
+"""A request is repeated at this interval until its header arrives. The sender ignores duplicates.
+Double: gates wait longer for an owner when a request is lost."""
+
 RETRY_STEP_MS: Final = 100
 RETRY_MS_MAX: Final = 500
 """The time between two requests grows by one step with each failed transfer after the first, up to
@@ -82,8 +86,9 @@ class Receiving:
     """A snapshot that this node has requested and is receiving."""
 
     member: str
-    nonce: int
+    request: SnapshotRequest
     requested_ms: int
+    repeat_ms: int
     deadline_ms: int
     repair: Repair | None
     streams: bool = False
@@ -152,16 +157,18 @@ class Snapshots:
             return  # What the repair drops must be recorded again in the same transaction.
         if replica.own_seq and replica.durable_seq == 0:
             return  # The join event must be on disk before another node may see it.
-        nonce = shared.next_nonce()
-        deadline_ms = now.mono_ms + shared.settings.snapshot_header_ms
-        self.receiving = Receiving(member.name, nonce, now.mono_ms, deadline_ms, repair)
         first = replica.log.floor(replica.id) + 1
         for run in replica.own_runs(first, replica.durable_seq)[:1]:
             shared.outbox.send(member.link, Delta((run,)))
         # Version 0.1.0 refuses a receiver whose join event it does not know. If the receiver
         # already has records, that event may have been trimmed from all logs long ago.
         join_seq = min(1, replica.durable_seq) if replica.is_empty else 0
-        shared.outbox.send(member.link, SnapshotRequest(nonce, shared.lot, join_seq))
+        request = SnapshotRequest(shared.next_nonce(), shared.lot, join_seq)
+        deadline_ms = now.mono_ms + shared.settings.snapshot_header_ms
+        self.receiving = Receiving(
+            member.name, request, now.mono_ms, now.mono_ms + REPEAT_MS, deadline_ms, repair
+        )
+        shared.outbox.send(member.link, request)
         shared.outbox.notice(Level.INFO, "snapshot_asked", member=member.name, repair=bool(repair))
 
     def receive_header(self, sender: Sender, header: SnapshotHeader, now: Now) -> None:
@@ -190,7 +197,7 @@ class Snapshots:
     def receive_chunk(self, sender: Sender, chunk: SnapshotChunk, now: Now) -> None:
         """Apply a chunk if the snapshot is streamed, otherwise stage it."""
         receiving = self._current(sender, chunk.nonce, now)
-        if receiving is None or receiving.slices is not None:
+        if receiving is None or receiving.slices is not None or chunk.index < receiving.taken:
             return
         if receiving.header is None:
             self._abort("the header is missing", now)
@@ -239,7 +246,7 @@ class Snapshots:
 
     def _current(self, sender: Sender, nonce: int, now: Now) -> Receiving | None:
         receiving = self.receiving
-        if receiving is None or receiving.nonce != nonce or receiving.member != sender.name:
+        if receiving is None or receiving.request.nonce != nonce or receiving.member != sender.name:
             return None
         if receiving.header is not None:
             receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
@@ -418,6 +425,9 @@ class Snapshots:
         if gone or now.mono_ms >= receiving.deadline_ms:
             began = gone or receiving.header is not None
             self._abort("the sender stopped responding" if began else "no header arrived", now)
+        elif member is not None and receiving.header is None and now.mono_ms >= receiving.repeat_ms:
+            receiving.repeat_ms = now.mono_ms + REPEAT_MS
+            self._shared.outbox.send(member.link, receiving.request)
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do."""
@@ -425,4 +435,6 @@ class Snapshots:
         if receiving is None:
             return due_ms
         own_ms = now_ms if receiving.slices is not None else receiving.deadline_ms
+        if receiving.header is None:
+            own_ms = min(own_ms, receiving.repeat_ms)
         return own_ms if due_ms is None else min(own_ms, due_ms)

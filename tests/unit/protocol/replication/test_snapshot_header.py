@@ -123,7 +123,7 @@ def test_transfers_that_keep_failing_are_retried_with_backoff() -> None:
 def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     stage, a, c = a_joiner()
     stage.pass_ms(HEADER_MS - 200)
-    assert len(c.has_sent(SnapshotRequest)) == 1
+    assert len({it.nonce for it in c.has_sent(SnapshotRequest)}) == 1
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_dropped"] == 0
@@ -139,4 +139,25 @@ def test_the_chunks_have_a_longer_timeout_than_the_header() -> None:
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_joined"] == 1
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_lost_request_is_repeated_before_the_timeout(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    stage, joined = a.stage, b.node.counters["snapshots_joined"]
+    stage.partition_one_way(b, a)
+    b.node._snapshots.request(b.node._shared.members.get("a"), b.now)
+    b.tick()
+    stage.heal()
+    stage.pass_ms(HEADER_MS // 2)
+    assert b.node.counters["snapshots_joined"] == joined + 1
+
+
+def test_a_duplicate_chunk_does_not_abort_the_transfer() -> None:
+    stage, a, c = a_joiner(cars=10)
+    stage.deliver(header(stage))
+    stage.deliver(stage.waiting(SnapshotChunk)[0], keep=True)
+    stage.release()
+    stage.pass_ms(SLACK_MS)
+    assert c.node.counters["snapshots_dropped"] == 0
     assert c.node.state.root() == a.node.state.root()
