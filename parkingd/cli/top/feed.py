@@ -85,8 +85,6 @@ LONGEST: Final = 100
 
 STOP_WAIT_S: Final = 2.0
 
-"""The code with which a daemon answers a verb that it does not know."""
-
 
 def read_moment() -> Moment:
     """The current time on both clocks."""

@@ -69,7 +69,7 @@ class ScriptedDaemon(StandIn):
         if args.get("wait") and not items:
             return None
         missed = 0
-        if items and "types" not in args:  # Only one of the two readers gets the gap.
+        if items and "limit" not in args:  # Only the reader that follows the journal gets the gap.
             missed, self._missed = self._missed, 0
         body = {"items": items, "next": self._last, "last": self._last, "missed": missed}
         return body | {"journal": self.journal}
