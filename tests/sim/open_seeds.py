@@ -21,6 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(760560, (), "98e11a64", "P9: n0 records 5dedbf6f again although it holds 7097.22"),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

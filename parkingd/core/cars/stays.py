@@ -55,6 +55,7 @@ from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED
 from parkingd.core.events.records import (
     CAUSE,
     CAUSES,
+    EFFECT_PLATE,
     EFFECT_TIME,
     EXTRA,
     EXTRA_FLAGS,
@@ -73,6 +74,7 @@ from parkingd.core.events.records import (
     StayExtra,
     dot_of,
     is_of_removal,
+    marked_at,
     stay_cause,
     thinned,
 )
@@ -95,7 +97,7 @@ VERB_REREAD: Final = 7
 
 
 FORGOTTEN_MAX: Final = 10_000
-"""The number of requests that one call of `forget_requests` expires, which takes 2 ms."""
+"""The number of requests that one call of `forget_requests` expires, in a few milliseconds."""
 
 FUTURE_MOVED_MAX: Final = 100
 """The number of future-dated requests that one call of `forget_requests` moves to the back."""
@@ -388,6 +390,16 @@ class Stays(StayTable):
             self.requests[request] = effect
             self.unsaved.requests.append((request, effect))
 
+    def retention_start(self, request: bytes, effect: RequestEffect) -> HybridTime:
+        """The time from which the age of a request is measured. For an entry, that is the end of
+        its stay: the entry may have the time of a slow clock, which is no longer repaired then."""
+        time = effect[EFFECT_TIME]
+        if request in self._closed or request in self._removed:
+            for mark in self.marks_of(effect[EFFECT_PLATE]):
+                if request in mark[CAUSES]:
+                    time = max(time, marked_at(mark))
+        return time
+
     def forget_requests(self, before: HybridTime, latest: HybridTime = HYBRID_MAX) -> None:
         """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call.
 
@@ -398,9 +410,10 @@ class Stays(StayTable):
         ahead: list[bytes] = []
         old: list[bytes] = []
         for request, effect in islice(requests.items(), FORGOTTEN_MAX):
-            if effect[EFFECT_TIME] > latest and len(ahead) < FUTURE_MOVED_MAX:
+            time = self.retention_start(request, effect)
+            if time > latest and len(ahead) < FUTURE_MOVED_MAX:
                 ahead.append(request)
-            elif effect[EFFECT_TIME] >= before:
+            elif time >= before:
                 break
             else:
                 old.append(request)

@@ -25,7 +25,7 @@ from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
-from parkingd.core.events.records import EFFECT_TIME, ORIGIN, PLATE, SEQ, TIME, Record, Stay
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.registers import ACTION
@@ -201,7 +201,7 @@ class Replica:
         requests = (request for request, _ in stored.requests)
         # Requests expire from the front, and the disk returns them in the order of their ids.
         by_id = zip(requests, effects, strict=True)
-        state.stays.requests.update(sorted(by_id, key=lambda it: it[1][EFFECT_TIME]))
+        state.stays.requests.update(sorted(by_id, key=lambda it: state.stays.retention_start(*it)))
         # A node whose clock was behind erased only up to its own time.
         erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])

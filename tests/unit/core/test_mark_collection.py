@@ -7,12 +7,18 @@ errors, so each is written down here.
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.core.cars.mark_collection import hidden_by
 from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
-from parkingd.core.events.kinds import Removal
+from parkingd.core.events.kinds import Enter, Event, Exit, Removal
 from parkingd.core.events.records import Record
 from parkingd.core.lot.roster import Roster
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms
 from tests.unit.sites import Site, dot, dots, sites
+
+REQUEST = b"r" * 16
 
 
 def kept(site: Site) -> list[Record]:
@@ -191,3 +197,18 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
         stays.forget_requests(last, latest=last)
     assert list(stays.requests) == [ids[-1], ahead]
     assert stays.unsaved.expired == ids[:-1]
+
+
+@pytest.mark.parametrize(
+    "end",
+    [Exit("KA1", 1, None, ((1, 1),), (REQUEST,)), Removal("KA1", None, ((1, 1),), (REQUEST,))],
+)
+def test_the_id_of_an_entry_expires_by_the_time_at_which_its_stay_ended(end) -> None:
+    """The entry may have the time of a slow clock, and no node restamps a stay that has ended."""
+    state, ended = LotState(), from_ms(10**9)
+    state.apply(Event(1, 1, from_ms(1), Enter("KA1", 1, REQUEST)))
+    state.apply(Event(2, 1, ended, end))
+    state.stays.forget_requests(ended)
+    assert state.stays.request_effect(REQUEST) is not None
+    state.stays.forget_requests(ended + 1)
+    assert state.stays.request_effect(REQUEST) is None
