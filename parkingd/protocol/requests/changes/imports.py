@@ -361,7 +361,8 @@ class Importer:
         if is_doubtful and not is_future:
             here = filter(self._shared.clock_offsets.of, stays.visible(plate))
             read = [time_of(stay) for stay in here if not is_imported(stay)]
-            at = min(read) - 1 if read else at
+            if read and (at is None or at >= min(read)):
+                at = min(read) - 1
         if effect is not None:
             return _KNOWN
         if at is not None and stays.latest_mark_time(plate) >= at:

@@ -234,6 +234,20 @@ def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
     assert abs(physical_ms(mark[TIME]) - row_ms) <= 1
 
 
+def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(stage: Stage) -> None:
+    """Directly before the reading, the exit would hide it after the smallest error of a repair."""
+    (a,) = stage.found("a", gates=1)
+    row_ms = a.now.wall_ms + 10_000
+    a.skew_ms = -21 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(30_000)
+    a.track("KA1")
+    assert import_rows(a, ImportRow(1, "KA1", 1, None, b"1" * 16, row_ms)) == (1, 0)
+    (mark,) = a.node.state.stays.marks_of("KA1")
+    assert physical_ms(mark[TIME]) == row_ms
+    assert a.shown("KA1")
+
+
 # --- operators ----------------------------------------------------------------------------
 
 
