@@ -10,7 +10,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.events.records import EFFECT_PLATE, EXTRA, EXTRA_RAW, PLATE
+from parkingd.core.cars.stays import VERB_REREAD
+from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
 from parkingd.core.plates.normalization import (
     UNREADABLE,
@@ -18,8 +19,9 @@ from parkingd.core.plates.normalization import (
     may_be_same_car,
     misread_key,
     normalise_plate,
+    without_region,
 )
-from parkingd.core.plates.similarity import EDIT_COST
+from parkingd.core.plates.similarity import EDIT_COST, folded, plate_distance
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import other_plates
@@ -55,11 +57,23 @@ def _was_ever_set(state: LotState) -> bool:
 
 
 def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: str) -> bool:
-    """Whether the stay of this request has this key, and keeps this other reading."""
-    stays = () if request is None else state.stays.stays_of_cause(request)
-    extras = (stay[EXTRA] for stay in stays if stay[PLATE] == key)
+    """Whether this request has recorded this reading under this other key. Only a stay keeps its
+    reading. Without a stay, the request may have had any reading that is like the key."""
+    if request is None or (effect := state.stays.request_effect(request)) is None:
+        return False
+    extras = [stay[EXTRA] for stay in state.stays.stays_of_cause(request) if stay[PLATE] == key]
+    if not extras and effect[EFFECT_PLATE] == key:
+        return bool(plate_distance(without_region(reading), without_region(key)))
     misread = (misread_key(extra[EXTRA_RAW] or key, key) for extra in extras if extra)
     return any(it is not None and may_be_same_car(it, reading) for it in misread)
+
+
+def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) -> bool:
+    """Whether this request was a second reading of a look-alike, which needs no list."""
+    effect = None if request is None else state.stays.request_effect(request)
+    if effect is None or effect[EFFECT_VERB] != VERB_REREAD:
+        return False
+    return folded(reading) == folded(effect[EFFECT_PLATE])
 
 
 def may_be_named(state: LotState, key: str) -> bool:
@@ -77,7 +91,10 @@ def near_match_warnings(
     reading = normalise_plate(text) or UNREADABLE
     if may_be_same_car(reading, key):
         return ()
-    is_counted = state.plate_list.same_text(key) or _was_counted_as(state, request, reading, key)
+    is_counted = state.plate_list.same_text(key) or (
+        _was_counted_as(state, request, reading, key)
+        and not _is_look_alike_reread(state, request, reading)
+    )
     return (other_plates.counted_as(reading, key),) if is_counted else ()
 
 

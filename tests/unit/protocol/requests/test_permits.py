@@ -173,6 +173,52 @@ def test_the_retry_of_a_near_match_keeps_its_plate_after_a_change(change: Comman
     assert a.ask(AskToEnter("XY9876", 1, bytes(16)), Failure).code == ErrorCode.REQUEST_REUSED
 
 
+@pytest.mark.parametrize("change", [UnlistPlate("AB1230"), ListPlate(ListRow(1, "AB1237"))])
+@pytest.mark.parametrize("kind", [AskToEnter, Track, RecordExit])
+@pytest.mark.parametrize("is_second_reading", [False, True])
+def test_the_retry_of_a_near_match_is_recognised_when_no_stay_keeps_its_reading(
+    change: Command, kind: type, is_second_reading: bool
+) -> None:
+    (a,) = lot_with("a", nearmatch="on", reread=30)
+    put(a, "AB1230")
+    if kind is RecordExit:
+        a.track("AB1230")
+    if is_second_reading:
+        a.submit(kind("AB1230", 1, b"1" * 16))
+    reading = kind("AB1237", 1, bytes(16))
+    first = a.answer(a.submit(reading))
+    a.exit("AB1230")
+    a.ask(change, Change)
+    retry = a.ask(reading, type(first))
+    assert (retry.plate, retry.warnings[0]) == ("AB1230", "repeated")
+    assert "AB1230" not in seen_by_a_lane(retry)
+    assert not a.node.state.inside
+    assert a.ask(kind("XY9876", 1, bytes(16)), Failure).code == ErrorCode.REQUEST_REUSED
+
+
+@pytest.mark.parametrize("text", ["AB1237", "AB123O"])
+@pytest.mark.parametrize("kind", [AskToEnter, Track, RecordExit])
+def test_the_retry_of_a_message_keeps_its_near_match_after_a_change(kind: type, text: str) -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    put(a, "AB1230")
+    if kind is RecordExit:
+        a.track("AB1230")
+    message = kind(text, 1, b"1" * 16, passage=Passage(bytes(16)))
+    first = a.answer(a.submit(message))
+    put(a, text)
+    assert a.ask(message, type(first)).plate == "AB1230"
+
+
+@pytest.mark.parametrize("kind", [AskToEnter, Track, RecordExit])
+def test_a_second_reading_of_an_unlisted_car_is_not_called_a_near_match(kind: type) -> None:
+    (a,) = lot_with("a", nearmatch="on", reread=30)
+    if kind is RecordExit:
+        a.track("AB1230")
+    first = a.answer(a.submit(kind("AB1230", 1, b"1" * 16)))
+    for _ in range(2):
+        assert "listed" not in str(a.ask(kind("AB123O", 1, bytes(16)), type(first)).warnings)
+
+
 def test_the_retry_of_a_track_hides_its_near_match_from_a_lane_after_the_list_is_emptied() -> None:
     (a,) = lot_with("a", nearmatch="on")
     put(a, "AB1230")
