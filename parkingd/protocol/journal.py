@@ -172,9 +172,10 @@ class Journal:
         """How many of the new lines cause no commit, and until when: see `denial_budget`."""
         self._moved: list[MovedLines] = []
         self._denial_budget = DenialBudget()
-        self._erasure_stamp = replica.state.stays.erasure_stamp
-        self._erased = dict(replica.state.stays.erased)
+        self._erased = replica.state.finished_erasures()
         """The plates that are erased from the stored lines, or will be by the next batch."""
+        is_finished = self._erased == replica.state.stays.erased
+        self._erasure_stamp = replica.state.stays.erasure_stamp if is_finished else object()
         self._forget_before: int | None = None
         self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
         self._inside = replica.state.inside

@@ -847,6 +847,7 @@ class Node:
             journal.events(replica.take_minted(), self._now)
         if not (journal.has_unsaved or replica.has_changed):
             return None
+        replica.state.finish_erasures()
         lines, moved, erased, before_ms = journal.take()
         batch = replica.take_batch(lines, moved, erased, before_ms)
         census = self._past.copying.census(self._now)

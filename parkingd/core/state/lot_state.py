@@ -244,6 +244,18 @@ class LotState:
         if behind:
             self._erase(behind)
 
+    def finish_erasures(self) -> None:
+        """Advance the capped cut-offs if the clock has passed one of their registers. Call this
+        before the clock is saved: a restart takes such an erasure for complete."""
+        erased, last = self.stays.erased, self.clock.last
+        if any(erased[key] < event.time <= last for key, event in self._capped_erasures.items()):
+            self.erase_up_to_now()
+
+    def finished_erasures(self) -> dict[str, HybridTime]:
+        """The cut-offs that no longer advance with the clock."""
+        erased = self.stays.erased.items()
+        return {key: time for key, time in erased if key not in self._capped_erasures}
+
     def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
         if self.unknown.events:
             self.stays.early.update((dot, None) for dot in covers if dot in self.unknown.events)

@@ -159,6 +159,23 @@ def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> 
     assert "KA314" not in repr(state.records())
 
 
+@pytest.mark.parametrize("step_ms", [30_000, 90_000])
+def test_a_restart_does_not_leave_lines_out_of_an_erasure_that_was_ahead_of_the_clock(
+    step_ms: int,
+) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    key, forgotten_ms = erased_key("KA314"), a.now.wall_ms + 60_000
+    register = ev.Setting(erasure_register(key), 1, None)
+    a.node.state.apply(ev.Event(9, 1, from_ms(forgotten_ms), register))
+    stage.pass_ms(1_500)
+    a.skew_ms = step_ms
+    a.track("KB1")  # This saves the clock.
+    a.start()
+    saved = [dict(it.until) for batch in a.batches for it in batch.journal_erased]
+    assert saved[-1][key] >= min(forgotten_ms, a.now.wall_ms)
+
+
 @pytest.mark.parametrize("exit_first", [True, False])
 def test_a_late_entry_is_still_ordered_against_an_erased_exit(exit_first: bool) -> None:
     """A partitioned member records the entry, which arrives only after the plate was erased."""
