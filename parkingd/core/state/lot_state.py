@@ -221,7 +221,7 @@ class LotState:
     def _erase(self, events: Iterable[Event]) -> None:
         """Erase the plates that these settings mark as erased.
 
-        The cut-off is capped at the local clock, so a future-dated register erases no later event.
+        The cut-off is capped at the local clock, and `erase_up_to_now` advances it.
         """
         until: dict[str, HybridTime] = {}
         for event in events:
@@ -255,6 +255,11 @@ class LotState:
         """The cut-offs that no longer advance with the clock."""
         erased = self.stays.erased.items()
         return {key: time for key, time in erased if key not in self._capped_erasures}
+
+    def is_erasure_ahead(self, plate: str) -> bool:
+        """Whether an erasure with a future time will cover what is recorded of this plate now."""
+        register = self._capped_erasures.get(erased_key(plate)) if self._capped_erasures else None
+        return register is not None and register.time > self.clock.last
 
     def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
         if self.unknown.events:

@@ -7,7 +7,7 @@ without effect is skipped, so importing a file is idempotent.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from parkingd.core.cars.plate_list import is_denied, is_over, terms_of
@@ -41,6 +41,7 @@ PAGE_ROWS: Final = 2_000
 
 LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates at most"
 LISTED_TWICE: Final = "the last row is used for plates that come twice with different facts: "
+STILL_ERASED: Final = "a `forget` that is dated in the future will erase these entries again: "
 NEVER_VALID: Final = "the entry would expire before it begins"
 
 PERMIT_PLATES_USUAL_MAX: Final = 5
@@ -79,6 +80,7 @@ class KnownPlates:
         key = normalise_plate(row.plate)
         warnings = ("the entry has already expired and has no effect",) * is_expired
         warnings += (f"{LIFTS_DENIAL}{key}",) * lifts
+        warnings += self._erasure_warnings([key or ""])
         what = f"{key} " + ("is denied" if row.is_denied else "is known")
         what += f", of the group {row.group}" if row.group else ""
         terms = row.terms
@@ -109,6 +111,7 @@ class KnownPlates:
         zones = sorted({zone_name(row.terms.zone) for row in rows if row.terms.is_weekly})
         warnings = [f"days and hours are in the time zone {', '.join(zones)}"] if zones else []
         warnings += [LIFTS_DENIAL + ", ".join(lifted)] if lifted else []
+        warnings += self._erasure_warnings(versions)
         if twice := [key for key, count in versions.items() if count > 1]:
             warnings.append(LISTED_TWICE + ", ".join(twice))
         permits = Counter(row.terms.permit for row in rows if row.terms.permit)
@@ -117,6 +120,11 @@ class KnownPlates:
                 warnings.append(f"{count} plates share the permit {permit}, for one car at a time")
         skipped = (SkippedRows("the entry is unchanged", tuple(unchanged)),) if unchanged else ()
         return ImportResult(accepted, len(unchanged), tuple(failed), tuple(warnings), skipped)
+
+    def _erasure_warnings(self, keys: Iterable[str]) -> tuple[str, ...]:
+        """The warning that names those of these plates that were forgotten under a fast clock."""
+        erased = list(filter(self._shared.replica.state.is_erasure_ahead, keys))
+        return (STILL_ERASED + ", ".join(erased),) if erased else ()
 
     def _lifts_denial(self, row: ListRow, now: Now) -> bool:
         """Whether this row allows a plate whose denial has not expired."""

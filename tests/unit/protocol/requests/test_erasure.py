@@ -19,6 +19,7 @@ from parkingd.protocol.api.commands import (
     ForgetPlate,
     ImportRows,
     ListPlate,
+    ListPlates,
     ReadConflicts,
     ReadUnmatched,
     ReadVehicles,
@@ -38,6 +39,7 @@ from parkingd.protocol.api.outcomes import (
     Failure,
     ImportResult,
 )
+from parkingd.protocol.requests.changes.known_plates import STILL_ERASED
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_PLATE
 from tests.unit.protocol.admission.test_admission import enter_soon
@@ -157,6 +159,23 @@ def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> 
     state.clock.mint(WALL_MS + 80_000)
     state.erase_up_to_now()
     assert "KA314" not in repr(state.records())
+
+
+@pytest.mark.parametrize("skew_ms", [0, 3_600_000])
+def test_listing_a_plate_warns_if_an_erasure_by_a_fast_clock_still_covers_it(skew_ms: int) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.skew_ms = skew_ms
+    forget(a)
+    a.skew_ms = 0
+    stage.pass_ms(5_000)
+    one = a.ask(ListPlate(ListRow(1, "KA314", is_denied=True)), Change)
+    rows = (ListRow(1, "KA314", is_denied=True, group="x"), ListRow(2, "KB1"))
+    many = a.ask(ListPlates(rows), ImportResult)
+    stage.pass_ms(2_000)
+    is_kept = bool(a.node.state.plate_list.of("KA314"))
+    assert is_kept == (not skew_ms)
+    assert one.warnings == many.warnings == (() if is_kept else (STILL_ERASED + "KA314",))
 
 
 @pytest.mark.parametrize("step_ms", [30_000, 90_000])
