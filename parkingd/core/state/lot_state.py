@@ -25,6 +25,7 @@ from parkingd.core.events.erased import (
     erased_by,
     erased_key,
     erased_record,
+    erasure_register,
     is_entry_erased,
     is_erased,
 )
@@ -258,7 +259,7 @@ class LotState:
 
     def is_erasure_ahead(self, plate: str) -> bool:
         """Whether an erasure with a future time will cover what is recorded of this plate now."""
-        register = self._capped_erasures.get(erased_key(plate)) if self._capped_erasures else None
+        register = self.metadata.setting_event(erasure_register(erased_key(plate)))
         return register is not None and register.time > self.clock.last
 
     def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
