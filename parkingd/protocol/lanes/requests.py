@@ -13,13 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.records import (
-    EFFECT_ORIGIN,
-    EFFECT_SEQ,
-    EFFECT_TIME,
-    RequestEffect,
-    effect_dot,
-)
+from parkingd.core.events.records import EFFECT_TIME, RequestEffect, effect_dot
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
@@ -77,8 +71,8 @@ class LaneRequests:
         self._shared = shared
         self.has_barrier = relays.exists
         self._pulses = pulses
-        self._loaded = dict(shared.replica.durable_vector)
-        """The version vector of the events that were on disk at the start."""
+        self._loaded = shared.replica.state.context.copy()
+        """The events that were on disk at the start."""
         self._clients: dict[int, _Client] = {}
         """The requests without a decision, by handle."""
         self._decided: list[tuple[Reading, tuple[str, ...]]] = []
@@ -164,7 +158,7 @@ class LaneRequests:
             return None
         shared, at_ms = self._shared, physical_ms(effect[EFFECT_TIME])
         age_ms = abs(shared.clock.cluster_time_ms(now) - at_ms)
-        was_loaded = effect[EFFECT_SEQ] <= self._loaded.get(effect[EFFECT_ORIGIN], 0)
+        was_loaded = self._loaded.contains(*effect_dot(effect))
         is_from_last_boot = was_loaded and at_ms <= shared.clock_offsets.recorded_ms
         if is_from_last_boot or self._pulses.has_long_held(effect, now):
             age_ms = max(age_ms, LIVE_MS)

@@ -64,8 +64,8 @@ class Handovers:
         self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
         self._started = shared.replica.state.clock.last
         self._started_ms = now.mono_ms
-        self._inherited = dict(shared.replica.state.context.vector)
-        """By origin: the seq up to which the disk had all events when this process started."""
+        self._inherited = shared.replica.state.context.copy()
+        """The events that the disk had when this process started."""
         self._defeat: Defeat | None = None
         self._unsent: list[Handover] = []
         """The messages that are not acknowledged yet; the last is in flight."""
@@ -133,8 +133,8 @@ class Handovers:
         events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
         if shared.is_strong:
             records, events = [], list(self._late_exits.as_events(now))
-        inherited = [it for it in records if self._is_inherited(*dot_of(it))]
-        newer = [it for it in records if not self._is_inherited(*dot_of(it))]
+        inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
+        newer = [it for it in records if not self._inherited.contains(*dot_of(it))]
         for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
             for start in range(0, len(part), ITEMS_MAX):
                 packed = pack_records(part[start : start + ITEMS_MAX])
@@ -142,9 +142,6 @@ class Handovers:
         for start in range(0, len(events), ITEMS_MAX):
             metadata = pack_metadata(events[start : start + ITEMS_MAX])
             yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
-
-    def _is_inherited(self, origin: ReplicaId, seq: int) -> bool:
-        return seq <= self._inherited.get(origin, 0)
 
     def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
         """The changes by an operator that leave no record: settings, and unlisted plates."""

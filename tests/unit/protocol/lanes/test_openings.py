@@ -138,6 +138,24 @@ def test_an_id_from_before_a_reboot_opens_nothing_although_the_clock_missed_the_
     assert barrier_of(a, handle) == "skipped"
 
 
+def test_an_id_from_before_a_reboot_opens_nothing_if_its_record_follows_a_missing_event() -> None:
+    relay, (a, b) = lane("a", "b", boot="first")
+    relay.stage.partition("a")
+    b.track("MISSED1")
+    b.submit(EXIT)
+    a.receive_events(b, max(b.minted))
+    relay.stage.pass_ms(200)
+    a.stop()
+    relay.stage.pass_ms(60_000)
+    a.skew_ms, a.settings = -86_400_000, replace(a.settings, boot="second")
+    a.start()
+    relay.reset()
+    handle = a.submit(EXIT)
+    relay.stage.pass_ms(6_000)
+    assert not relay.commands
+    assert barrier_of(a, handle) == "skipped"
+
+
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_an_old_id_opens_nothing_although_the_clocks_show_its_time_again(
     is_restarted: bool,
