@@ -13,6 +13,7 @@ from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import EFFECT_PLATE
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now, replica_hex
 from parkingd.protocol.api import other_plates
 from parkingd.protocol.car_events.entries import open_dots, requests_of
@@ -38,7 +39,8 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
     request, _ = found
     known = stays.stays_of(plate)
     body = Removal(plate, settling_request(request), open_dots(known), requests_of(stays, known))
-    shared.replica.mint(body, shared.event_time_ms(now))
+    # Within one millisecond, the shared past would replay the removal after the new entry.
+    shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))
     return request
 
 

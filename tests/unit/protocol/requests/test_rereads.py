@@ -328,6 +328,20 @@ def test_soft_anti_passback_admits_a_car_that_left_under_a_misread_plate(
     assert decided(a, AskToEnter("KAPI314", 2, b"s" * 16)).reason == "already_inside"
 
 
+def test_the_line_that_settles_a_misread_exit_is_earlier_than_that_of_the_new_entry(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    """Otherwise the peaks of `report` lack the car for the whole of its new stay."""
+    a, b = pair
+    a.track("KAPI314")
+    stage.pass_ms(20_000)
+    b.exit("KAPI3I4")
+    stage.pass_ms(20_000)
+    decided(a, AskToEnter("KAPI314", 1, REQUEST))
+    (removed,), (admitted,) = a.lines("removed"), a.lines("admitted")
+    assert removed.at_ms < admitted.at_ms
+
+
 def test_with_the_strict_policy_the_denial_names_the_command_that_settles_it(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
