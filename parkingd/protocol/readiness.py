@@ -82,8 +82,9 @@ class Readiness:
 
     def may_miss_cars(self) -> bool:
         """Like `may_lack_events`, but it also counts a member that has said goodbye or was
-        forgotten, an address that has never answered, a member whose events wait for its disk, and
-        a member without a full exchange since it was found or since this node was paused."""
+        forgotten, an address that has never answered, a member whose events wait for its disk, a
+        member without a full exchange since it was found or since this node was paused, and a
+        request that a failing disk, here or at a member, may have left to delegation."""
         shared, peering = self._parts.shared, self._parts.peering
         if shared.is_strong:
             return False
@@ -91,10 +92,12 @@ class Readiness:
         is_any_unsure = any(
             it.state is not ALIVE
             or it.is_commit_overdue
+            or it.is_disk_failing
             or not it.is_synced_since(shared.resumed_ms or 0)
             for it in shared.members.all()
         )
-        return is_any_absent or is_any_unsure or self.may_lack_events()
+        is_delegating = bool(self._parts.delegation.delegated)
+        return is_any_absent or is_any_unsure or is_delegating or self.may_lack_events()
 
     def is_ready(self) -> bool:
         """Whether discovery has ended a round, the node has caught up or no node has answered, and

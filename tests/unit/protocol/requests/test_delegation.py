@@ -52,6 +52,27 @@ def test_a_request_is_delegated_if_the_disk_recovers_in_the_turn_that_refused_it
     assert isinstance(a.answer(1), Entry | Exit | Decision)
 
 
+@pytest.mark.parametrize("has_recovered", [False, True])
+def test_a_car_that_returns_before_its_delegated_exit_is_recorded_stays_inside(
+    stage: Stage, has_recovered: bool
+) -> None:
+    a, b = stage.found("a", "b")
+    stage.pass_ms(3_000)
+    a.track("KA1")
+    a.observe(StorageFailed("disk full"))
+    stage.pass_ms(1_000)
+    stage.holds = (DelegatedRequest,)
+    handle = a.submit(RecordExit("KA1", 2, REQUEST, asked_ms=stage.mono_ms))
+    stage.pass_ms(2_000)
+    if has_recovered:
+        a.observe(StorageRecovered())
+    (a if has_recovered else b).track("KA1", OTHER)
+    stage.release()
+    stage.pass_ms(2_000)
+    assert isinstance(a.answer(handle), Exit)
+    assert b.shown("KA1")
+
+
 def test_a_batch_of_tracks_is_delegated(pair: tuple[Box, Box]) -> None:
     a, b = pair
     a.disk.fail("disk full")
