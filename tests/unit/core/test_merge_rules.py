@@ -1,7 +1,6 @@
 """Which settings win when two lots without a common event are merged.
 
-Every scenario is tried with several merge orders, and with the clock of the less used lot correct,
-ten years behind, and ten years ahead until shortly before the merge.
+`tests/properties/test_merge_orders.py` plays every situation of `EXPECTED`.
 """
 
 from __future__ import annotations
@@ -13,9 +12,6 @@ from typing import TypeAlias
 
 import pytest
 
-from parkingd.core.lot.metadata import value_of
-from parkingd.core.state.merge_notes import held, keys_of
-from parkingd.core.state.merge_rules import Source
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
 from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
@@ -23,9 +19,6 @@ from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, rec
 
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
-ORDERS = ("at once", 0, 1, 2)
-"""Either all lanes exchange hellos before any event, or the pairs merge one after the other,
-starting with a different pair each time."""
 
 Lanes: TypeAlias = list[Lane]
 Situation: TypeAlias = Callable[[Clock, int], list[Lanes]]
@@ -235,18 +228,6 @@ def merge(records: list[Lanes], order: int | str) -> Lanes:
     return lanes
 
 
-@pytest.mark.parametrize("order", ORDERS)
-@pytest.mark.parametrize("clock", CLOCKS)
-@pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
-def test_the_expected_settings_win_after_a_merge(
-    situation: Situation, clock: str, order: int | str
-) -> None:
-    lanes = merge(situation(Clock(), CLOCKS[clock]), order)
-    shown = [{key: value_of(lane.metadata, key) for key in EXPECTED[situation]} for lane in lanes]
-    assert shown == [EXPECTED[situation]] * len(lanes)
-    assert len({lane.replica.state.root() for lane in lanes}) == 1
-
-
 @pytest.mark.parametrize("seed", range(8))
 def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: int) -> None:
     """Some machines merge with each other before they merge with the car park, in any order."""
@@ -400,30 +381,6 @@ def test_the_restore_command_for_a_threshold_has_both_its_numbers() -> None:
     assert (values["key"], values["value"]) == ("almost-full", "80, clear at 60")
     assert values["old"] == "95, clear at 90"
     assert values["command"] == "set almost-full 95 --clear 90"
-
-
-@pytest.mark.parametrize("clock", CLOCKS)
-@pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
-def test_no_value_set_by_an_operator_is_dropped_without_a_warning(
-    situation: Situation, clock: str
-) -> None:
-    records = situation(Clock(), CLOCKS[clock])
-    for lanes in records:
-        settle(lanes)
-    operator_values = {
-        (keys, it.values)
-        for lane, *_ in records
-        for keys in keys_of(lane.metadata)
-        if (it := held(lane.metadata, keys)).note.source is Source.TYPED
-    }
-    lanes = merge(records, "at once")
-    dropped = [
-        (keys, was) for keys, was in operator_values if held(lanes[0].metadata, keys).values != was
-    ]
-    for lane in lanes:
-        shown = {values["old"] for values in warned(lane)}
-        assert all(", clear at ".join(map(str, was)) in shown for _, was in dropped)
-        assert len(warned(lane)) >= len(dropped)
 
 
 def test_a_warning_ends_when_the_value_is_set_again() -> None:
