@@ -236,9 +236,14 @@ class NameConflicts:
                 shared.name_refusals.pop(name, None)
         self._keep_refusers(lambda _, until_ms: until_ms > now.mono_ms)
         expired_ms = now.mono_ms - CONFLICT_EXPIRY_MS
+        refusers = {name for name, _ in self._refusers.values()}
         for name, at_ms in list(shared.name_refusals.items()):
             member = shared.members.get(name)
-            if at_ms <= expired_ms or (member is not None and member.state in GONE):
+            if member is not None:
+                is_over = member.state in GONE
+            else:  # Once this node is admitted, only a member or a rival can renew a refusal.
+                is_over = name not in refusers and now.mono_ms - at_ms >= TENTATIVE_MS
+            if is_over or at_ms <= expired_ms:
                 del shared.name_refusals[name]
             elif member is not None:
                 self._dial(member.address, name, now)

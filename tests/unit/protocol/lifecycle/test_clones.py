@@ -27,7 +27,15 @@ from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
 from parkingd.protocol.replication.recovery import exits_first, record_again
-from parkingd.protocol.wire.messages import Delta, HandoverAck, Pull, PullReply, Refused, RootQuery
+from parkingd.protocol.wire.messages import (
+    REFUSED_NAME_TAKEN,
+    Delta,
+    HandoverAck,
+    Pull,
+    PullReply,
+    Refused,
+    RootQuery,
+)
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
@@ -552,3 +560,23 @@ def test_a_renamed_clone_takes_a_new_id_although_its_original_has_lost_its_disk(
     stage.pass_ms(2_500)
     assert clone.replica != shared_id
     assert a.node.state.metadata.name_of(clone.replica) == "clone"
+
+
+def test_an_admitted_node_serves_although_a_node_that_refused_it_has_never_become_a_member() -> (
+    None
+):
+    """After a restart at another address, a member may take the old process for alive."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    c.kill()
+    a.kill()
+    stage.pass_ms(5_000)
+    stage.partition("a")
+    a.start()
+    a.receive(c.sender(c.address), Refused(REFUSED_NAME_TAKEN, "10.9.9.9:7744", (), False))
+    assert a.node._shared.is_yielding
+    stage.heal()
+    wait_until(stage, lambda: not a.node._shared.is_yielding, 1_100)
+    b.kill()
+    wait_until(stage, lambda: serves(a), 4_000)
+    assert not warns(a, WarningKind.NAME_TAKEN)
