@@ -148,6 +148,8 @@ class Member:
     """The address that it was configured to advertise."""
     dials_out_only: bool = False
     reach: Reach = field(default_factory=Reach)
+    predecessors: tuple[tuple[int, int], ...] = ()
+    """(incarnation, process) of the last processes that had this name, the latest first."""
     rival_links: tuple[Address | Route, ...] = ()
     """The latest links of refused processes that have this member's name and incarnation."""
     _lower_since_ms: int | None = None

@@ -46,6 +46,9 @@ as many hellos between nodes that already know each other."""
 RUNS_TWICE = "another running node has the same replica id"
 REFUSED_BY_MEMBERS = "a member of version 0.1.0 has decommissioned this replica"
 
+PREDECESSORS_MAX: Final = 8
+"""A late hello is recognised for this many restarts of its sender."""
+
 
 class PeeringListener(Protocol):
     """Callbacks from the hello handshake to the rest of the node."""
@@ -245,8 +248,9 @@ class Peering:
             # A new disk may start with a lower incarnation. In that case the holder's heartbeats
             # from this address have stopped, and a retry of the hello is admitted.
             is_there = holder.state is ALIVE and holder.address == address
-            is_lower = sender.incarnation < holder.incarnation
-            return is_lower and is_there and self._has_heartbeats(holder, now)
+            was_replaced = (sender.incarnation, hello.process) in holder.predecessors
+            is_older = sender.incarnation < holder.incarnation or (was_replaced and holder.beat > 0)
+            return is_older and is_there and self._has_heartbeats(holder, now)
         if sender.incarnation < holder.incarnation:
             # The later incarnation may have been a clone's.
             return isinstance(sender.link, Route) or self.name_conflicts.is_held(holder, now)
@@ -348,6 +352,8 @@ class Peering:
             if known is not None:  # The same machine, the same clock: see `Member.sample_clock`.
                 member.clock_offset_ms = known.clock_offset_ms
                 member.sample_clock(hello.wall_ms, now)
+                replaced = known.incarnation, known.process
+                member.predecessors = (replaced, *known.predecessors)[:PREDECESSORS_MAX]
                 if known.replica == member.replica:
                     _, member.announced_seq = known.last_announced
             self._listener.on_member_admitted(member, known, now)

@@ -430,6 +430,24 @@ def test_a_goodbye_is_final_for_its_incarnation_and_a_restart_is_another() -> No
     assert [each.state.value for each in a.node.members] == ["alive"]
 
 
+def test_a_late_hello_does_not_displace_a_successor_with_a_lower_incarnation() -> None:
+    """The first disk took its incarnation from a fast clock."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 2)
+    b.skew_ms = 86_400_000
+    b.start(knows=["a"])
+    stage.pass_ms(2_000)
+    old, hello = b.sender(b.route), b.has_sent(Hello)[-1]
+    b.stop(keep=False)
+    b.skew_ms = 0
+    b.start(knows=["a"])
+    stage.pass_ms(5_000)
+    assert b.incarnation < old.incarnation
+    a.receive(old, hello)
+    assert [it.incarnation for it in a.node.members] == [b.incarnation]
+
+
 def test_a_late_hello_of_an_earlier_incarnation_is_not_admitted() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
