@@ -17,6 +17,7 @@ from typing import Final
 from parkingd.core.cars.stays import Stays, stay_since_ms
 from parkingd.core.events.kinds import Correction, Enter, Removal
 from parkingd.core.events.records import CAUSE, PLATE, Stay, stay_cause
+from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.ids import Now
 from parkingd.protocol.car_events.entries import open_dots
 from parkingd.protocol.car_events.legs import id_of, is_later_leg, is_withdrawn, next_leg_id
@@ -114,7 +115,15 @@ class DisputedPassages:
             pairs = (
                 [stay, other]
                 for other in later.get(following[:-1], ())
-                if stay_cause(other) >= following
-                and abs(stay_since_ms(other) - stay_since_ms(stay)) < PASSAGE_MS
+                if stay_cause(other) >= following and _is_same_car(stay, other)
             )
             yield next(pairs, [])
+
+
+def _is_same_car(stay: Stay, later: Stay) -> bool:
+    """Whether the stay of a later leg is not another car with a reused id. As in `passages.place`,
+    a similar plate continues the previous leg whatever the times, which may be wrong."""
+    if abs(stay_since_ms(later) - stay_since_ms(stay)) < PASSAGE_MS:
+        return True
+    is_next = stay_cause(later) == next_leg_id(stay_cause(stay))
+    return is_next and plate_distance(stay[PLATE], later[PLATE]) is not None

@@ -182,6 +182,22 @@ def test_of_two_stays_of_a_passage_the_later_leg_remains(
     assert inside(a, b) == ["KA1"]
 
 
+@pytest.mark.parametrize(("plate", "expected"), [("KA17", ["KA10"]), ("XY22", ["KA10", "XY22"])])
+def test_consecutive_legs_with_distant_times_are_one_car_if_their_plates_are_similar(
+    stage: Stage, pair: tuple[Box, Box], plate: str, expected: list[str]
+) -> None:
+    a, b = pair
+    stage.partition("a")
+    earlier_ms = a.now.wall_ms - 3_600_000  # As by a clock that is never repaired.
+    send(a, "exit", "KA10", "7", time_ms=earlier_ms)
+    send(a, "track", "KA10", "7")
+    send(b, "track", plate, "7", time_ms=earlier_ms)
+    stage.heal()
+    stage.pass_ms(5_000)
+    send(a, "track", "ZZ9")  # The second record of a leg has no line, so this line counts it.
+    assert inside(a, b) == [*expected, "ZZ9"]
+
+
 def test_an_id_that_returns_later_with_another_plate_is_a_new_car(pair: tuple[Box, Box]) -> None:
     a, b = pair
     send(a, "track", "KA1", "7", time_ms=a.now.wall_ms - PASSAGE_MS - 1, revision=9)
