@@ -86,6 +86,7 @@ def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, 
 )
 def test_an_exception_in_a_query_fails_only_that_query(cluster, target, trigger, words):
     gary = start_broken(cluster, target, trigger)
+    assert gary.ctl("track", "A1", 1).status == 0  # An empty journal has no line to convert.
     gary.ctl(*words)
     assert_logged_once_and_serving(gary)
     assert gary.ctl(*words).status == 0
