@@ -62,6 +62,7 @@ from parkingd.core.events.records import (
     EXTRA_SINCE,
     FLAGS_ONLY_EXTRAS,
     GATE,
+    MATCHED,
     ORIGIN,
     PLATE,
     SEQ,
@@ -97,7 +98,7 @@ VERB_REREAD: Final = 7
 
 
 FORGOTTEN_MAX: Final = 10_000
-"""The number of requests that one call of `forget_requests` expires, in a few milliseconds."""
+"""The number of requests that one call of `forget_requests` expires, to keep that call short."""
 
 FUTURE_MOVED_MAX: Final = 100
 """The number of future-dated requests that one call of `forget_requests` moves to the back."""
@@ -396,7 +397,9 @@ class Stays(StayTable):
         time = effect[EFFECT_TIME]
         if request in self._closed or request in self._removed:
             for mark in self.marks_of(effect[EFFECT_PLATE]):
-                if request in mark[CAUSES]:
+                # An exit names the stays that it matched first, and then those of earlier visits.
+                ended = mark[CAUSES] if is_of_removal(mark) else mark[CAUSES][: mark[MATCHED]]
+                if request in ended:
                     time = max(time, marked_at(mark))
         return time
 

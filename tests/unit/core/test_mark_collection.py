@@ -11,7 +11,7 @@ import pytest
 
 from parkingd.core.cars.mark_collection import hidden_by
 from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
-from parkingd.core.events.kinds import Enter, Event, Exit, Removal
+from parkingd.core.events.kinds import MATCHED_EXACT, Enter, Event, Exit, Removal
 from parkingd.core.events.records import Record
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.lot_state import LotState
@@ -201,7 +201,10 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
 
 @pytest.mark.parametrize(
     "end",
-    [Exit("KA1", 1, None, ((1, 1),), (REQUEST,)), Removal("KA1", None, ((1, 1),), (REQUEST,))],
+    [
+        Exit("KA1", 1, None, ((1, 1),), (REQUEST,), MATCHED_EXACT),
+        Removal("KA1", None, ((1, 1),), (REQUEST,)),
+    ],
 )
 def test_the_id_of_an_entry_expires_by_the_time_at_which_its_stay_ended(end) -> None:
     """The entry may have the time of a slow clock, and no node restamps a stay that has ended."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.events.records import TIME
-from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ErrorCode, Exit, Failure, ImportResult
@@ -299,3 +299,14 @@ def test_a_future_timestamp_is_refused(
     refusal = a.ask(kind("KA1", 1, None, a.now.wall_ms + 4 * STEP_MS), Failure)
     assert refusal.code is ErrorCode.USAGE
     assert "future" in refusal.reason
+
+
+def test_a_later_visit_does_not_delay_the_expiry_of_earlier_request_ids(stage: Stage) -> None:
+    (a,) = stage.found("a", gates=1)
+    for came, left in ((b"1" * 16, b"2" * 16), (b"3" * 16, b"4" * 16)):
+        stage.pass_ms(11_000)
+        began = from_ms(a.now.wall_ms)
+        a.track("KA1", came)
+        a.exit("KA1", left)
+    a.node.state.stays.forget_requests(began)
+    assert list(a.node.state.stays.requests) == [came, left]
