@@ -119,7 +119,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         repeats = parts.shared.journal.events((events,), now)
         parts.past.repeats.store(events, repeats, now)
         has_just_read, has_setting = parts.rereads.has_just_read(now), False
-        parts.rereads.note_remote(events)
+        parts.rereads.last_cars.note_remote(events, now)
         parts.disputed_passages.on_events(events)
         if isinstance(events, PlainEntries) and not has_just_read:
             return

@@ -174,5 +174,5 @@ class Arrivals:
             denied = _Denied(car.key, reason, passage, now.mono_ms)
             self._shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
             if car.waiting is None:
-                self._waiting_cars.note_car(car.key, car.gate)
+                self._waiting_cars.note_car(car.key, car.gate, now)
         return before is None or before[1:3] != (reason, passage)

@@ -167,7 +167,8 @@ class PassageRecording:
     def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
         """What the gate has just recorded of this car, or of the last car if that may be it."""
         stays, read_ms = self._shared.replica.state.stays, self._read_ms(command, now)
-        for each in self._waiting_cars.spellings(plate, command.gate):
+        age_ms = self._shared.event_time_ms(now) - read_ms
+        for each in self._waiting_cars.spellings(plate, command.gate, now.mono_ms - age_ms):
             record = legs.latest_record(stays, each)
             if record is not None and record[GATE] == command.gate:
                 at_ms = physical_ms(time_of(record))

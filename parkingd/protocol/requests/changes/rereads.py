@@ -26,7 +26,6 @@ from parkingd.core.cars.stays import is_imported, stay_since_ms
 from parkingd.core.events.kinds import (
     FLAG_REDATED,
     FLAG_REREAD,
-    Correction,
     Enter,
     Event,
     Exit,
@@ -51,7 +50,7 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
 from parkingd.protocol.car_events.entries import requests_of
 from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.wire.plain_entries import Events, PlainEntries
+from parkingd.protocol.requests.changes.last_cars import LastCars
 
 SIMULTANEOUS_MS: Final = 200
 """Readings at two nodes are simultaneous if the remote one arrives this soon after the local."""
@@ -115,8 +114,7 @@ class Rereads:
             lambda: deque(maxlen=RECENT_ENTRIES)
         )
         """Gate -> the plates of its latest entries, each with its folded form, oldest first."""
-        self.last_plates: dict[tuple[int, bool], str] = {}
-        """(gate, is an entry) -> the plate of the last car there, whichever node has read it."""
+        self.last_cars = LastCars(shared)
 
     def note(self, plate: str, gate: int, read_ms: int, *, came: bool) -> None:
         """Note that the car was read at this monotonic time, unless it has been read since."""
@@ -132,7 +130,7 @@ class Rereads:
         for other in near(form, before):
             if plate_distance(plate, other):
                 return False
-        last = self.last_plates.get((gate, True))
+        last = self.last_cars.before(gate, now.mono_ms, came=True)
         if last is not None and (not before or before[-1][0] != last) and folded(last) == form:
             return False  # Another node has read it.
         before.append((plate, form))
@@ -142,20 +140,12 @@ class Rereads:
     def _note(self, reading: tuple[str, int, bool], read_ms: int) -> None:
         self._last.pop(reading, None)
         self._last[reading] = read_ms
-        self.last_plates[reading[1:]] = reading[0]
+        plate, gate, came = reading
+        self.last_cars.note(plate, gate, read_ms, came=came)
         if len(self._last) > 2 * READINGS_MAX:
             # Evict in bulk: finding the first key of a dict is linear in its deleted entries.
             for oldest in list(islice(self._last, READINGS_MAX)):
                 del self._last[oldest]
-
-    def note_remote(self, events: Events) -> None:
-        """Note the cars that another node has recorded: their next reading may come here."""
-        if isinstance(events, PlainEntries):
-            self.last_plates.update({(stay[GATE], True): stay[PLATE] for stay in events.stays})
-            return
-        for _, _, _, body in events:
-            if isinstance(body, Enter | Correction | Exit):
-                self.last_plates[body.gate, not isinstance(body, Exit)] = body.plate
 
     def recent_unreadable(self, gate: int, now: Now, *, came: bool) -> str | None:
         """The key of the last car that this gate read, if the reading was unreadable and happened

@@ -47,7 +47,7 @@ class WaitingCars:
         stays, rereads = self._shared.replica.state.stays, self._rereads
         within_ms = None
         if not (inside := stays.visible(plate)):
-            other = rereads.last_plates.get((gate, True))
+            other = rereads.last_cars.before(gate, read.mono_ms, came=True)
             if other is None or not may_be_one_car(plate, other):
                 return None
             if is_unreadable(plate) or is_unreadable(other):
@@ -92,7 +92,7 @@ class WaitingCars:
 
     def exit(self, plate: str, gate: int, read: Now) -> Mark | None:
         """The exit under a look-alike plate that the gate has just recorded."""
-        other = self._rereads.last_plates.get((gate, False))
+        other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
         if other is None or other == plate or folded(other) != folded(plate):
             return None
         mark = legs.latest_record(self._shared.replica.state.stays, other)
@@ -100,9 +100,10 @@ class WaitingCars:
             return None
         return mark if self._rereads.is_duplicate(mark, gate, read, came=False) else None
 
-    def spellings(self, plate: str | None, gate: int) -> list[str]:
-        """The keys under which the gate may just have recorded this car; None: unreadable."""
-        last = [self._rereads.last_plates.get((gate, came)) for came in (True, False)]
+    def spellings(self, plate: str | None, gate: int, read_ms: int) -> list[str]:
+        """The keys under which the gate may just have recorded this car; None: unreadable.
+        ``read_ms``: the monotonic time of the reading."""
+        last = [self._rereads.last_cars.before(gate, read_ms, came=came) for came in (True, False)]
         if plate is None:
             return [it for it in last if it is not None and is_unreadable(it)]
         return [plate, *(it for it in last if it is not None and folded(it) == folded(plate))]
@@ -110,12 +111,13 @@ class WaitingCars:
     def correct(self, stay: Stay, plate: str, text: str, now: Now) -> Dot:
         """Give the stay the plate of a later reading."""
         event = legs.correct_reading(self._shared, stay, plate, text, now)
-        self.note_car(plate, stay[GATE])
+        note = partial(self._rereads.last_cars.correct, stay[PLATE], plate, stay[GATE])
+        self._shared.replies.when_decided(note)
         return event.origin, event.seq
 
-    def note_car(self, plate: str, gate: int) -> None:
+    def note_car(self, plate: str, gate: int, now: Now) -> None:
         """Note that this car is now the last one at the entry."""
-        note = partial(self._rereads.last_plates.__setitem__, (gate, True), plate)
+        note = partial(self._rereads.last_cars.note, plate, gate, now.mono_ms, came=True)
         self._shared.replies.when_decided(note)
 
     def withdraw(self, record: Stay | Mark, now: Now) -> Dot:

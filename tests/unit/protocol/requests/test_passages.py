@@ -345,6 +345,46 @@ def test_buffered_readings_merge_by_their_own_times(lot: list[Box]) -> None:
     assert (inside(a, b), traffic(b)) == (["KA10"], (2, 1, 0))
 
 
+@pytest.mark.parametrize("reader", [0, 1])
+@pytest.mark.parametrize("report", ["import", "import_visit", "track", "correct"])
+def test_a_report_of_an_earlier_car_does_not_separate_look_alike_entries(
+    lot: list[Box], report: str, reader: int
+) -> None:
+    a, b = lot
+    ago_ms = a.now.wall_ms - 60_000
+    if report == "correct":
+        send(b, "track", "XX9")
+    send(a, "track", "KA10")
+    verb, args = {
+        "import": ("import_rows", {"rows": [[1, "M1", 1, None, bytes(16)]]}),
+        "import_visit": ("import_rows", {"rows": [[1, "M1", 1, ago_ms, bytes(16), ago_ms + 9]]}),
+        "track": ("track", {"plate": "M1", "gate": 1, "time_ms": ago_ms}),
+        "correct": ("correct", {"old": "XX9", "new": "M1"}),
+    }[report]
+    b.submit(parse_command(verb, args))
+    a.stage.pass_ms(1_000)
+    assert "read_again" in send(lot[reader], "track", "KA1O").warnings
+    assert inside(a, b) == (["KA10"] if report == "import_visit" else ["KA10", "M1"])
+
+
+@pytest.mark.parametrize("reader", [0, 1])
+def test_a_buffered_exit_does_not_separate_look_alike_exits(lot: list[Box], reader: int) -> None:
+    a, b = lot
+    send(a, "track", "KA10")
+    send(a, "exit", "KA10", gate=2)
+    send(b, "exit", "M1", gate=2, time_ms=a.now.wall_ms - 60_000)
+    assert "read_again" in send(lot[reader], "exit", "KA1O", gate=2).warnings
+
+
+def test_buffered_look_alikes_merge_after_a_later_car(lot: list[Box]) -> None:
+    a, b = lot
+    ago_ms = a.now.wall_ms - 60_000
+    send(a, "track", "M1")
+    send(a, "track", "KA10", time_ms=ago_ms)
+    send(b, "track", "KA1O", time_ms=ago_ms + 1_000)
+    assert inside(a, b) == ["KA10", "M1"]
+
+
 @pytest.mark.parametrize("verb", ["track", "enter"])
 @pytest.mark.parametrize("passage", ["1", "2"])
 @pytest.mark.parametrize(
