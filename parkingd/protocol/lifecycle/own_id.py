@@ -11,12 +11,11 @@ So each hello also carries the last event that its receiver has announced to its
 
 Only a hello reply confirms the id, because a member replies to one process of a name at a time. If
 the member last knew the id on another machine that may still run, the node takes a new id too.
-A member without any event of the id cannot confirm it. It may have lost its disk, after it had
-passed later events on to a member that this disk does not know.
 
-A disk that names no member may have been copied before members joined. Its node first waits for the
-nodes that discovery finds, for at most `amnesia_check_ms`. If none of them objects, the node keeps
-its id; otherwise a lane that works alone would get a new id at every start.
+Members that joined after the disk was copied are unknown to it, and may alone hold later events. So
+a member that lacks events of this disk cannot confirm the id: it was away, or has lost its disk.
+And the node waits for the nodes that discovery finds, for at most `amnesia_check_ms`. Their silence
+is no objection; otherwise a lane that works alone would get a new id at every start.
 
 Nothing is recorded until the id is decided, so no request is answered under an abandoned id.
 """
@@ -63,8 +62,8 @@ class OwnId:
         if is_foreign or is_abandoned:
             self._unconfirmed.add(_NOBODY)
         shared.replica.is_id_old = bool(self._unconfirmed)
-        self._awaits_discovery = bool(shared.replica.own_seq) and not self._unconfirmed
-        """The disk names no member, but a reachable node may know later events of this id."""
+        self._awaits_discovery = bool(shared.replica.own_seq)
+        """A reachable node that the disk does not name may know later events of this id."""
 
     def next_deadline(self, now_ms: int) -> int | None:
         """A new id is taken as soon as the disk has what was recorded under the old one."""
@@ -98,7 +97,7 @@ class OwnId:
         if is_id_shared and self.awaits(member):
             self.give_up(MOVED)
         replica = self._shared.replica
-        if self.awaits(member) and replica.own_seq and not theirs.highest(replica.id):
+        if self.awaits(member) and theirs.highest(replica.id) < replica.own_seq:
             self.give_up(UNCONFIRMED)
         self._unconfirmed.discard(member)
         self._shared.replica.is_id_old = bool(self._unconfirmed)
@@ -145,6 +144,7 @@ class OwnId:
         )
         self._given_up = self._superseded_ms = None
         self._unconfirmed.clear()
+        self._awaits_discovery = False
         return True
 
     def _replace_superseded(self, now: Now) -> None:

@@ -175,3 +175,32 @@ def test_a_pull_from_an_unknown_member_reveals_a_rolled_back_disk(stage: Stage) 
     b.wake(sockets_first=True)
     stage.pass_ms(1_000)
     assert a.replica != before
+
+
+def test_a_restarted_node_keeps_its_id_only_after_discovery_has_asked_unknown_members(
+    stage: Stage,
+) -> None:
+    a, b, c = rolled_back_before_a_join(stage)
+    before = a.replica
+    stage.heal()
+    stage.partition_one_way(c, b)
+    c.pause()
+    a.start(knows=["b", "c"])
+    handle = a.submit(Track("KA2", 1, None))
+    stage.pass_ms(100)
+    c.wake(sockets_first=True)
+    stage.pass_ms(1_000)
+    assert isinstance(entry := a.answer(handle), Entry)
+    assert entry.dot[0] == a.replica != before
+
+
+def test_a_member_that_lacks_events_of_the_disk_cannot_confirm_its_id(stage: Stage) -> None:
+    a, _ = stage.found("a", "b", gates=1)
+    before = a.replica
+    stage.partition("b")
+    a.track("KA1")
+    a.stop()
+    stage.heal()
+    a.start(knows=["b"])
+    stage.pass_ms(1_000)
+    assert a.replica != before
