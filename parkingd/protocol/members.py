@@ -156,6 +156,8 @@ class Member:
     _lower_offset_ms: int = 0
     _sampled_ms: int = 0
     _jumped_ms: int = 0
+    _set_back_from_ms: int | None = None
+    """The offset before its clock was last set back."""
     _corrected: tuple[int, int] | None = None
     """When its clock was last set forward by more than `AHEAD_MS_MAX`, and the offset before."""
 
@@ -216,6 +218,8 @@ class Member:
             if offset_ms > self._lower_offset_ms:
                 self._lower_offset_ms = offset_ms
             if now.mono_ms - self._lower_since_ms >= CLOCK_LOWER_AFTER_MS:
+                if self._lower_offset_ms < self.clock_offset_ms - CLOCK_STEP_MS:
+                    self._set_back_from_ms = self.clock_offset_ms
                 self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
 
     def restart_clock_wait(self) -> None:
@@ -241,10 +245,14 @@ class Member:
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
         have been set back since, the lower estimate is returned. A backlog of old heartbeats does
-        not lower the estimate, because it is read faster than that takes."""
+        not lower the estimate, because it is read faster than that takes. A time that
+        the clock has yet to reach was stamped before the clock was set back."""
         since_ms = self._lower_since_ms
         is_lower = since_ms is not None and self._sampled_ms - since_ms >= BACKLOG_READ_MS
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
+        for earlier_ms in (self.clock_offset_ms, self._set_back_from_ms):
+            if earlier_ms is not None and wall_ms > now.mono_ms + offset_ms + CLOCK_STEP_MS:
+                offset_ms = max(offset_ms, earlier_ms)
         return now.mono_ms + offset_ms - wall_ms
 
 

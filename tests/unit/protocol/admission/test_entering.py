@@ -332,6 +332,22 @@ def test_a_clock_that_jumps_ahead_does_not_renew_a_request_for_a_paused_owner(
     assert inside(a, b) == {0}
 
 
+def test_a_clock_that_is_set_back_does_not_renew_a_delayed_request() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    a.skew_ms = 3_600_000
+    stage.pass_ms(1_000)
+    stage.holds = (EnterAsk,)
+    handle = ask_in(a, "KA1", gate_of(b), REQUEST, wait_ms=500)
+    stage.pass_ms(1_000)
+    assert decision(a, handle).reason == "no_owner"
+    a.skew_ms = 0
+    stage.pass_ms(5_000)
+    stage.release()
+    stage.pass_ms(1_000)
+    assert inside(a, b, c) == {0}
+
+
 def test_a_request_from_a_node_whose_clock_was_set_back_is_still_decided() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")

@@ -621,3 +621,21 @@ def test_the_response_of_a_member_opens_although_this_node_found_the_message_sup
     assert "superseded" not in a.answer(handle).warnings
     assert barrier_of(a, handle) == "opened"
     assert len(relay.commands) == 1
+
+
+@pytest.mark.parametrize("after_ms", [1_000, 5_000])
+def test_a_delayed_opening_is_old_although_its_sender_has_set_its_clock_back(after_ms: int) -> None:
+    relay, (_, b) = lane("a", "b")
+    stage = relay.stage
+    b.skew_ms = 3_600_000
+    stage.pass_ms(1_000)
+    relay.fail()
+    stage.holds = (Opening,)
+    b.submit(EXIT)
+    stage.pass_ms(6_000)
+    relay.faults.clear()
+    b.skew_ms = 0
+    stage.pass_ms(after_ms)
+    stage.release()
+    stage.pass_ms(2_000)
+    assert not relay.commands
