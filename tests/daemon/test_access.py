@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import shutil
 
+import pytest
+
 from tests.daemon.harness import Cluster, Daemon
 from tests.daemon.test_api import Api
 
@@ -13,6 +15,7 @@ def status(daemon: Daemon, token: str, verb: str = "lot", body: object = None) -
     return Api(daemon, "").ask(method, f"/v1/{verb}", body, Authorization=f"Bearer {token}")[0]
 
 
+@pytest.mark.slow
 def test_a_token_signs_its_changes_and_a_backup_does_not_bring_it_back(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--api", 0)
     gary.wait_for("ready")

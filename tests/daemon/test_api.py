@@ -393,6 +393,7 @@ JSON_VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 def test_every_post_gets_a_response_that_the_openapi_document_describes(cluster: Cluster) -> None:
     diane = cluster.start("diane", "--api", 0, "--api-tokens", tokens(cluster))
     post_anything(Api(diane))
@@ -458,6 +459,7 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
     assert diane.wait() == 0
 
 
+@pytest.mark.slow
 def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:
     certificate, key = make_certificate(cluster.root, "lane")
     flags = ("--api", 0, "--api-tokens", tokens(cluster), "--api-cert", certificate)

@@ -69,6 +69,7 @@ def checked(api: Api, path: str, body: Any = None) -> Any:
     return found
 
 
+@pytest.mark.slow
 def test_a_lane_and_the_ops_port_get_no_other_plate(gary: Daemon) -> None:
     operator, lane = Api(gary), Api(gary, "lane")
 
@@ -209,6 +210,7 @@ def test_permits_work_over_http_and_in_python_and_a_lane_learns_no_plate(gary: D
         lot.set("near-match", "off")
 
 
+@pytest.mark.slow
 def test_the_response_of_every_path_fits_the_openapi_document(
     cluster: Cluster, relay: StandInRelay
 ) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 import parkingd
 from tests.daemon.harness import Cluster
 from tests.daemon.test_api import Api, tokens
@@ -20,6 +22,7 @@ barrier = {{ kind = "shelly", host = "127.0.0.1:9", input = "open-only", passwor
 """
 
 
+@pytest.mark.slow
 def test_one_file_serves_every_node_and_its_password_is_stored_nowhere(cluster: Cluster) -> None:
     flags = ("--api", 0, "--api-tokens", tokens(cluster))
     gary = cluster.start("gary", *flags)

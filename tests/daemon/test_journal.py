@@ -7,6 +7,8 @@ import time
 from contextlib import closing
 from typing import Any
 
+import pytest
+
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.control.control_wire import Reply
 from tests.daemon.harness import Cluster
@@ -28,6 +30,7 @@ def page(client: ControlClient, id_: int) -> Reply:
     return found
 
 
+@pytest.mark.slow
 def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_startup(
     cluster: Cluster,
 ) -> None:

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.daemon.harness import Daemon
 from tests.polling import until
 
 
+@pytest.mark.slow
 def test_a_list_from_a_file_decides_at_every_gate(trio: tuple[Daemon, ...], tmp_path: Path) -> None:
     gary, diane, joe = trio
     file = tmp_path / "season.csv"

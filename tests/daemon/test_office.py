@@ -18,6 +18,7 @@ def gary(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Daemon]:
         yield cluster.start("gary", "--office", 0)
 
 
+@pytest.mark.slow
 def test_a_link_sets_the_password_once(gary: Daemon) -> None:
     page, link = Page(gary), link_for(gary, "anna")
     assert page.ask("/v1/session").body["name"] is None

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from parkingd.adapters.api.answer_schemas import reference
 from parkingd.client import answers
 from parkingd.client.answers import answer_of
@@ -20,6 +22,7 @@ def found(daemon: Daemon, text: str) -> list[tuple[str, str]]:
     return [(it["plate"], it["match"]) for it in daemon.read("search", text)["items"]]
 
 
+@pytest.mark.slow
 def test_a_denied_car_is_seen_found_let_in_and_forgotten(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--office", "0")
     mary = cluster.start("mary")

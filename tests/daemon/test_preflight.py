@@ -139,6 +139,7 @@ def test_a_table_of_many_pages_is_read_from_the_wal(tmp_path: Path) -> None:
         assert sorted(read_tables(tmp_path / "db", ("meta",))[1]["meta"]) == sorted(rows)
 
 
+@pytest.mark.slow
 def test_a_daemon_warns_of_a_camera_at_a_missing_gate_until_the_gate_exists(home: Path) -> None:
     text = 'api = 0\napi_tokens = "~/tokens"\nmdns = false\nhost = "127.0.0.1"\nport = 0\n'
     text += camera(7)

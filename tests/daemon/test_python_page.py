@@ -17,6 +17,7 @@ from tests.polling import until
 PAGE = Path(__file__).parents[2] / "docs/howto-python.md"
 
 
+@pytest.mark.slow
 def test_the_documented_examples_work_and_a_restart_loses_no_call(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -11,6 +11,7 @@ import re
 from pathlib import Path
 from typing import Any, Final
 
+import pytest
 import zmq
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -35,6 +36,7 @@ def metrics(daemon: Daemon) -> set[tuple[str, tuple[str, ...]]]:
     }
 
 
+@pytest.mark.slow
 def test_every_path_metric_and_variable_of_the_release_still_exists(cluster: Cluster) -> None:
     pages = dict(RELEASED["pages"])
     cookie = {"PARKINGD_COOKIE": COOKIE}

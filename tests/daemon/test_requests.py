@@ -282,6 +282,7 @@ def test_ctl_fails_at_once_when_no_daemon_runs(cluster: Cluster) -> None:
     assert "if nobody runs on another machine, run this command there" in answer.error["hint"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tells_until", [True, False], ids=["today", "0.1.0"])
 def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
     cluster: Cluster, tells_until: bool

@@ -60,6 +60,7 @@ def test_the_pictures_of_a_message_are_never_in_memory() -> None:
         assert (found["plate"], peak < 500_000) == ("A1", True), name
 
 
+@pytest.mark.slow
 @given(
     st.sampled_from(list(SMALL)),
     st.integers(1, 9) | st.integers(1, 3 * VALUE_BYTES_MAX),

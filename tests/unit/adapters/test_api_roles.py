@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
+import pytest
+
 from parkingd.adapters.api.service import PATHS, ApiService
 from parkingd.adapters.api.tokens import UNCONFIRMED, Tokens
 from parkingd.core.events.kinds import Event, Setting
@@ -56,6 +58,7 @@ async def status_of(port: int, path: str, token: str) -> int:
     return status
 
 
+@pytest.mark.slow
 def test_every_path_admits_exactly_its_roles(tmp_path: Path) -> None:
     async def statuses() -> dict[tuple[str, str], int]:
         tokens, address = Tokens(None), Address("127.0.0.1", 0)

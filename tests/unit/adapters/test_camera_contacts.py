@@ -62,6 +62,7 @@ async def exchange(sent: bytes, folder: Path, *, is_tls: bool) -> tuple[list[Dev
     return found, responses[0] if responses else b""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sent", "is_tls", "expected"),
     [
@@ -101,6 +102,7 @@ def test_a_refusal_has_its_cause_and_sender_and_no_token(
     assert "0123456789abcdef" not in repr(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sent", "status", "is_final"),
     [

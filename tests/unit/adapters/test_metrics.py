@@ -440,6 +440,7 @@ acts = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.booleans(), acts), min_size=1, max_size=12))
 def test_no_plate_is_shown_anywhere(steps: list[tuple[bool, object]]) -> None:
     """Two partitioned nodes record cars, which causes conflicts when the partition heals."""

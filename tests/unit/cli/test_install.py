@@ -102,6 +102,7 @@ def test_the_examples_of_the_help_parse() -> None:
         assert parser.parse_known_args(shlex.split(example.command)[2:])[1] == []
 
 
+@pytest.mark.slow
 def test_a_daemon_does_not_import_the_installer() -> None:
     program = "import sys, parkingd.cli.parkingd, parkingd.daemon; print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True).stdout

@@ -350,6 +350,7 @@ def test_unwritable_output_causes_no_traceback(target: str):
     assert done.returncode == (0 if target == "pipe" else 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("module", ["parkingd.cli.parkingd", "parkingd.cli.ctl"])
 def test_closed_standard_streams_are_tolerated(module: str):
     code = f"import sys; from {module} import main; sys.exit(main())"

@@ -57,6 +57,7 @@ with module.queued_output():
     assert words == [(word, str(n)) for n in range(2_000) for word in ("printed", "logged")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["text", "json"])
 def test_dropped_lines_are_counted_at_the_gap(speaker: Speaker, form: str) -> None:
     process = speaker(f"""

@@ -228,6 +228,7 @@ def merge(records: list[Lanes], order: int | str) -> Lanes:
     return lanes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: int) -> None:
     """Some machines merge with each other before they merge with the car park, in any order."""

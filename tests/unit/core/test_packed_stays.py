@@ -63,6 +63,7 @@ def test_stays_beyond_the_limit_of_origins_are_not_packed() -> None:
     assert [table.put(stay) for stay in stays] == [True] * ORIGINS_MAX + [False]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [b"\n" * TAG_BYTES, b"AAAAA", b"\x00" * TAG_BYTES, b"A\nAA\n"])
 def test_causes_with_equal_tags_that_resemble_plates_are_distinguished(ending: bytes) -> None:
     table, rng = Table(), Random(1)

@@ -41,7 +41,7 @@ def files_run(script: Path, *, by_marker: bool) -> set[Path]:
     """The files that a script runs whole, or those from which it takes the marked tests."""
     files: set[Path] = set()
     for call in re.findall(r"run_tests (.*)", code_of(script)):
-        assert not re.search(r"-k |--deselect|-m (?!gate)", call), f"cannot analyse: {call}"
+        assert not re.search(r"-k |--deselect|-m (?!gate|slow$)", call), f"cannot analyse: {call}"
         selected, _, ignored = call.partition("--ignore")
         if ("-m gate" in call) == by_marker:
             files |= files_in(named_paths(selected)) - files_in(named_paths(ignored))
@@ -59,6 +59,12 @@ def test_the_gate_runs_every_test_that_is_marked_for_it() -> None:
     marked = {file for file in TEST_FILES if re.search(r"mark\.gate\b", (ROOT / file).read_text())}
     assert {file.parts[1] for file in marked} == {"net", "strong"}
     assert marked <= files_run(GATE, by_marker=True)
+
+
+def test_the_gate_runs_the_tests_that_the_readme_leaves_out() -> None:
+    (command,) = re.findall(r"pip install.*pytest (.*)", (ROOT / "README.md").read_text())
+    assert re.fullmatch(r"-n \d+ -m 'not slow'", command)
+    assert re.search(r"^run_tests -n \d+ -m slow$", code_of(GATE), re.MULTILINE)
 
 
 def test_every_program_among_the_tests_is_run_by_a_script() -> None:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from parkingd.adapters.storage.journal import line_document
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -76,6 +78,7 @@ def test_lines_have_the_plate_gate_time_and_reason_of_each_request() -> None:
     assert set(line_types(a)) <= set(EVENT_TYPES)
 
 
+@pytest.mark.slow
 def test_the_lines_sum_to_the_number_of_cars_inside() -> None:
     stage, a = alone()
     a.track("KA1")

@@ -414,6 +414,7 @@ def test_a_line_of_1970_waits_for_a_late_repair(monkeypatch: pytest.MonkeyPatch)
     assert cars(a) == {("entered", "AB1"): 1}
 
 
+@pytest.mark.slow
 def test_the_past_reaches_every_tip_of_a_star_with_more_tips_than_neighbours() -> None:
     stage = PastStage()
     hub, *tips = stage.found("a", "b", "c", "d", "e", gates=1)
@@ -468,6 +469,7 @@ def test_a_new_database_ends_the_cursors_of_both_sides() -> None:
     assert past(b).complete
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(
     st.lists(st.one_of(*[messages[kind] for kind in PAST_KINDS]), max_size=4),

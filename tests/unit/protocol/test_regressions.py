@@ -112,6 +112,7 @@ def test_a_backlog_of_old_heartbeats_causes_no_clock_warning() -> None:
 # --- one snapshot per transfer -------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_duplicate_snapshot_request_is_served_once() -> None:
     """Seed 3303: a second snapshot continued the transfer of the first, under the same nonce."""
     stage, a, c = a_joiner()

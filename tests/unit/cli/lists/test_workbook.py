@@ -116,6 +116,7 @@ def test_a_stray_cell_whose_grid_is_too_large_is_refused(column: str, row: int) 
         Workbook(_stray(column, row), NO_CHOICES)
 
 
+@pytest.mark.slow
 def test_a_zip_bomb_is_refused() -> None:
     with pytest.raises(UsageError, match="too much data"):
         Workbook(_stray("A", 3, "x" * 70_000_000), NO_CHOICES)

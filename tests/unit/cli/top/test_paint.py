@@ -61,6 +61,7 @@ def test_only_what_changed_is_written() -> None:
     assert len(data) < 40
 
 
+@pytest.mark.slow
 def test_a_quiet_cluster_costs_few_bytes_a_second() -> None:
     """Clocks, ages, rates and round trips of a minute, at one poll per second."""
     painter = Painter(Ink(colour=True))

@@ -233,6 +233,7 @@ def arrive(stage: Stage, boxes: list[Box], cars: int) -> Counter[str]:
     return Counter(decision(box, handle).reason for box, handle in handles)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["at once", "late", "busy disks"])
 def test_of_600_arrivals_at_three_owners_of_100_spaces_at_most_102_are_let_in(mode: str) -> None:
     stage = Stage()

@@ -45,6 +45,7 @@ def arrive(stage: Stage, *boxes: Box, cars: int = 60) -> int:
     return admitted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", [("a", "b"), ("a", "b", "c"), ("a", "b", "c", "d", "e")])
 def test_a_partition_overbooks_by_at_most_one_car_per_owner(
     names: tuple[str, ...],

@@ -59,6 +59,7 @@ def test_a_request_crosses_a_chain_that_has_just_formed(stage: Stage) -> None:
     assert decide(stage, a, "KA1", gate).owner == "d"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "links", [("ab", "bc", "cd"), ("ab", "ac", "ad"), ("ab", "bc", "cd", "da"), ("ab", "cd")]
 )
@@ -199,6 +200,7 @@ def test_a_paused_node_takes_no_gate_for_the_time_of_its_pause(stage: Stage) -> 
     assert not takeovers(stage)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gates", [1, 7])
 @pytest.mark.parametrize("outage", ["pause", "restart"])
 def test_gates_settle_when_the_only_relay_of_a_broken_link_returns(

@@ -5,6 +5,8 @@ from __future__ import annotations
 import ast
 from pathlib import Path
 
+import pytest
+
 import parkingd
 from parkingd.protocol.api.node_warnings import WarningKind
 from tests.docs.warning_table import placeholders
@@ -49,6 +51,7 @@ def test_no_published_code_is_renamed_or_removed() -> None:
     assert set(PUBLISHED.split()) <= {kind.code for kind in WarningKind}
 
 
+@pytest.mark.slow
 def test_the_product_raises_every_kind() -> None:
     tables = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Dict)]
     looked_up = {kind for table in tables for value in table.values if (kind := kind_of(value))}
@@ -57,6 +60,7 @@ def test_the_product_raises_every_kind() -> None:
     assert {kind for kind, _ in raised()} | looked_up == set(WarningKind)
 
 
+@pytest.mark.slow
 def test_every_call_gives_exactly_the_values_of_its_template() -> None:
     """A missing value would raise an exception only when the fault occurs."""
     for kind, call in raised():

@@ -46,6 +46,7 @@ def test_only_verbs_about_nodes_files_devices_and_access_run_without_a_quorum() 
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_without_a_quorum_a_verb_is_refused_exactly_if_it_needs_one(name: str) -> None:
     stage = Stage()
@@ -63,6 +64,7 @@ def test_without_a_quorum_a_verb_is_refused_exactly_if_it_needs_one(name: str) -
     assert is_refused == VERBS[name].needs_quorum, answer
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in EXAMPLES if isinstance(EXAMPLES[name], Write)])
 def test_with_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
     name: str, monkeypatch: pytest.MonkeyPatch

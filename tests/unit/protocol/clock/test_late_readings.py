@@ -238,6 +238,7 @@ def test_a_late_reading_at_a_node_without_the_time_does_not_yield_to_an_earlier_
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == enters
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_entry_later", [True, False])
 @pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
 def test_a_clock_step_that_restamps_nothing_does_not_reorder_a_postponed_reading(

@@ -389,6 +389,7 @@ def corrected_in_a_partition(skew_ms: int, **settings: object) -> tuple[Stage, B
     return stage, a, b, came_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
 @pytest.mark.parametrize("is_corrected_twice", [False, True])
 @pytest.mark.parametrize("way", ["snapshot", "new id", "restart"])

@@ -48,6 +48,7 @@ def with_a_slow_stay(stage: Stage, *, was_member: bool) -> tuple[Box, Box, int]:
     return a, b, came_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", READINGS)
 @pytest.mark.parametrize("clock", ["just set back", "slow", "just corrected"])
 def test_a_backdated_reading_spares_the_later_stay_of_a_slow_clock(kind: str, clock: str) -> None:

@@ -205,6 +205,7 @@ def test_an_exit_without_a_quorum_is_recorded_later() -> None:
     assert inside(a) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [3_600_000, -3_600_000])
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_wrong_clock_does_not_affect_the_timestamp_of_a_queued_exit(skew_ms, restarts) -> None:

@@ -89,6 +89,7 @@ def disputes(box: Box) -> dict[int | None, set[object]]:
     return reported
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("names", "alone", "ms"), CUTS)
 def test_every_node_eventually_reports_all_contested_gates(names: str, alone: str, ms: int) -> None:
     """Nodes on both sides report the disputes and their owners, even of gates they never served."""
@@ -220,6 +221,7 @@ def test_an_unseen_claim_expires_when_its_owner_gives_the_gate_up() -> None:
     assert serves(a) == {1, 2, 3, 4}
 
 
+@pytest.mark.slow
 def test_fencing_tokens_never_decrease_at_a_barrier() -> None:
     """A barrier accepts every owner's token through partitions, a crash and restarts."""
     stage = Stage()
@@ -301,6 +303,7 @@ def test_gates_resume_only_after_an_exchange(sockets_first: bool) -> None:
     assert claims(b) == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [2_500, 60_000])
 def test_a_node_that_was_paused_past_a_failover_never_serves_the_gates_that_others_took(
@@ -322,6 +325,7 @@ def test_a_node_that_was_paused_past_a_failover_never_serves_the_gates_that_othe
     assert serves(b)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [600, 1_700, 2_500, 60_000])
 def test_a_pause_alone_causes_no_dispute_warning(ms: int, sockets_first: bool) -> None:
@@ -475,6 +479,7 @@ def test_a_disk_that_recovers_just_before_a_takeover_causes_no_dispute() -> None
     assert not any(map(disputed, (a, b, c)))
 
 
+@pytest.mark.slow
 def test_more_disputes_than_fit_into_a_heartbeat_are_announced_in_rotation() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=400)

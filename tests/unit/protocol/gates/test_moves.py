@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_OWNED, PHASE_RELEASED
 from parkingd.protocol.api.commands import Leave, Track
@@ -67,6 +69,7 @@ def test_a_joiner_gets_its_share_of_the_gates_after_three_seconds() -> None:
     assert gates_are_settled([a, b])
 
 
+@pytest.mark.slow
 def test_a_node_that_died_three_times_in_a_minute_gets_no_gate_for_half_a_minute() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

@@ -32,6 +32,7 @@ def authors(box: Box) -> list[tuple[object, str | None]]:
     return [(dict(it.detail)["by"], it.reason) for it in box.lines("action", "gate_pulsed")]
 
 
+@pytest.mark.slow
 @each_click
 @each_mode
 @pytest.mark.parametrize("retry_ms", [0, 11_000])

@@ -97,6 +97,7 @@ def test_an_old_id_opens_nothing_at_any_node_even_after_a_restart(
     assert not relay.commands
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [CAR, EXIT])
 @pytest.mark.parametrize("names", ["ab", "ba"])
 def test_an_old_id_opens_nothing_at_a_node_that_is_back_and_lacks_it(
@@ -156,6 +157,7 @@ def test_an_id_from_before_a_reboot_opens_nothing_if_its_record_follows_a_missin
     assert barrier_of(a, handle) == "skipped"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_an_old_id_opens_nothing_although_the_clocks_show_its_time_again(
     is_restarted: bool,
@@ -248,6 +250,7 @@ def test_a_node_that_gets_only_the_record_of_a_slow_clock_does_not_say_skipped()
     assert barrier_of(b, handle) == "pending"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("later_ms", [0, 3_000])
 def test_a_new_record_of_an_unknown_slow_clock_stops_no_pulse(

@@ -70,6 +70,7 @@ def recoveries(box: Box) -> list[str]:
     return [str(it["text"]) for it in details if it["code"] == WarningKind.RECORDS_RECOVERED.code]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["a", "ab", "abc"])
 @pytest.mark.parametrize("incarnation", ["lower", "equal", "higher"])
 @pytest.mark.parametrize("copy", ["current", "outdated", "noticed"])
@@ -104,6 +105,7 @@ def test_a_running_node_keeps_its_place_against_its_clone(names, incarnation, co
         assert not recoveries(box)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["a", "ab", "abc"])
 @pytest.mark.parametrize("restarts", ["neither", "original", "clone"])
 def test_a_clone_that_ran_behind_a_partition_hands_its_records_over(names, restarts) -> None:
@@ -306,6 +308,7 @@ def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> N
     assert set(state.plate_list.texts) == {"NEW1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc"])
 @pytest.mark.parametrize("skew_ms", [-HOUR_MS, 0])
 def test_a_partitioned_node_gets_its_place_back_from_its_clone(names, skew_ms) -> None:
@@ -330,6 +333,7 @@ def test_a_partitioned_node_gets_its_place_back_from_its_clone(names, skew_ms) -
         assert a.replica not in box.node.state.metadata.released
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["a", "ab", "abc"])
 @pytest.mark.parametrize("delay_ms", [1, 300])
 def test_of_two_copies_that_boot_at_once_exactly_one_stays(names, delay_ms) -> None:
@@ -447,6 +451,7 @@ def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
     assert any(map(recoveries, boxes))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc"])
 @pytest.mark.parametrize(
     ("at_clone", "at_original", "listed"),
@@ -502,6 +507,7 @@ def test_a_removal_from_the_list_spares_another_plate_with_the_same_dot() -> Non
     assert set(a.node.state.plate_list.texts) == set(b.node.state.plate_list.texts) == {"COPY1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["a", "ab"])
 @pytest.mark.parametrize("skew_ms", [0, HOUR_MS])
 def test_a_clone_hands_over_the_exits_that_wait_for_a_quorum(names: str, skew_ms: int) -> None:

@@ -53,6 +53,7 @@ def settings(box: Box) -> tuple[int, list[str]]:
     return metadata.spaces, [metadata.mode(gate) for gate in (1, 2, 3, 4)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [(10, 20), (90, 91)])
 def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     replicas: tuple[int, int],
@@ -126,6 +127,7 @@ def test_a_lot_keeps_its_settings_against_a_spare_that_has_received_one_of_its_e
     assert {settings(each)[0] for each in (*lanes, box)} == {400}
 
 
+@pytest.mark.slow
 def test_a_value_set_under_a_new_id_after_a_merge_is_not_attributed_to_another_lot() -> None:
     stage = Stage()
     boxes = [*car_park(stage), spare(stage, "spare", 90)]
@@ -144,6 +146,7 @@ def test_a_value_set_under_a_new_id_after_a_merge_is_not_attributed_to_another_l
     assert {settings(box)[0] for box in boxes} == {450}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_set_before", [False, True])
 @pytest.mark.parametrize("configured", [400, 50])
 def test_a_merge_does_not_undo_a_value_that_a_member_set_behind_a_partition(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.protocol.api.commands import ForgetMember, ReadCandidates
 from parkingd.protocol.api.outcomes import CandidateList
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
@@ -38,6 +40,7 @@ def test_restarted_nodes_reconnect_at_their_last_known_addresses() -> None:
     assert states(b) == {"a": "alive", "c": "alive"}
 
 
+@pytest.mark.slow
 def test_an_absent_member_gets_a_hello_at_its_last_address_every_few_seconds() -> None:
     """The switch starts ten minutes after the nodes."""
     stage = Stage()
@@ -91,6 +94,7 @@ def test_a_former_members_address_is_dropped_when_it_becomes_the_nodes_own() -> 
     assert str(a.address) not in addresses(a)
 
 
+@pytest.mark.slow
 def test_the_book_is_bounded_and_keeps_the_addresses_of_live_members() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

@@ -50,6 +50,7 @@ def test_a_member_is_suspected_after_one_second_of_silence_and_this_is_announced
     assert beats(a)[-1].suspicions == (Suspicion("b", b.incarnation, 0, refused=False),)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("others", "deaf", "dead"),
     [(1, 0, False), (1, 1, True), (2, 1, False), (2, 2, True), (4, 2, False), (4, 3, True)],
@@ -310,6 +311,7 @@ def test_a_node_suspects_nobody_for_one_second_after_a_pause(sockets_first: bool
     assert suspected_by(beats(b)[-1]) == {"c"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [600, 1_200, 1_900, 3_000, 60_000])
 def test_a_node_suspects_no_live_member_after_a_pause(sockets_first: bool, ms: int) -> None:

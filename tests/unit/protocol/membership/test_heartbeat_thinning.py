@@ -52,6 +52,7 @@ def dead_after_ms(stage: Stage, boxes: list[Box], name: str) -> dict[str, int]:
     return took
 
 
+@pytest.mark.slow
 def test_two_watchers_hear_every_heartbeat_and_the_others_one_in_ten() -> None:
     stage = Stage()
     *_, g, h = large_cluster(stage)
@@ -104,6 +105,7 @@ def test_a_killed_node_is_dead_for_all_at_once() -> None:
     assert max(took.values()) <= 20, took
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("side", ["a", "ab", "aceg", "abcd"])
 def test_both_sides_of_a_partition_declare_the_other_dead_after_two_seconds(side: str) -> None:
     stage = Stage()
@@ -129,6 +131,7 @@ def test_an_update_reaches_all_members_within_one_heartbeat() -> None:
     assert all(member(box, owner.name).gates == sent.gates for box in boxes if box is not owner)
 
 
+@pytest.mark.slow
 def test_no_heartbeat_is_skipped_while_a_member_runs_an_older_version() -> None:
     """Version 0.1.0 would suspect it after a second."""
     stage = Stage()
@@ -141,6 +144,7 @@ def test_no_heartbeat_is_skipped_while_a_member_runs_an_older_version() -> None:
     assert min(counts[name] for name in "abcdfgh") >= 18
 
 
+@pytest.mark.slow
 def test_a_watcher_that_gets_no_messages_is_replaced_and_causes_one_suspicion() -> None:
     """The watcher receives published heartbeats, but none that are sent to it directly."""
     stage = Stage()
@@ -159,6 +163,7 @@ def test_a_watcher_that_gets_no_messages_is_replaced_and_causes_one_suspicion() 
     assert not any(box.lines("member_dead") for box in boxes)
 
 
+@pytest.mark.slow
 def test_an_old_death_causes_no_new_suspicions() -> None:
     """Every heartbeat lists the dead. That is new only to a node that has just started, or whose
     link to a member has just recovered, and must not start a roll call."""
@@ -177,6 +182,7 @@ def test_an_old_death_causes_no_new_suspicions() -> None:
     assert [len(box.lines("member_suspect")) for box in boxes] == before
 
 
+@pytest.mark.slow
 def test_heartbeat_numbers_include_the_skipped_heartbeats() -> None:
     """The number shows how long a member has been running."""
     stage = Stage()

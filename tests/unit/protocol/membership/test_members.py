@@ -301,6 +301,7 @@ def conflicting_nodes(
     return b, newer, [a, c]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("discovered", [True, False])
 def test_the_newer_of_two_nodes_with_one_name_gives_up_its_gates_and_exits(discovered) -> None:
     """The other nodes have admitted the newer node. If discovery does not connect the two, the

@@ -48,6 +48,7 @@ def assert_every_gate_decides(stage: Stage, box: Box) -> None:
         assert answer.decision == "admitted"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("blocked", "addresses"),
     [

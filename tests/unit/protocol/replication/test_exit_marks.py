@@ -208,6 +208,7 @@ def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(s
     assert not a.node.state.stays.marks_of("KA1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_over(stage, restarts):
     (a,) = stage.found("a")

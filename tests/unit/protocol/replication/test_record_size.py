@@ -114,6 +114,7 @@ def a_pair() -> tuple[Stage, Box, Box]:
     return stage, a, b
 
 
+@pytest.mark.slow
 def test_a_node_joins_restarts_and_merges_with_every_kind_beyond_one_frame() -> None:
     stage, a, b = a_pair()
     stage.partition("a", "b")
@@ -202,6 +203,7 @@ def test_a_pull_reply_with_long_vectors_has_fewer_events() -> None:
     assert len(a.encode(reply)) <= FRAME_BYTES_MAX
 
 
+@pytest.mark.slow
 def test_the_last_replica_id_joins_and_the_next_is_refused_with_a_warning() -> None:
     stage, a, b = a_pair()
     b.stop()
@@ -284,5 +286,6 @@ def calls_of_a_busy_second(count: int) -> int:
     return calls
 
 
+@pytest.mark.slow
 def test_the_work_for_a_car_and_a_tick_does_not_grow_with_the_record() -> None:
     assert calls_of_a_busy_second(400) < 1.1 * calls_of_a_busy_second(20)

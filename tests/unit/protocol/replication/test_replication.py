@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.core.time.ids import DOT_SEQ, Dot
 from parkingd.protocol.api.commands import ImportRows, SetSpaces, WaitFor
 from parkingd.protocol.api.list_arguments import Condition, ImportRow
@@ -279,6 +281,7 @@ def test_a_long_backlog_is_pulled_frame_by_frame_until_it_is_complete() -> None:
     assert b.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_a_backlog_is_sent_back_in_a_few_frames_and_the_rest_is_pulled() -> None:
     stage, a, b, _ = three_in_sync()
     import_many(a, 1, 8_000)
@@ -370,6 +373,7 @@ def test_a_floor_survives_a_restart() -> None:
     assert a.node.state.stays.visible_count == 11
 
 
+@pytest.mark.slow
 def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
     """Otherwise every peer, and the node itself after a restart, would reject its context."""
     stage, a, b, _ = three_in_sync()
@@ -385,6 +389,7 @@ def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
     assert b.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_more_early_removals_than_a_message_can_name_survive_a_restart() -> None:
     """b receives exits from a before the entries that they cover."""
     stage, a, b, c = three_in_sync()

@@ -141,6 +141,7 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
     return stage, a, b, c
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", DAMAGES)
 def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(how: str) -> None:
     stage, a, b, c = damaged_one_of_three(how)
@@ -161,6 +162,7 @@ def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(ho
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", DAMAGES)
 def test_a_repair_survives_a_restart(how: str) -> None:
     stage, a, b, _ = damaged_one_of_three(how)
@@ -197,6 +199,7 @@ def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -
     assert a.shown("KC1") == {again}
 
 
+@pytest.mark.slow
 def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence() -> None:
     stage, a, b, c = damaged_one_of_three("lost stay")
     for _ in range(600):  # Until a and c have both pulled from b, which never pulls.

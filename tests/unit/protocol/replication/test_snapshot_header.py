@@ -86,6 +86,7 @@ def test_requests_retried_during_a_slow_commit_get_one_reply_to_the_last_of_them
 # --- the receiver --------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rest", ["nothing", "chunks", "everything"])
 def test_a_lost_header_causes_a_new_request(rest: str) -> None:
     """Chunks cannot be used without their header."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.core.events.kinds import Event, Exit
 from parkingd.protocol.limits import CHUNK_CREDIT, CHUNK_RECORDS_MAX, EARLY_MAX
 from parkingd.protocol.wire.codec import pack_event
@@ -30,6 +32,7 @@ def test_a_snapshot_is_sent_even_if_the_requesters_join_event_is_unknown() -> No
     assert len(a.has_sent(SnapshotHeader)) == before + 1
 
 
+@pytest.mark.slow
 def test_the_chunks_in_flight_are_limited_by_the_credit() -> None:
     stage, _, _ = a_joiner((CHUNK_CREDIT + 3) * CHUNK_RECORDS_MAX)
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT

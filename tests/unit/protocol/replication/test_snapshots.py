@@ -231,6 +231,7 @@ def assert_empty(c: Box) -> None:
     assert c.node.state.metadata.founding() is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["abort", "silence", "crash", "missing chunk", "wrong root"])
 def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str) -> None:
     stage, a, c = a_joiner()
@@ -275,6 +276,7 @@ def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str)
     assert c.shown("KA1") == set()
 
 
+@pytest.mark.slow
 def test_a_streamed_join_commits_in_one_transaction() -> None:
     stage, _, c = a_joiner()
     c.batches.clear()
@@ -305,6 +307,7 @@ def test_a_staged_join_changes_nothing_before_the_trailer() -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["abort", "crash in the middle", "wrong count"])
 def test_a_staged_join_is_all_or_nothing(how: str) -> None:
     stage, a, c, gone = lagging_member()

@@ -415,6 +415,7 @@ def came_and_left(box: Box) -> None:
     box.exit(FRENCH, LEFT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_away", [False, True])
 @pytest.mark.parametrize("record", [listed_once, corrected_once, came_and_left])
 def test_a_plate_is_erased_under_a_region_that_the_command_does_not_know(

@@ -52,6 +52,7 @@ def test_an_old_read_is_answered_while_its_client_may_wait() -> None:
     assert isinstance(a.answer(a.submit(ReadLot(), arrived_ms=stage.mono_ms - 60_000)), Lot)
 
 
+@pytest.mark.slow
 @MODES
 @pytest.mark.parametrize("pause_ms", [600, 3_000, 30_000])
 def test_late_readings_are_recorded_and_undo_nothing(admission: str, pause_ms: int) -> None:

@@ -70,6 +70,7 @@ def test_a_car_is_recorded_again_although_every_stay_of_it_is_covered() -> None:
     assert stays_after_delivery(*play("a1 b2 a3 a>b b>a", is_member_down=True)) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_repaired_first", [False, True])
 @pytest.mark.parametrize("ending", ENDINGS)
 def test_a_cycle_does_not_bring_back_a_stay_that_has_ended(

@@ -345,6 +345,7 @@ def test_buffered_readings_merge_by_their_own_times(lot: list[Box]) -> None:
     assert (inside(a, b), traffic(b)) == (["KA10"], (2, 1, 0))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reader", [0, 1])
 @pytest.mark.parametrize("report", ["import", "import_visit", "track", "correct"])
 def test_a_report_of_an_earlier_car_does_not_separate_look_alike_entries(
