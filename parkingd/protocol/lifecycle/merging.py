@@ -85,6 +85,7 @@ class PreMergeState:
         self._founding = state.metadata.founding_dot()
         self._metadata = state.metadata
         self._name = name
+        self._own_names = {state.metadata.name_of(it) for it in self.context.vector}
         self._dropped: dict[Keys, tuple[Dropped, ...]] = {}
         self._registers = {keys: held(state.metadata, keys) for keys in keys_of(state.metadata)}
         self._adopted: dict[Keys, Proposal] = {}
@@ -132,17 +133,32 @@ class PreMergeState:
         has_written = any(0 < upto < theirs.upto(it) for it, upto in self.context.vector.items())
         return bool(theirs.upto(founder_of(lot))) and not has_written
 
-    def brought_by(self, dot: Dot, set_ms: int) -> NewReplica | None:
-        """The new replica that brought this write from another lot, or None. A member that has
+    def is_brought(self, dot: Dot, set_ms: int) -> bool:
+        """Whether a new replica has brought this write from another lot. A member that has
         taken a new id and set the value since the merge began does not count."""
         newcomer, join = (
             self.new_replicas.get(dot[DOT_ORIGIN]),
             self._metadata.names.get(dot[DOT_ORIGIN]),
         )
         if newcomer is None or not newcomer.events.contains(*dot):
-            return None
+            return False
         is_member = join is not None and join.name in newcomer.members
-        return None if is_member and set_ms >= self._began_ms else newcomer
+        return not (is_member and set_ms >= self._began_ms)
+
+    def lot_of(self, replica: ReplicaId) -> CausalContext:
+        """The events of this new replica, and of the others that have joined the same lot. A member
+        of this lot may have joined that one with a new id, after the merge."""
+        joins, own_names = self._metadata.names, self._own_names
+        founder = joins[replica].founder if replica in joins else None
+        fellows = [
+            it
+            for it in self.new_replicas
+            if founder is not None and it in joins
+            if joins[it].founder == founder and joins[it].name not in own_names
+        ]
+        return CausalContext(
+            {it: self.new_replicas[it].events.upto(it) for it in (replica, *fellows)}
+        )
 
     def is_own(self, replica: ReplicaId) -> bool:
         """Whether this replica had recorded more than its join event in this lot."""
@@ -266,7 +282,7 @@ class LotMerge:
         brought = {
             key[1:]
             for key, it in metadata.access.items()
-            if key[0] in (TOKEN, ACCOUNT) and before.brought_by((it.origin, it.seq), 0)
+            if key[0] in (TOKEN, ACCOUNT) and before.is_brought((it.origin, it.seq), 0)
         }
         grants = Access(metadata.access).grants if brought else {}
         if ids := brought & grants.keys():
@@ -284,11 +300,11 @@ class LotMerge:
         current = held(state.metadata, keys)
         if current.dot is None or before.context.contains(*current.dot):
             return
-        newcomer = before.brought_by(current.dot, current.set_ms)
-        if newcomer is not None:
+        if before.is_brought(current.dot, current.set_ms):
             if current.values != own.values:
                 # The value may weigh more than this; the nodes of its lot will then write that.
-                behind = current.note.behind or weight_of(state, newcomer.events)
+                origin = current.dot[DOT_ORIGIN]
+                behind = current.note.behind or weight_of(state, before.lot_of(origin))
                 self._resolve(before, keys, current, behind, (), now)
         elif current.note.behind is not None:
             self._resolve(before, keys, current, current.note.behind, current.note.dropped, now)

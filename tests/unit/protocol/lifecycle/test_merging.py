@@ -212,3 +212,22 @@ def test_a_member_that_missed_a_merge_does_not_undo_a_later_setting() -> None:
     connect(stage)
     stage.pass_ms(10_000)
     assert {settings(box)[0] for box in (older, near, far)} == {50}
+
+
+def test_a_busy_node_yields_to_a_lot_with_more_names_although_that_lot_is_down() -> None:
+    stage = Stage()
+    lanes = stage.found(*LANES, spaces=400)
+    single = stage.box("single", 90, spaces=60).start()
+    stage.pass_ms(6_000)
+    for number in range(40):
+        single.track(f"KA{number}")
+    single.commits = False
+    single.observe(Candidate(lanes[0].address, "static", lanes[0].name))
+    stage.pass_ms(1_000)
+    assert single.node.state.context.contains(*lanes[0].node.state.metadata.founding_dot())
+    for lane in lanes:
+        lane.start(knows=LANES)
+    single.commits = True
+    single.persist()
+    stage.pass_ms(10_000)
+    assert {settings(box)[0] for box in (single, *lanes)} == {400}
