@@ -16,11 +16,17 @@ from typing import Final
 
 from parkingd.core.cars.stays import Stays, stay_since_ms
 from parkingd.core.events.kinds import Correction, Enter, Removal
-from parkingd.core.events.records import CAUSE, PLATE, Stay, stay_cause
+from parkingd.core.events.records import CAUSE, EFFECT_PLATE, PLATE, Stay, stay_cause
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.ids import Now
 from parkingd.protocol.car_events.entries import open_dots
-from parkingd.protocol.car_events.legs import id_of, is_later_leg, is_withdrawn, next_leg_id
+from parkingd.protocol.car_events.legs import (
+    ending_id,
+    id_of,
+    is_later_leg,
+    is_withdrawn,
+    next_leg_id,
+)
 from parkingd.protocol.car_events.passages import PASSAGE_MS
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
@@ -115,15 +121,20 @@ class DisputedPassages:
             pairs = (
                 [stay, other]
                 for other in later.get(following[:-1], ())
-                if stay_cause(other) >= following and _is_same_car(stay, other)
+                if stay_cause(other) >= following and _is_same_car(stays, stay, other)
             )
             yield next(pairs, [])
 
 
-def _is_same_car(stay: Stay, later: Stay) -> bool:
-    """Whether the stay of a later leg is not another car with a reused id. As in `passages.place`,
-    a similar plate continues the previous leg whatever the times, which may be wrong."""
+def _is_same_car(stays: Stays, stay: Stay, later: Stay) -> bool:
+    """Whether the stay of a later leg is not another car with a reused id. Times may be wrong, so
+    it is enough that all legs from one stay to the other have similar plates."""
     if abs(stay_since_ms(later) - stay_since_ms(stay)) < PASSAGE_MS:
         return True
-    is_next = stay_cause(later) == next_leg_id(stay_cause(stay))
-    return is_next and plate_distance(stay[PLATE], later[PLATE]) is not None
+    plates, leg = [later[PLATE]], stay_cause(stay)
+    while (leg := next_leg_id(leg)) != stay_cause(later):
+        effect = stays.request_effect(leg) or stays.requests.get(ending_id(leg))
+        if effect is None:
+            return False
+        plates.append(effect[EFFECT_PLATE])
+    return all(plate_distance(stay[PLATE], it) is not None for it in plates)

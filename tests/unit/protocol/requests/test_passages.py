@@ -198,6 +198,20 @@ def test_consecutive_legs_with_distant_times_are_one_car_if_their_plates_are_sim
     assert inside(a, b) == [*expected, "ZZ9"]
 
 
+@pytest.mark.parametrize(
+    ("between", "expected"), [("KA108", ["KA108"]), ("XYZ9", ["KA100", "KA108"])]
+)
+def test_distant_legs_are_one_car_if_the_legs_between_them_have_similar_plates_too(
+    pair: tuple[Box, Box], between: str, expected: list[str]
+) -> None:
+    a, b = pair
+    send(a, "track", "KA100", "7", time_ms=a.now.wall_ms - 3_600_000)
+    send(b, "exit", between, "7")
+    send(b, "track", "KA108", "7")
+    a.stage.pass_ms(3_000)
+    assert inside(a, b) == expected
+
+
 def test_an_id_that_returns_later_with_another_plate_is_a_new_car(pair: tuple[Box, Box]) -> None:
     a, b = pair
     send(a, "track", "KA1", "7", time_ms=a.now.wall_ms - PASSAGE_MS - 1, revision=9)
