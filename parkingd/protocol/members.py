@@ -263,6 +263,11 @@ class Members:
         self._members: dict[str, Member] = {}
         self._all: tuple[Member, ...] = ()
 
+    def process_of(self, sender: Sender) -> tuple[str, int, int]:
+        """What identifies the process of a sender. A new replica id does not change it."""
+        member = self.get(sender.name)
+        return sender.name, sender.incarnation, 0 if member is None else member.process
+
     def get(self, name: str) -> Member | None:
         """The member of this name, in whatever state."""
         return self._members.get(name)

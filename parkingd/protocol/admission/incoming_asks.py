@@ -24,7 +24,7 @@ class IncomingAsks:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._window = ReplayWindow()
+        self._window = ReplayWindow(shared.members)
 
     def accept(self, sender: Sender, ask: EnterAsk, now: Now) -> PendingEnter | None:
         """The request in this message; None if the message is dropped."""

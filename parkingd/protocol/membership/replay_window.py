@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import insort
 from typing import Final
 
-from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.members import Members
 from parkingd.protocol.wire.messages import Sender
 
 NONCES_MAX: Final = 64
@@ -20,13 +20,14 @@ than this."""
 class ReplayWindow:
     """The latest nonces of each member."""
 
-    def __init__(self) -> None:
-        self._nonces: dict[str, tuple[tuple[ReplicaId, int], list[int]]] = {}
+    def __init__(self, members: Members) -> None:
+        self._members = members
+        self._nonces: dict[str, tuple[tuple[str, int, int], list[int]]] = {}
         """Member name -> its process, and the nonces of its latest requests, ascending."""
 
     def accept(self, sender: Sender, nonce: int) -> bool:
         """Record the nonce. Returns False if the message is a duplicate."""
-        process = sender.replica, sender.incarnation
+        process = self._members.process_of(sender)
         known, nonces = self._nonces.get(sender.name, (process, []))
         if known != process:
             nonces = []

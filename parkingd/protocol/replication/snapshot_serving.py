@@ -17,7 +17,7 @@ from typing import Final, TypeVar
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.events.records import ORIGIN, SEQ, RequestEffect
-from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.core.time.ids import Now
 from parkingd.protocol.limits import (
     CHUNK_CREDIT,
     CHUNK_FRAME_BYTES_MAX,
@@ -82,15 +82,15 @@ class SnapshotServer:
         self.size = RecordSize(shared)
         self.serving: dict[Address | Route, Serving] = {}
         """The transfers that have not ended, by route; read only."""
-        self._last_nonces: dict[tuple[ReplicaId, int], int] = {}
-        """The nonce of the latest request from each (replica, incarnation)."""
+        self._last_nonces: dict[tuple[str, int, int], int] = {}
+        """The nonce of the latest request from each process."""
 
     def receive_request(self, sender: Sender, request: SnapshotRequest, now: Now) -> None:
         """Start a transfer, or refuse the request."""
         shared = self._shared
         if sender.link is None or request.lot != shared.lot:
             return
-        requester = (sender.replica, sender.incarnation)
+        requester = shared.members.process_of(sender)
         if request.nonce <= self._last_nonces.get(requester, 0):
             return  # A late duplicate: answering it would mix two freezes in one transfer.
         self._last_nonces[requester] = request.nonce

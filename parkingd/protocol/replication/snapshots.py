@@ -197,7 +197,7 @@ class Snapshots:
     def receive_chunk(self, sender: Sender, chunk: SnapshotChunk, now: Now) -> None:
         """Apply a chunk if the snapshot is streamed, otherwise stage it."""
         receiving = self._current(sender, chunk.nonce, now)
-        if receiving is None or receiving.slices is not None or chunk.index < receiving.taken:
+        if receiving is None or chunk.index < receiving.taken:
             return
         if receiving.header is None:
             self._abort("the header is missing", now)
@@ -225,7 +225,7 @@ class Snapshots:
     def receive_trailer(self, sender: Sender, trailer: SnapshotTrailer, now: Now) -> None:
         """Start the join, now that all chunks have arrived."""
         receiving = self._current(sender, trailer.nonce, now)
-        if receiving is None or receiving.slices is not None:
+        if receiving is None:
             return
         if receiving.header is None:
             self._abort("the header is missing", now)
@@ -245,8 +245,12 @@ class Snapshots:
             self._abort(abort.reason, now)
 
     def _current(self, sender: Sender, nonce: int, now: Now) -> Receiving | None:
+        """The transfer to which a message belongs. It ends with the trailer: a join that has begun
+        cannot be undone, so no message may abort it."""
         receiving = self.receiving
-        if receiving is None or receiving.request.nonce != nonce or receiving.member != sender.name:
+        if receiving is None or receiving.slices is not None:
+            return None
+        if receiving.request.nonce != nonce or receiving.member != sender.name:
             return None
         if receiving.header is not None:
             receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms

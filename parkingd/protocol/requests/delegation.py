@@ -115,7 +115,7 @@ class Delegation:
         """The open requests that no member has performed. Their local reply is final."""
         self._token, self._progress_ms = 0, now.mono_ms
         """The last durable batch, and when the disk was last seen idle or making progress."""
-        self._window = ReplayWindow()
+        self._window = ReplayWindow(shared.members)
         self._accepted: dict[int, tuple[Address | Route, int]] = {}
         """Handle of a member's request -> the return path and the nonce of its latest attempt."""
         self._handles: dict[tuple[str, bytes], int] = {}

@@ -276,6 +276,25 @@ def test_a_delayed_duplicate_of_a_denied_request_admits_no_car() -> None:
     assert b.node.counters["enter_asks_repeated"] == 1
 
 
+def test_a_duplicate_is_recognised_after_its_sender_has_taken_a_new_replica_id() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    a.track("KA1")
+    stage.holds = (EnterAsk,)
+    handle = ask_in(a, "KA1", gate_of(b), REQUEST)
+    (duplicate,) = stage.waiting(EnterAsk, b)
+    stage.release()
+    assert decision(a, handle).reason == "already_inside"
+    a.exit("KA1")
+    a.node._own_id.give_up("test")
+    stage.pass_ms(300)
+    assert a.replica != duplicate.sender.replica
+    assert decision(a, ask_in(a, "KA2", gate_of(b), b"2" * 16)).decision == "admitted"
+    b.receive(duplicate.sender, duplicate.message)
+    stage.pass_ms(100)
+    assert inside(a, b, c) == {1}
+
+
 def test_a_request_delayed_beyond_its_deadline_admits_no_car() -> None:
     """The car has entered at another gate meanwhile, and its client has timed out."""
     stage = Stage()

@@ -384,3 +384,30 @@ def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ign
     assert c.node.state.context.contains(*zero)
     assert c.shown("KB2") == {one}
     assert c.node.state.root() == a.node.state.root()
+
+
+@pytest.mark.parametrize("is_header", [True, False])
+def test_no_message_interrupts_a_join_between_two_slices(is_header: bool) -> None:
+    stage, a, c, _ = lagging_member()
+    first = header(stage)
+    begun = first.message
+    stage.deliver(first)
+    deliver(stage, SnapshotChunk)
+    deliver(stage, SnapshotTrailer)
+    while not c.shown("KB2"):
+        c.tick()
+    late = replace(begun, records=1) if is_header else SnapshotAbort(begun.nonce, "busy")
+    c.receive(first.sender, late)
+    stage.pass_ms(100)
+    assert c.node.counters["snapshots_joined"] == 1
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_request_that_is_repeated_under_a_new_replica_id_gets_no_second_freeze() -> None:
+    stage, _, c, _ = lagging_member()
+    c.node._own_id.give_up("test")
+    before = c.replica
+    stage.pass_ms(600)
+    assert c.replica != before
+    assert len(c.has_sent(SnapshotRequest)) > 1
+    assert len(stage.waiting(SnapshotHeader)) == 1
