@@ -147,13 +147,14 @@ class PreMergeState:
 
     def lot_of(self, replica: ReplicaId) -> CausalContext:
         """The events of this new replica, and of the others that have joined the same lot. A member
-        of this lot may have joined that one with a new id, after the merge."""
+        of this lot may have joined that one with a new id, after the merge. A replica with only its
+        join does not count, because it may be a new machine that has met both lots."""
         joins, own_names = self._metadata.names, self._own_names
         founder = joins[replica].founder if replica in joins else None
         fellows = [
             it
-            for it in self.new_replicas
-            if founder is not None and it in joins
+            for it, new in self.new_replicas.items()
+            if founder is not None and it in joins and new.events.upto(it) > 1
             if joins[it].founder == founder and joins[it].name not in own_names
         ]
         return CausalContext(
