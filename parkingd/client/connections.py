@@ -174,9 +174,11 @@ class Connections:
             if self.is_closed:
                 answer = CLOSED
             is_late = time.monotonic() + pause_s >= until_s
-            if once or answer.code not in _TRANSIENT or is_late or not is_wanted():
+            may_retry = not once and answer.code in _TRANSIENT and not is_late and is_wanted()
+            if may_retry:
+                time.sleep(pause_s)
+            if not may_retry or time.monotonic() >= until_s:  # A busy machine sleeps longer.
                 raise error_of(answer, args.get("request"), doubt)
-            time.sleep(pause_s)
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
     def _first_ms(self, request: bytes, began_ms: int) -> int:

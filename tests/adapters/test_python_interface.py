@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from inspect import getmembers, isfunction
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -24,7 +25,7 @@ import parkingd
 from parkingd.adapters.control.control_wire import Reply, Request
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.adapters.system.rundir import control_socket_path
-from parkingd.client import answers
+from parkingd.client import answers, connections
 from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
 from tests.adapters.control_fake import NOON_MS, RunningServer, running
 from tests.adapters.journal_fake import JournalDaemon, event, journal_daemon
@@ -271,6 +272,19 @@ def test_retries_end_with_no_daemon_if_the_daemon_stays_down(
 ) -> None:
     with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.2) as lot:
         silent_daemon.stop()
+        with pytest.raises(parkingd.NoAnswer, match="start it") as caught:
+            lot.track("ABC 123", 1)
+    assert caught.value.code == "no_daemon"
+
+
+def test_a_backoff_that_outlasts_the_timeout_reports_the_last_error(
+    silent_daemon: SilentUntilRestart, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A busy machine wakes the client late."""
+    late = SimpleNamespace(monotonic=time.monotonic, sleep=lambda _: time.sleep(0.5))
+    with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.5) as lot:
+        silent_daemon.stop()
+        monkeypatch.setattr(connections, "time", late)
         with pytest.raises(parkingd.NoAnswer, match="start it") as caught:
             lot.track("ABC 123", 1)
     assert caught.value.code == "no_daemon"
