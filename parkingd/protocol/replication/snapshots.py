@@ -431,7 +431,9 @@ class Snapshots:
             self._abort("the sender stopped responding" if began else "no header arrived", now)
         elif member is not None and receiving.header is None and now.mono_ms >= receiving.repeat_ms:
             receiving.repeat_ms = now.mono_ms + REPEAT_MS
-            self._shared.outbox.send(member.link, receiving.request)
+            # If the node has taken a new replica id meanwhile, that join must be on disk too.
+            if self._shared.replica.durable_seq >= receiving.request.join_seq:
+                self._shared.outbox.send(member.link, receiving.request)
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do."""

@@ -12,6 +12,7 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, ImportResult
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
 from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication.snapshots import REPEAT_MS
 from parkingd.protocol.wire.messages import (
     Message,
     Pull,
@@ -23,6 +24,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotTrailer,
 )
 from tests.unit.scripted import Box, Packet, Stage
+from tests.unit.watching import wait_until
 
 PARTS = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
 CARS = 2 * CHUNK_RECORDS_MAX + 10
@@ -411,3 +413,18 @@ def test_a_request_that_is_repeated_under_a_new_replica_id_gets_no_second_freeze
     assert c.replica != before
     assert len(c.has_sent(SnapshotRequest)) > 1
     assert len(stage.waiting(SnapshotHeader)) == 1
+
+
+def test_a_request_is_not_repeated_before_the_join_of_a_new_replica_id_is_on_disk() -> None:
+    stage, _, c = a_joiner()
+    c.commits = False
+    before = c.replica
+    c.node._own_id.give_up("test")
+    wait_until(stage, lambda: c.replica != before)
+    requests = len(c.has_sent(SnapshotRequest))
+    stage.pass_ms(2 * REPEAT_MS)
+    assert len(c.has_sent(SnapshotRequest)) == requests
+    c.commits = True
+    c.persist()
+    stage.pass_ms(2 * REPEAT_MS)
+    assert len(c.has_sent(SnapshotRequest)) > requests
