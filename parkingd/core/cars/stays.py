@@ -221,14 +221,11 @@ class Stays(StayTable):
             return ()
         if isinstance(entry[SEQ], int) and plate not in self._marks:  # The common case.
             return (entry,) if self._represents(entry) else ()
-        latest = self.latest_mark_time(plate)
-        return tuple(
-            [
-                s
-                for s in slot_records(entry)
-                if self._represents(s) and self._arrival_time(s) > latest
-            ]
-        )
+        return self.open_after(slot_records(entry), self.latest_mark_time(plate))
+
+    def open_after(self, stays: Iterable[Stay], left: HybridTime) -> tuple[Stay, ...]:
+        """Those of these stays that count as inside if their car last left at this time."""
+        return tuple([s for s in stays if self._represents(s) and self._arrival_time(s) > left])
 
     def seen(self, plate: str) -> tuple[Stay, ...]:
         """Like `visible`, but for scans: packed stays remain packed. So two calls may return equal

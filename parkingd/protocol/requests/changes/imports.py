@@ -21,8 +21,8 @@ from parkingd.core.events.records import (
     PLATE,
     SINCE,
     Stay,
+    dot_of,
     is_of_removal,
-    stay_cause,
     time_of,
 )
 from parkingd.core.plates.normalization import is_unreadable, unreadable_key
@@ -359,7 +359,7 @@ class Importer:
                 return _LEFT
         is_doubtful = row.left_ms >= self._doubtful_ms
         if is_doubtful and not is_future:
-            here = filter(self._shared.clock_offsets.of, stays.visible(plate))
+            here = filter(self._shared.clock_offsets.of, self._inside(plate, physical_ms))
             read = [time_of(stay) for stay in here if not is_imported(stay)]
             if read and (at is None or at >= min(read)):
                 at = min(read) - 1
@@ -424,17 +424,19 @@ class Importer:
     # behind, and that the local readings happened after that row.
 
     def _inside(self, plate: str, physical_ms: int) -> tuple[Stay, ...]:
-        """The visible stays, or else those that only a future exit hides until clock repair."""
-        stays = self._shared.replica.state.stays
-        latest = hybrid.from_ms(physical_ms + AHEAD_MS_MAX)
-        if (visible := stays.visible(plate)) or stays.latest_mark_time(plate) <= latest:
+        """The visible stays, or else those that are hidden only until clock repair: by an exit
+        that is ahead of this clock, or that got this clock's time instead of its own."""
+        replica = self._shared.replica
+        stays, intended_ms = replica.state.stays, replica.intended_times_ms
+        if visible := stays.visible(plate):
             return visible
-        left = max((it for it in map(time_of, stays.marks_of(plate)) if it <= latest), default=0)
-        return tuple(
-            it
-            for it in stays.stays_of(plate)
-            if left < time_of(it) <= latest and not stays.is_settled(stay_cause(it))
+        latest = hybrid.from_ms(physical_ms + AHEAD_MS_MAX)
+        doubtful_ms = min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms)
+        final = (
+            it for it in stays.marks_of(plate) if intended_ms.get(dot_of(it), -1) < doubtful_ms
         )
+        left = max((it for it in map(time_of, final) if it <= latest), default=0)
+        return stays.open_after((it for it in stays.stays_of(plate) if time_of(it) <= latest), left)
 
     def _before_readings(self, plate: str, physical_ms: int) -> HybridTime | None:
         """The time for an exit with a future timestamp: before the local readings; None: now."""

@@ -4,11 +4,19 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import Command, ImportRows, RecordExit, Track
+from parkingd.protocol.api.commands import Command, Correct, ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
 from parkingd.protocol.car_events.row_ids import row_request
 from tests.sim.disk import Image
-from tests.unit.protocol.clock.test_restamping import HOUR_MS, REQUEST, since_ms, wall_ms
+from tests.unit.protocol.clock.test_restamping import (
+    HOUR_MS,
+    REQUEST,
+    heal_and_sync,
+    since_ms,
+    wall_ms,
+    wrong_from_boot,
+)
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import wait_until
 
@@ -102,3 +110,24 @@ def test_an_import_spares_a_late_entry_that_a_slow_cluster_time_hides(kind: str)
     stage.pass_ms(15_000)
     assert len(a.shown("KA1")) == 1
     assert abs(since_ms(a, "KA1") - came_ms) < 1_000
+
+
+@pytest.mark.parametrize("read_as", ["KB1", "XY9"])
+@pytest.mark.parametrize("is_exit", [True, False])
+def test_an_import_keeps_a_late_entry_that_an_imported_future_exit_hides(
+    is_exit: bool, read_as: str
+) -> None:
+    """The slow clock gives an exit of the list its own time, which is after that of the entry."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -HOUR_MS)
+    past_ms, asked_ms = wall_ms(stage) - 60_000, stage.mono_ms - 3_000
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, past_ms, b"1" * 16, past_ms + 1_000),)), ImportResult)
+    b.ask(Track(read_as, 1, REQUEST, asked_ms=asked_ms), Entry)
+    if read_as != "KB1":
+        b.ask(Correct(old_plate=read_as, new_plate="KB1", request=b"3" * 16), Change)
+    left_ms = past_ms + 20_000 if is_exit else None
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, past_ms + 15_000, b"2" * 16, left_ms),)), ImportResult)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    heal_and_sync(stage)
+    assert since_ms(a, "KB1") == since_ms(b, "KB1") == pytest.approx(past_ms + 57_000, abs=100)
