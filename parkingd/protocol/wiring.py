@@ -216,7 +216,9 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         lambda gate: parts.gates.served_under(gate) is not None,
         parts.reports.lot,
     )
-    parts.warning_monitor = WarningMonitor(shared, parts.gate_rows, parts.reports, now)
+    parts.warning_monitor = WarningMonitor(
+        shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
+    )
     parts.roots = Roots(shared, attendance.states)
 
 

@@ -21,24 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(
-        766342,
-        ("batches", "devices", "crowds"),
-        "545170a1",
-        "P16: n0 has 2 lines for (15691907623837, -519, 3653242)",
-    ),
-    OpenSeed(767885, ("hand-counts",), "545170a1", "P3: n0 does not show CAR10, which is inside"),
-    OpenSeed(
-        767950,
-        ("stragglers", "addresses", "misreadings"),
-        "545170a1",
-        "commit first: n2x names its own 1 in a SnapshotRequest, its disk is at 0",
-    ),
-    OpenSeed(
-        768385,
-        ("past",),
-        "545170a1",
-        "P16: n1 has an expired copy",
-    ),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

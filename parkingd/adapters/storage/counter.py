@@ -117,7 +117,9 @@ class Counter:
         first = f"(SELECT seq FROM unjudged ORDER BY seq LIMIT {STEP_LINES})"
         lines = select(self._connection, f"seq IN {first}")
         moved = [
-            it._replace(at_ms=it.at_ms - it.integer(MOVED)) for it in lines if MOVED in it.detail
+            it._replace(at_ms=it.at_ms - it.duration_ms(MOVED))
+            for it in lines
+            if MOVED in it.detail
         ]
         count = self._connection.execute(f"DELETE FROM unjudged WHERE seq IN {first}").rowcount
         self.judge(lines + moved, counted_seq(self._connection))

@@ -58,7 +58,7 @@ class Erasures:
 def identity(line: Line) -> tuple[int, int, int]:
     """What two versions of a line have in common. A disk that was restored from an image uses seqs
     twice, so a denial is also identified by its original time."""
-    return line.replica, line.number, line.at_ms - line.integer(MOVED) if line.number < 0 else 0
+    return line.replica, line.number, line.at_ms - line.duration_ms(MOVED) if line.number < 0 else 0
 
 
 def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line:
@@ -74,7 +74,10 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
         min(own, other, key=lambda it: (it.at_ms < oldest_ms, -it.integer(MOVES), it.at_ms))
         is other
     ):
-        moved = {MOVED: own.integer(MOVED) + other.at_ms - own.at_ms, MOVES: other.integer(MOVES)}
+        moved = {
+            MOVED: own.duration_ms(MOVED) + other.at_ms - own.at_ms,
+            MOVES: other.integer(MOVES),
+        }
         if own.seq > 0 and other.integer(MOVES) <= own.integer(MOVES) and LAST_MS not in own.detail:
             moved |= {LAST_MS: own.at_ms, LAST_MOVES: own.integer(MOVES)}
         line = line._replace(at_ms=other.at_ms, detail=line.detail | moved)

@@ -19,6 +19,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.plates.normalization import without_region
 from parkingd.core.plates.similarity import plate_distance
+from parkingd.protocol.api.arguments import WALL_MS_MAX
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.journal import MORE
 from parkingd.protocol.lines import AFTER, AHEAD, MOVED, WAS
@@ -88,6 +89,11 @@ class Line(NamedTuple):
         value = self.detail.get(key)
         return value if isinstance(value, int) and abs(value) < _DETAIL_NUMBER_MAX else default
 
+    def duration_ms(self, key: str) -> int:
+        """The detail of this key, if it is a difference of two wall times; otherwise 0."""
+        value = self.detail.get(key)
+        return value if isinstance(value, int) and abs(value) <= WALL_MS_MAX else 0
+
 
 @lru_cache(maxsize=256)
 def placeholder_name(replica: int) -> str:
@@ -152,7 +158,7 @@ def rank(line: Line) -> int:
 def replay_ms(line: Line) -> int:
     """The time at which a line is replayed."""
     if line.type == "corrected":
-        return line.at_ms - max(0, min(line.at_ms, line.integer(AFTER)))
+        return line.at_ms - max(0, min(line.at_ms, line.duration_ms(AFTER)))
     return line.at_ms
 
 
@@ -288,7 +294,9 @@ def distant_repeats(lines: Iterable[Line]) -> list[Line]:
 
 def _original_order(line: Line) -> tuple[int, ...]:
     """The order by the time that the origin first gave, which is the same on every node."""
-    return order(line._replace(at_ms=line.at_ms - line.integer(MOVED) + line.integer(AHEAD)))
+    return order(
+        line._replace(at_ms=line.at_ms - line.duration_ms(MOVED) + line.duration_ms(AHEAD))
+    )
 
 
 def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:

@@ -41,6 +41,8 @@ class Access:
         self._shared = shared
         self._is_joining = is_joining
         self._jobs: dict[int, OnAnswer] = {}
+        self._pages: set[int] = set()
+        """The jobs that store lines."""
 
     def sources(self) -> list[Member]:
         """The members that keep the past and can be asked, from the next name on, as in a ring."""
@@ -83,11 +85,17 @@ class Access:
         """Ask the store."""
         number = self._shared.next_nonce()
         self._jobs[number] = on_answer
+        if isinstance(query, TakePage):
+            self._pages.add(number)
         self._shared.outbox.past.append(PastJob(number, query))
 
     def take(self, parts: tuple[Part, ...], now: Now, on_answer: OnAnswer) -> None:
         """Store the lines and counts of another node."""
         self.query(TakePage(parts, self.oldest_ms(now), self.erased()), on_answer)
+
+    def is_storing(self) -> bool:
+        """Whether a page waits for the store, which lets later batches overtake it."""
+        return bool(self._pages)
 
     def take_lines(self, lines: Sequence[Occurrence], now: Now, on_answer: OnAnswer) -> None:
         """Store lines of other nodes that come without counts."""
@@ -101,6 +109,7 @@ class Access:
         """Pass an answer of the store to the part that has asked."""
         if isinstance(fact.answer, Taken):
             self._shared.counters["past_lines_copied"] += fact.answer.lines
+        self._pages.discard(fact.number)
         self._jobs.pop(fact.number)(fact.answer, now)
 
 

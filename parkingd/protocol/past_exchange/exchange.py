@@ -28,6 +28,7 @@ class PastExchange:
         """See `Access` and `Copying`."""
         access = Access(shared, is_joining)
         self.on_done, self.oldest_ms = access.on_done, access.oldest_ms
+        self.is_storing = access.is_storing
         self.copying = Copying(shared, access, pull, now)
         self.push = Push(shared, access)
         self.repeats = Repeats(shared, access)

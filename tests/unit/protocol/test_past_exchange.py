@@ -404,6 +404,33 @@ def test_a_line_of_1970_expires_although_that_clock_has_founded_the_lot() -> Non
     assert cars(a) == cars(b)
 
 
+def test_a_denial_that_was_copied_with_a_time_of_1970_keeps_one_line_after_its_repair() -> None:
+    stage, a = lot_of_1970()
+    b = stage.box("b", 2)
+    b.skew_ms = a.skew_ms
+    b.start(knows=["a"])
+    stage.pass_ms(3_000)
+    deny(a, "CD2")
+    stage.pass_ms(1_000)
+    assert cars(b)["denied", "CD2"] == 1
+    a.skew_ms = b.skew_ms = 0
+    stage.pass_ms(3 * ROUND_MS)
+    (line,) = b.disk.history.run(ReadPast(LineFilter(types=("denied",)), 10)).lines
+    assert line.at_ms > WALL_MS
+
+
+def test_a_page_that_waits_for_a_hung_disk_brings_back_no_expired_line() -> None:
+    stage = PastStage()
+    a, b = stage.found("a", "b", gates=1, journal_ms=EXPIRY_MS // 2)
+    b.commits = False
+    deny(a, "CD2")
+    stage.pass_ms(EXPIRY_MS + 2_000)
+    b.commits = True
+    b.persist()
+    stage.pass_ms(2_000)
+    assert not cars(b)
+
+
 def test_a_line_of_1970_waits_for_a_late_repair(monkeypatch: pytest.MonkeyPatch) -> None:
     stage, a = lot_of_1970()
     with monkeypatch.context() as patch:

@@ -10,6 +10,7 @@ Once a minute the monitor also expires the journal lines that are past their ret
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.time.ids import Now
@@ -38,8 +39,16 @@ _LOGGED: Final = (
 class WarningMonitor:
     """Polls the warnings and gates of one node."""
 
-    def __init__(self, shared: NodeContext, gates: GateRows, reports: Reports, now: Now) -> None:
+    def __init__(
+        self,
+        shared: NodeContext,
+        gates: GateRows,
+        reports: Reports,
+        is_storing_copies: Callable[[], bool],
+        now: Now,
+    ) -> None:
         self._shared = shared
+        self._is_storing_copies = is_storing_copies
         self._gates = gates
         self._reports = reports
         self._warnings: dict[object, tuple[NodeWarning, int]] = {}
@@ -54,9 +63,14 @@ class WarningMonitor:
         self._check_warnings(rows, now)
         if self._shared.has_lot:
             self._check_gates(rows, now)
-        if now.mono_ms >= self._next_expiry_ms and not self._shared.clock_offsets.has_jumped(now):
+        if now.mono_ms >= self._next_expiry_ms:
+            self._expire_lines(now)
+
+    def _expire_lines(self, now: Now) -> None:
+        """Expiry waits for the copies that are being stored, which would bring old lines back."""
+        shared = self._shared
+        if not shared.clock_offsets.has_jumped(now) and not self._is_storing_copies():
             self._next_expiry_ms = now.mono_ms + EXPIRY_MS
-            shared = self._shared
             time_ms = max(shared.clock.expiry_time_ms(now), shared.clock_offsets.certain_ms)
             shared.journal.forget(max(0, time_ms - shared.settings.journal_ms))
 
