@@ -35,8 +35,8 @@ MOVED = "this replica was last seen on another machine, which may still be runni
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
 
 _NOBODY = ""
-"""Stands for the member that objected to the id before a restart, or that joined with this id under
-another name. It never confirms."""
+"""Stands for the member that objected to the id before a restart, or that may have joined with this
+id under another name. It never confirms."""
 
 
 class OwnId:
@@ -57,7 +57,10 @@ class OwnId:
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()
         own_join = metadata.names.get(shared.replica_id)
-        is_foreign = own_join is not None and own_join.name != shared.settings.name
+        if own_join is None:  # The original of a copied disk may be about to join with this id.
+            is_foreign = bool(self._unconfirmed)
+        else:
+            is_foreign = own_join.name != shared.settings.name
         is_abandoned = shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id)
         if is_foreign or is_abandoned:
             self._unconfirmed.add(_NOBODY)

@@ -205,3 +205,18 @@ def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:
     for state in (a.node.state, b.node.state):
         waited_for = state.roster.members(state.context.vector, state.metadata.released)
         assert set(waited_for) == {a.replica, b.replica}
+
+
+def test_a_copy_gives_up_an_id_whose_join_is_not_on_its_disk() -> None:
+    """Seed 770215. No member knows the original, whose disk has not committed that join yet."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    image = b.disk.snapshot()
+    image.replica = unused_id = b.replica + 1
+    b.kill()
+    b.disk.restore(image, noticed=False)
+    b.start(knows=["a"])
+    stage.pass_ms(3_000)
+    b.track("KB1")
+    assert b.replica != unused_id
+    assert unused_id not in a.node.state.metadata.names
