@@ -144,8 +144,8 @@ class Replica:
         self._value_tokens: dict[str, int] = {}
         """By key of `saved_values`: the token of the last batch that carried the value."""
         self.intended_times_ms: dict[Dot, int] = {}
-        """Dot -> the wall milliseconds that its event is meant to have. That time was in the future
-        by the local clock, so the event was recorded with the current time."""
+        """Dot -> the wall milliseconds that its event is meant to have, if clock repair needs
+        them. If that time was in the future, the event was recorded with the current time."""
         self.drafts: list[Event] | None = None
         """While requests that need a quorum are decided, the events that they propose. Otherwise
         None, and an event takes effect when it is minted."""

@@ -31,6 +31,7 @@ from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now
 from parkingd.protocol.car_events.entries import backdated_time
 from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
+from parkingd.protocol.clock.repair.slow_times import has_time_of_row
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
 from parkingd.protocol.clock.source.offsets import Period
 from parkingd.protocol.lines import MovedLines
@@ -128,7 +129,8 @@ class Restamping:
             period = shared.clock_offsets.of(record)
             if period is None:
                 continue
-            if period in resumed and shared.clock_offsets.minted_in(dot_of(record)) != period:
+            is_newer = shared.clock_offsets.minted_in(dot_of(record)) != period
+            if is_newer and (period in resumed or self._has_given_time(record)):
                 continue  # It is newer than the wrong clock, and its time was given or repaired.
             if not time_of(record):  # A removal's mark uses its time only for expiry.
                 if period in wrong and period.offset_ms < offset_ms:
@@ -148,6 +150,13 @@ class Restamping:
         earlier = [it for it in found if it[1].offset_ms > offset_ms]
         later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
+
+    def _has_given_time(self, record: Stay | Mark) -> bool:
+        """Whether the record has exactly the time that a client or an imported row gave."""
+        if len(record) == STAY_FIELDS and has_time_of_row(record) and not is_corrected(record):
+            return True
+        intended_ms = self._shared.replica.intended_times_ms.get(dot_of(record))
+        return intended_ms == physical_ms(time_of(record))
 
     def _move_lines(self, wrong: set[Period], offset_ms: int) -> None:
         """Correct the journal lines that have the time of a wrong period, also from a repair."""

@@ -40,8 +40,9 @@ def slow_stays(shared: NodeContext, plate: str, slow_until: HybridTime) -> tuple
     if not slow_until or shared.is_strong:  # In that mode, etcd has ordered the records.
         return ()
     stays = shared.replica.state.stays.stays_of(plate)
-    return tuple(it for it in stays if time_of(it) < slow_until and not _has_time_of_row(it))
+    return tuple(it for it in stays if time_of(it) < slow_until and not has_time_of_row(it))
 
 
-def _has_time_of_row(stay: Stay) -> bool:
+def has_time_of_row(stay: Stay) -> bool:
+    """Whether this stay is imported, with the time that its row gave."""
     return is_imported(stay) and stay_since_ms(stay) <= hybrid.physical_ms(time_of(stay))

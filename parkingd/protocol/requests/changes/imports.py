@@ -254,7 +254,7 @@ class Importer:
         if row.left_ms is not None:
             if row.since_ms is not None and row.left_ms < row.since_ms:
                 return RowFailure(row.line, "the exit is before the entry")
-            return self._leave(row, plate, physical_ms, known_since_ms)
+            return self._leave(row, plate, physical_ms, known_since_ms, now)
         if not 1 <= row.gate <= self._shared.replica.state.metadata.gates:
             return RowFailure(row.line, f"there is no gate {row.gate}")
         return self._enter(row, plate, physical_ms, known_since_ms, now)
@@ -343,7 +343,7 @@ class Importer:
             self._readings[plate] = max((row.since_ms, row.gate), self._readings.get(plate, (0, 0)))
 
     def _leave(
-        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
+        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int, now: Now
     ) -> _Skipped | RowFailure | None:
         replica = self._shared.replica
         stays = replica.state.stays
@@ -383,7 +383,7 @@ class Importer:
             is_provisional=is_future or is_doubtful,
             slow_until=self._slow_until,
         )
-        if is_doubtful or row.left_ms > physical_ms:
+        if is_doubtful or row.left_ms > physical_ms or self._shared.clock_offsets.has_jumped(now):
             replica.intended_times_ms[event.origin, event.seq] = row.left_ms
         return None
 

@@ -447,10 +447,12 @@ class Recording:
     ) -> None:
         """Note the source of the event's timestamp, for restamping after a clock correction. Until
         then, a timestamp that is ahead of the clock counts as now."""
-        if command.time_ms is None and at is not None:
-            self._shared.clock_offsets.note_delayed(dot)
-        elif command.time_ms is not None and command.time_ms > self._shared.event_time_ms(now):
-            self._shared.replica.intended_times_ms[dot] = command.time_ms
+        shared = self._shared
+        if command.time_ms is None:
+            if at is not None:
+                shared.clock_offsets.note_delayed(dot)
+        elif command.time_ms > shared.event_time_ms(now) or shared.clock_offsets.has_jumped(now):
+            shared.replica.intended_times_ms[dot] = command.time_ms
 
     def _is_gate(self, gate: int) -> bool:
         return 1 <= gate <= self._shared.replica.state.metadata.gates

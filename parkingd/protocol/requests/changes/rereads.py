@@ -181,6 +181,8 @@ class Rereads:
         cause = None if request is None else restamp_cause(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
         is_earlier = at is not None and at <= time_of(stay) and not self.is_future(stay, now)
+        if is_earlier and not self._is_comparable(stay):
+            is_earlier, at = False, time_of(stay) + 1
         if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
         earlier = merged_into(cause, requests_of(stays, (stay,)))
@@ -198,6 +200,11 @@ class Rereads:
             return dot_of(mark)
         event = self._record(restamped_exit(mark), now, at)
         return event.origin, event.seq
+
+    def _is_comparable(self, stay: Stay) -> bool:
+        """Whether this node's time can order a reading before this stay. An unconfirmed clock may
+        have been set back since another clock stamped the stay."""
+        return self._shared.clock.was_agreed or self._shared.clock_offsets.of(stay) is not None
 
     def _is_in_doubt(self, known: Stay | Mark, now: Now) -> bool:
         """Whether the car may have passed in the other direction since this record."""

@@ -131,3 +131,42 @@ def test_an_import_keeps_a_late_entry_that_an_imported_future_exit_hides(
     stage.pass_ms(5_000)
     heal_and_sync(stage)
     assert since_ms(a, "KB1") == since_ms(b, "KB1") == pytest.approx(past_ms + 57_000, abs=100)
+
+
+@pytest.mark.parametrize("kind", READINGS)
+def test_a_repair_keeps_a_time_that_was_given_just_after_the_clock_was_corrected(kind: str) -> None:
+    """Seed 772650. The slow clock has shown that time too."""
+    stage = Stage()
+    _, b = wrong_from_boot(stage, -HOUR_MS)
+    stage.pass_ms(30_000)
+    b.track("KB1")
+    given_ms = since_ms(b, "KB1") - 5_000
+    b.skew_ms = 0
+    stage.pass_ms(500)
+    b.submit(backdated(kind, given_ms))
+    stays = b.node.state.stays
+    recorded = stays.stays_of("KA1"), stays.marks_of("KA1")
+    stage.pass_ms(5_000)
+    assert since_ms(b, "KB1") > given_ms + HOUR_MS
+    assert (stays.stays_of("KA1"), stays.marks_of("KA1")) == recorded != ((), ())
+
+
+@pytest.mark.parametrize("is_entry", [True, False])
+def test_a_reading_by_a_slow_clock_follows_a_record_from_before_the_boot(is_entry: bool) -> None:
+    """Seed 772465. By that clock, the reading is a duplicate that came just before the record."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    same, opposite = (a.track, a.exit) if is_entry else (a.exit, a.track)
+    same("KA1")
+    b.stop()
+    stage.pass_ms(15_000)
+    opposite("KA1")
+    stage.pass_ms(15_000)
+    stage.partition("b")
+    b.skew_ms = -32_000
+    b.start(knows=["a"])
+    b.submit((Track if is_entry else RecordExit)("KA1", 1, REQUEST, asked_ms=stage.mono_ms))
+    stage.pass_ms(5_000)
+    b.skew_ms = 0
+    heal_and_sync(stage)
+    assert bool(a.shown("KA1")) is bool(b.shown("KA1")) is is_entry
