@@ -304,7 +304,9 @@ def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     if one.type == DENIED:
         is_one_car = apart_ms <= TWIN_MS or one.plate == other.plate
         return apart_ms < REPEAT_MS and (is_one_car or _are_similar(one.plate, other.plate))
-    if one.replica == other.replica or apart_ms >= REPEAT_MS:
+    # One node withdraws an entry twice if a correction of its plate arrives in between.
+    is_same_withdrawal = one.type == "entry_withdrawn" and not apart_ms
+    if (one.replica == other.replica and not is_same_withdrawal) or apart_ms >= REPEAT_MS:
         return False
     # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.
     if one.plate is not None and one.plate == other.plate and lines_apart <= REPEAT_LINES // 2:

@@ -159,6 +159,17 @@ def test_a_request_counts_once_if_two_nodes_have_given_its_plate_different_regio
     assert sum(totals(history)) == 1
 
 
+@pytest.mark.parametrize("origin", [1, 2])
+def test_an_entry_that_is_withdrawn_under_two_plates_is_withdrawn_once(origin: int) -> None:
+    """Seed 770717. A correction has arrived between the two withdrawals."""
+    history = history_of(
+        line(0, "entered", "AB1284", 3, 6),
+        line(0, "entry_withdrawn", "AB1284", 1, 7),
+        line(0, "entry_withdrawn", "AB1234", origin, 7)._replace(event=2),
+    )
+    assert totals(history) == [0, 0, 0]
+
+
 def visits_from(at_ms: int) -> list[Occurrence]:
     """A hundred exits and entries of one plate."""
     return [line(at_ms + n * 1_000, ("exited", "entered")[n % 2], "A") for n in range(200)]
