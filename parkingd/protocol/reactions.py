@@ -189,6 +189,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts = self._parts
         parts.replication.replica_renewed()
         parts.local_admission.replica_renewed()
+        parts.device_exchange.replica_renewed(now)
         for member in parts.shared.members.alive():
             parts.peering.send_hello(member.address, now)
 

@@ -74,6 +74,12 @@ class ReportExchange:
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
         self._held[name, slot] = Held(report, heard_ms)
 
+    def replica_renewed(self, now: Now) -> None:
+        """Send this node's reports again under its new replica id."""
+        for node, slot in list(self._held):
+            if node == self._shared.settings.name:
+                self.put(slot, self.own(slot), now)
+
     def on_new_process(self, member: Member, before: Member) -> None:
         """The new process of a member has no reports. After a rollback of its disk it may repeat an
         incarnation, and then also the versions of its reports."""
@@ -99,7 +105,7 @@ class ReportExchange:
             message = _without_texts(message)
         if message.node == self._shared.settings.name:
             return
-        if old is not None and version == old_version:
+        if old is not None and version == old_version and message.replica == old.report.replica:
             if message.state.message:  # An earlier copy may have lost its texts.
                 old.report = message
         elif old is None or self._rank(message) > self._rank(old.report):
@@ -143,13 +149,14 @@ class ReportExchange:
         return not self._is_obsolete(report), report.incarnation, report.version
 
     def _is_obsolete(self, report: DeviceReport) -> bool:
-        """Whether another process has replaced the report's own, or its node is forgotten."""
+        """Whether another process has replaced the report's own, or its node is forgotten. Two
+        processes that start from copies of one disk may differ only in their replica ids."""
         shared = self._shared
         if report.node == shared.settings.name:
             return False
         member = shared.members.get(report.node)
         if member is not None and member.state is ALIVE:
-            return member.incarnation != report.incarnation
+            return (member.incarnation, member.replica) != (report.incarnation, report.replica)
         is_replaced = member is not None and member.incarnation > report.incarnation
         return is_replaced or shared.replica.state.metadata.is_forgotten(report.replica)
 

@@ -13,6 +13,7 @@ from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.devices import contacts
 from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
+from tests.unit.protocol.lifecycle.test_new_id import renew
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import member, status, warns
 
@@ -103,6 +104,32 @@ def test_reports_are_renewed_if_a_rolled_back_disk_repeats_an_incarnation(name: 
             post(a, cause)
         a.stage.pass_ms(4 * SPREAD_MS)
     assert len(incarnations) == 1
+    assert cameras(b) == cameras(a) != ()
+
+
+def test_a_relayed_report_does_not_outrank_a_new_process_with_the_same_incarnation() -> None:
+    """Seed 769777."""
+    a, b = with_camera("a", "b")
+    stage = a.stage
+    for name in ("north", "north", "north", "south"):
+        post(a, Cause.WRONG_TOKEN, name)
+        stage.pass_ms(SPREAD_MS)
+    earlier = [it._replace(replica=a.replica + 100, version=99) for it in a.has_sent(DeviceReport)]
+    earlier.append(earlier[0]._replace(slot=earlier[-1].slot + 1))
+    post_car(a)
+    stage.pass_ms(SPREAD_MS)
+    for report in earlier:
+        b.receive(a.sender(a.address), report)
+    stage.pass_ms(SPREAD_MS)
+    assert cameras(b) == cameras(a) != ()
+
+
+def test_the_reports_of_a_node_outlast_its_replica_id() -> None:
+    a, b = with_camera("a", "b")
+    post_car(a)
+    a.stage.pass_ms(SPREAD_MS)
+    renew(a, b)
+    a.stage.pass_ms(SPREAD_MS)
     assert cameras(b) == cameras(a) != ()
 
 
