@@ -63,6 +63,8 @@ class Claims:
         not recorded."""
         self._heard: dict[str, tuple[tuple[tuple[int, int], ...] | None, bool]] = {}
         """By member: the gates in its last heartbeat, and whether it is leaving."""
+        self._ineligible_ms: dict[tuple[str, int], int] = {}
+        """By (member, incarnation): since when its heartbeats say that it cannot serve gates."""
         self._owned: tuple[object, list[tuple[Dot, Claim]]] = (None, [])
         """A cache: the state that it is valid for, and this node's claims as (dot, claim)."""
         self._changes = 0
@@ -170,6 +172,10 @@ class Claims:
         fence, since_ms = self._unnamed.get(gate, (None, 0))
         return fence == fence_of(claim) and now.mono_ms - since_ms >= after_ms
 
+    def is_owner_ineligible(self, claim: Claim, after_ms: int, now: Now) -> bool:
+        """Whether the claimant's heartbeats have said for ``after_ms`` that it cannot serve."""
+        return now.mono_ms - self._ineligible_ms.get(claimant(claim), now.mono_ms) >= after_ms
+
     def is_unmoved(self, gate: int, pause_ms: int, now: Now) -> bool:
         """Whether this gate has kept its owner for ``pause_ms``."""
         moved_ms = self._moved_ms.get(gate)
@@ -258,6 +264,14 @@ class Claims:
         if member.lost_beat is not None:
             self._detect_past_disputes(member, now)
         self._notice_count()
+        if member.gates is None:
+            self._ineligible_ms.setdefault((member.name, member.incarnation), now.mono_ms)
+        elif self._ineligible_ms:
+            self._ineligible_ms = {
+                key: since_ms
+                for key, since_ms in self._ineligible_ms.items()
+                if key[0] != member.name
+            }
         reported = (member.gates, member.leaving)
         has_changed = self._heard.get(member.name) != reported
         if has_changed:

@@ -315,9 +315,7 @@ class Gates:
             count, outbid_ms = self._outbid.get(gate, (0, 0))
             if gone is None or (gone and count > 1 and now.mono_ms - outbid_ms < BACK_OFF_MS):
                 return None, False
-            owner = self._shared.members.get(claim.owner)
-            wait_ms = 0 if owner is not None and owner.is_disk_failing else GIVEN_UP_MS
-            if gone or self._claims.is_unnamed(gate, claim, wait_ms, now):
+            if gone or self._claims.is_unnamed(gate, claim, self._given_up_ms(claim, now), now):
                 return None, True
             return claim.owner, False
         if claim.target in live:
@@ -325,6 +323,15 @@ class Gates:
         if gone is None or not gone:
             return claim.owner, False
         return None, True
+
+    def _given_up_ms(self, claim: Claim, now: Now) -> int:
+        """How long the live owner may omit the gate from its heartbeats. If the claim has arrived
+        late, the owner may have been ineligible for most of that time already."""
+        owner = self._shared.members.get(claim.owner)
+        if owner is not None and owner.is_disk_failing:
+            return 0
+        is_ineligible = self._claims.is_owner_ineligible(claim, GIVEN_UP_MS, now)
+        return UNSERVED_MS if is_ineligible else GIVEN_UP_MS
 
     # --- claims on behalf of a waiting client --------------------------------------------
 

@@ -364,6 +364,27 @@ def test_a_node_whose_disk_fails_gives_up_its_gates_and_others_take_them() -> No
     assert state(a, "b") == "alive"
 
 
+def test_a_late_claim_does_not_restart_the_wait_for_an_owner_that_cannot_serve() -> None:
+    """Seed 769514. Both nodes were paused, and only a has caught up."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    a.pause()
+    stage.pass_ms(5_000)
+    assert serves(b) == {1, 2}
+    b.pause()
+    stage.pass_ms(5_000)
+    stage.packets.clear()
+    stage.holds = (Delta, PullReply)
+    a.wake(sockets_first=True)
+    b.wake(sockets_first=True)
+    stage.pass_ms(1_600)
+    for _ in range(18):
+        for packet in stage.waiting(PullReply, a):
+            stage.deliver(packet)
+        stage.pass_ms(100)
+    assert (serves(a), serves(b)) == ({1, 2}, set())
+
+
 def test_a_node_whose_disk_has_recovered_gets_gates_again() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
