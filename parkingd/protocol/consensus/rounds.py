@@ -14,6 +14,7 @@ that existed when it sent the transaction. A *round* is one such transaction.
 5. *Conflict*: the newer events are applied. Requests that arrived before the round and record
    nothing are answered from that state. All others are decided again.
 6. *Timeout*: the outcome is unknown. The next round resolves it: only one run can follow a head.
+   If that round has no drafts, it appends an event without effect, a *fence*.
 7. Requests are idempotent by their id, so a request may take part in several rounds.
 8. Agreed events are applied in log order only, whichever node delivers them (`Replica`).
 9. A request past its deadline takes part in no further round. Nor does a late one, unless it is a
@@ -31,9 +32,10 @@ from collections.abc import Callable
 from itertools import islice
 from typing import Final
 
-from parkingd.core.events.kinds import Enter, Event
+from parkingd.core.events.kinds import Enter, Event, Removal
 from parkingd.core.frozen import frozen
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
+from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
@@ -123,6 +125,8 @@ class Consensus:
         self._round: Round | None = None
         self._last_run = ""
         """The head of the last run that this node proposed, until it is known to be committed."""
+        self._unresolved: Head | None = None
+        """The head to which etcd may still append a run that has timed out (rule 6)."""
         self._conflicts = 0
         """The number of conflicts since this node last committed a run."""
         self._last_wish = ""
@@ -207,6 +211,9 @@ class Consensus:
             drafts = self._drafts_of(lambda: self._founding.mint_founding(founds, now))
         elif head is not None and self._shared.has_lot:
             drafts, decided = self._decide(batch, now)
+        is_fence = not drafts and head is not None and head == self._unresolved
+        if is_fence:
+            drafts = self._drafts_of(lambda: self._mint_fence(now))
         lot = (founds or replica.lot or b"").hex()
         run = None
         new_end = ""
@@ -216,7 +223,7 @@ class Consensus:
             new_head = head_after(head, *drafts)
             run = LogRun(str(head), str(new_head), position + 1, events)
             new_end = f"{new_head} {lot}"
-            self._last_run = run.head
+            self._last_run = self._last_run if is_fence else run.head
         number = self._shared.next_nonce()
         self._round = Round(number, now.mono_ms, head, position, run, batch, decided, founds)
         self._shared.counters["engine_questions"] += 1
@@ -253,6 +260,9 @@ class Consensus:
         finally:
             replica.drafts = replies.acts = None
         return drafts, decided
+
+    def _mint_fence(self, now: Now) -> None:
+        self._shared.replica.mint(Removal(UNREADABLE, None), self._shared.event_time_ms(now))
 
     def _drafts_of(self, mint: Callable[[], None]) -> list[Event]:
         replica = self._shared.replica
@@ -443,6 +453,8 @@ class Consensus:
         self._poll_ms = min(self._poll_ms, self._next_ms)
         if self._silent_since_ms is None:
             self._silent_since_ms = now.mono_ms
+        if round_.run is not None and round_.founds is None:
+            self._unresolved = None if fact.is_full else round_.head  # A full etcd takes no fence.
         if fact.is_full:
             self._note_response(round_, now)
             hint = "see docs/howto-strong.md: compact and defragment etcd, then disarm the alarm"

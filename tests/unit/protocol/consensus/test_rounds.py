@@ -183,6 +183,30 @@ def test_a_commit_whose_response_was_lost_has_one_effect() -> None:
     assert inside(a) == inside(b) == 1
 
 
+@pytest.mark.parametrize("wait_ms", [500, 5_000])
+def test_a_delayed_run_is_not_committed_after_its_request_was_denied_or_has_expired(
+    wait_ms: int,
+) -> None:
+    """Seed 773359. The permit ends between the two rounds."""
+    stage, (a, b, _) = found()
+    a.ask(SetRule("admit", "known", None), Change)
+    a.ask(ListPlate(ListRow(1, "KA1", False, a.now.wall_ms + 500)), Change)
+    a.reaches_etcd = False
+    handle = a.submit(AskToEnter("KA1", 1, REQUEST), wait_ms)
+    delayed = a.consults.pop()
+    assert delayed.run is not None
+    stage.pass_ms(1_000)
+    a.reaches_etcd = True
+    a.observe(ConsultFailed(delayed.number, "no answer in time"))
+    stage.pass_ms(100)
+    response = a.answer(handle)
+    assert isinstance(response, Decision | Failure)
+    assert isinstance(response, Failure) or response.decision == "denied"
+    assert not stage.etcd.answer(delayed).is_agreed
+    assert inside(a) == inside(b) == 0
+    assert not b.lines("removed")
+
+
 def test_an_exit_without_a_quorum_is_recorded_later() -> None:
     stage, (a, b, _) = found()
     enter(a, "KA1")
