@@ -25,7 +25,7 @@ from parkingd.protocol.admission.share_sizes import Division, ShareSizes, divide
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.limits import HELLO_PEERS_MAX
-from parkingd.protocol.members import ALIVE, Member
+from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK, META_KEPT_SPACES
 from parkingd.protocol.wire.messages import Shares
@@ -322,7 +322,17 @@ class FairShares:
         return [m for m in self._shared.peers_in_lot() if m.name not in self._reserved]
 
     def _division_for(self, member: Member) -> Division:
-        return self._sizes.division(member, self.total, self._reachable())
+        """The division that gives the member more. It may hear nodes that are silent here: it then
+        shares with them, and knows nothing of their reservations."""
+        reachable = self._reachable()
+        division = self._sizes.division(member, self.total, reachable)
+        silent = filter(None, map(self._shared.members.get, self._reserved))
+        heard = [it for it in silent if it is not member and _is_heard_by(member, it)]
+        if not heard:
+            return division
+        reserved = self.total - sum(self._reserved[it.name] for it in heard)
+        theirs = self._sizes.division(member, reserved, reachable + heard)
+        return max(division, theirs, key=lambda it: self._sizes.share(member, it))
 
     def _share_of(self, member: Member) -> int:
         return self._sizes.share(member, self._division_for(member))
@@ -345,6 +355,11 @@ class FairShares:
 
     def _save(self) -> None:
         self._shared.replica.saved_values[META_KEPT_SPACES] = json.dumps(self._reserved).encode()
+
+
+def _is_heard_by(member: Member, other: Member) -> bool:
+    """Whether the last heartbeat of this member did not suspect a node that may be running."""
+    return other.state not in GONE and (other.name, other.incarnation) not in member.suspicions
 
 
 def _unpack(packed: bytes) -> dict[str, int]:

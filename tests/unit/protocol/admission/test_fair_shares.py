@@ -477,3 +477,23 @@ def test_a_rush_at_two_owners_leaves_a_member_that_has_just_stopped_hearing_its_
     stage.pass_ms(4_000)
     assert reserved(a) == reserved(b) == {"c": 10}
     assert inside + sum(fill(stage, box) for box in (a, b, c)) <= SPACES + 1
+
+
+def test_a_member_that_heard_both_ends_of_a_broken_link_keeps_its_whole_share() -> None:
+    """Seed 774083. It has reserved nothing for either end, so it takes a third after a restart."""
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    a.ask(SetSpaces(3 * SPACES, None), Change)
+    stage.pass_ms(1_000)
+    stage.partitions.add(frozenset("bc"))
+    stage.pass_ms(5_000)
+    inside = arrive(stage, b)
+    stage.pass_ms(5_000)
+    assert not reserved(a)
+    a.stop()
+    stage.pass_ms(5_000)
+    stage.heal()
+    stage.partition("a")
+    a.start(knows=["b", "c"])
+    stage.pass_ms(8_000)
+    assert inside + arrive(stage, a, b, c, cars=20) <= 3 * SPACES + 3
