@@ -465,6 +465,8 @@ class Node:
                 return
         if isinstance(sender.link, Route):
             self._peering.table.on_request_from(sender.link.host, sender.name, now)
+            if known is None and isinstance(message, Pull):
+                self._peering.greet_stranger(sender.link, sender.name, now)
         if known is None:
             return
         name_conflicts = self._peering.name_conflicts

@@ -162,6 +162,14 @@ class Peering:
                 hello = self._hello(now, answer=False, to=address, name=member.name)
                 self._shared.outbox.send(member.link, hello)
 
+    def greet_stranger(self, route: Route, name: str, now: Now) -> None:
+        """Answer a pull with a hello if no address of its sender is known. The sender takes this
+        process for a predecessor with the same incarnation, and so sends no hello by itself."""
+        is_known = any(it.address.host == route.host for it in self.table.entries)
+        if not is_known and name != self._shared.settings.name:
+            hello = self._hello(now, answer=False, to=Address(route.host, 0), name=name)
+            self._shared.outbox.send(route, hello)
+
     def _hello(self, now: Now, *, answer: bool, to: Address, name: str | None) -> Hello:
         shared = self._shared
         others = (m for m in shared.members.alive() if m.address != to and m.name != name)
@@ -226,6 +234,8 @@ class Peering:
             is_unsure = not self.name_conflicts.is_welcomed or sender.name in shared.name_refusals
             if is_unsure or self._listener.awaits_reply(sender.name):
                 self.send_hello(address, now)  # Only a reply shows that the sender admits us.
+        elif not hello.answer and hello.last_announced is None:
+            self.send_hello(address, now)  # See `greet_stranger`.
         self._admit(sender, hello, now)
         self._warnings.tick(now)
 

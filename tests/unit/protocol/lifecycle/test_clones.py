@@ -26,6 +26,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
+from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
 from parkingd.protocol.replication.recovery import exits_first, record_again
 from parkingd.protocol.wire.messages import (
     REFUSED_NAME_TAKEN,
@@ -586,3 +587,22 @@ def test_an_admitted_node_serves_although_a_node_that_refused_it_has_never_becom
     b.kill()
     wait_until(stage, lambda: serves(a), 4_000)
     assert not warns(a, WarningKind.NAME_TAKEN)
+
+
+def test_a_successor_with_the_same_incarnation_and_no_address_of_a_member_joins() -> None:
+    """Seed 774198. Node a takes its heartbeats for those of its predecessor."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    image = b.disk.snapshot()
+    del image.meta[META_ADDRESS_BOOK]
+    incarnations = set()
+    for knows in (["a"], []):
+        b.stop()
+        b.skew_ms = -HOUR_MS
+        b.disk.restore(image, noticed=not knows)
+        incarnations.add(b.start(knows=knows).incarnation)
+        stage.pass_ms(5_000)
+    assert len(incarnations) == 1
+    a.track("KA1")
+    stage.pass_ms(5_000)
+    assert b.shown("KA1")
