@@ -53,6 +53,7 @@ from parkingd.protocol.replica.saved_values import (
     META_FLOORS,
     META_HYBRID,
     META_INCOMPLETE,
+    META_INTENDED_TIMES,
     META_JOIN_KNOWN,
     META_LATE_EXITS,
     META_LOT,
@@ -64,6 +65,8 @@ from parkingd.protocol.replica.saved_values import (
     pack_floors,
     pack_held,
     pack_id,
+    pack_intended,
+    unpack_intended,
 )
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.codec import (
@@ -143,9 +146,11 @@ class Replica:
         self._values_in_last_batch = dict(self.saved_values)
         self._value_tokens: dict[str, int] = {}
         """By key of `saved_values`: the token of the last batch that carried the value."""
-        self.intended_times_ms: dict[Dot, int] = {}
+        self.intended_times_ms = unpack_intended(stored.meta.get(META_INTENDED_TIMES, b""))
         """Dot -> the wall milliseconds that its event is meant to have, if clock repair needs
         them. If that time was in the future, the event was recorded with the current time."""
+        self._intended_saved: Dot | None = None
+        """The newest key of `intended_times_ms` that a batch has carried."""
         self.drafts: list[Event] | None = None
         """While requests that need a quorum are decided, the events that they propose. Otherwise
         None, and an event takes effect when it is minted."""
@@ -766,7 +771,7 @@ class Replica:
                 self._runs.append((origin, seq, []))
             self._save(origin, seq, (packed,))
         state.metadata.changed = True
-        self._early_saved = self._lot_saved = None
+        self._early_saved = self._lot_saved = self._intended_saved = None
         self._level_saved = FIRST_LEVEL
         self._join_known_saved, self._head_saved = False, EMPTY
         self._values_in_last_batch = dict.fromkeys(OPAQUE_KEYS, b"")
@@ -791,6 +796,9 @@ class Replica:
                 meta.append((key, self.saved_values[key]))
                 self._value_tokens[key] = self._token
             self._values_in_last_batch = dict(self.saved_values)
+        if (newest := next(reversed(self.intended_times_ms), None)) != self._intended_saved:
+            self._intended_saved = newest
+            meta.append((META_INTENDED_TIMES, pack_intended(self.intended_times_ms)))
         if self._head != self._head_saved:
             self._head_saved = self._head
             meta.append((META_AGREED, str(self._head).encode()))

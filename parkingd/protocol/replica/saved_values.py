@@ -6,7 +6,9 @@ lot metadata, and the seqs up to which the log was trimmed.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Iterator
+from itertools import islice
 
 from parkingd.core.events.kinds import Event
 from parkingd.core.lot.metadata import Key, LotMetadata
@@ -42,6 +44,8 @@ META_TIME_LOWER_BOUND = "trusted_time"
 META_CLOCK_OFFSETS = "dating"
 """The clock offsets under which events were recorded, saved with them: see
 `clock.source.offsets`."""
+META_INTENDED_TIMES = "intended_times"
+"""The newest `INTENDED_TIMES_MAX` entries of `Replica.intended_times_ms`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 META_ABANDONED_ID = "abandoned_id"
@@ -50,6 +54,9 @@ META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
 META_UNCONFIRMED = "unconfirmed"
 """The id of a lot that was restored from a backup: see `access.confirmation`."""
+
+INTENDED_TIMES_MAX = 1_000
+"""After a restart, clock repair gives the other events the times of their arrival."""
 
 BATCH_STARTING_KEYS = (
     META_UNCONFIRMED,
@@ -108,6 +115,20 @@ class PackedLot:
             packed[key] = event, part if cached is event else framed(pack_metadata([event]))
         self._packed = packed
         return b"".join([part for _, part in packed.values()])
+
+
+def pack_intended(times_ms: dict[Dot, int]) -> bytes:
+    """The value of `META_INTENDED_TIMES`."""
+    newest = islice(reversed(times_ms.items()), INTENDED_TIMES_MAX)
+    return json.dumps([(*dot, time_ms) for dot, time_ms in newest][::-1]).encode()
+
+
+def unpack_intended(packed: bytes) -> dict[Dot, int]:
+    """The inverse of `pack_intended`. An unreadable value counts as empty."""
+    try:
+        return {(int(origin), int(seq)): int(ms) for origin, seq, ms in json.loads(packed)}
+    except (ValueError, TypeError):
+        return {}
 
 
 def pack_id(replica: ReplicaId) -> bytes:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.events.records import time_of
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import Command, Correct, ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
@@ -170,3 +172,20 @@ def test_a_reading_by_a_slow_clock_follows_a_record_from_before_the_boot(is_entr
     b.skew_ms = 0
     heal_and_sync(stage)
     assert bool(a.shown("KA1")) is bool(b.shown("KA1")) is is_entry
+
+
+def test_a_given_time_that_a_slow_clock_could_not_use_survives_a_restart() -> None:
+    """Seed 773672. With the time of its arrival, the exit would end a later visit."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -HOUR_MS, running_ms=60_000, boot="first")
+    left_ms = wall_ms(stage) - 1_000
+    a.track("KA1")
+    stage.pass_ms(10_000)
+    b.submit(backdated("imported exit", left_ms))
+    b.start(knows=["a"])
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    heal_and_sync(stage)
+    (mark,) = b.node.state.stays.marks_of("KA1")
+    assert physical_ms(time_of(mark)) == left_ms
+    assert a.shown("KA1")
