@@ -3,7 +3,7 @@
 Every node that sees one of these stays removes it:
 
   - A stay that one node has corrected while another has withdrawn it. A corrected stay outlives a
-    removal that did not know it.
+    removal that did not know it. An exit that hides the stay may be withdrawn later.
   - A stay beside that of a later leg of its passage. The search needs only the two stays, because a
     merge of lots or a lost disk may have dropped the event that ended the earlier leg.
 """
@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Final
 
-from parkingd.core.cars.stays import Stays, stay_since_ms
+from parkingd.core.cars.stays import Stays, is_corrected, stay_since_ms
 from parkingd.core.events.kinds import Correction, Enter, Removal
 from parkingd.core.events.records import CAUSE, EFFECT_PLATE, PLATE, Stay, stay_cause
 from parkingd.core.plates.similarity import plate_distance
@@ -91,7 +91,7 @@ class DisputedPassages:
             stay
             for cause in causes
             for stay in stays.stays_of_cause(cause)
-            if is_withdrawn(stays, stay) and stays.visible(stay[PLATE])
+            if is_withdrawn(stays, stay) and (is_corrected(stay) or stays.visible(stay[PLATE]))
         ]
 
     def _replaced(self, stays: Stays) -> list[Stay]:

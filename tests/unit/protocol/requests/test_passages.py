@@ -431,3 +431,18 @@ def test_an_exit_that_is_read_again_while_a_member_is_away_can_be_withdrawn(
     assert "read_again" in send(a, "exit", second, "3").warnings
     send(a, "back_out", "KA100", passage)
     assert inside(a) == ["KA100"]
+
+
+def test_a_withdrawn_stay_that_an_exit_hides_does_not_return_when_that_exit_is_withdrawn() -> None:
+    """Seed 774445. Node a corrects the plate while b replaces the entry with an exit."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    send(a, "track", "AB1234", "7", revision=0)
+    stage.partition("a")
+    send(a, "track", "AB1284", "7", revision=1)
+    send(b, "exit", "AB1284", "7", revision=2)
+    stage.heal()
+    stage.pass_ms(5_000)
+    send(b, "back_out", "AB1284", "7", revision=3)
+    stage.pass_ms(5_000)
+    assert inside(a, b) == []
