@@ -65,6 +65,8 @@ class ClusterClock:
         self._steady_since_ms: int | None = None
         self._consensus: tuple[int, int] | None = None
         """The offset on which clocks agree, and the monotonic time since when they do."""
+        self._has_lasted = False
+        """Whether some time has been confirmed by lasting since this node started."""
 
     # --- cluster time --------------------------------------------------------------------
 
@@ -140,8 +142,12 @@ class ClusterClock:
     # --- expiry --------------------------------------------------------------------------
 
     def expiry_time_ms(self, now: Now) -> int:
-        """The wall time against which the age of data is measured for expiry."""
-        return self._trusted.limit(self.confirmed_ms(now))
+        """The wall time against which the age of data is measured for expiry. Until an agreed time
+        has lasted, an earlier time on the local clock may be the right one."""
+        expiry_ms = self._trusted.limit(self.confirmed_ms(now))
+        if self._has_lasted or now.wall_ms < EARLIEST_MS:
+            return expiry_ms
+        return min(expiry_ms, now.wall_ms + self._spread_ms_max)
 
     def confirmed_ms(self, now: Now) -> int:
         """A wall time that the members, the disk or the monotonic clock confirm.
@@ -160,6 +166,7 @@ class ClusterClock:
             if self.is_agreed and not self._recorded_ms:
                 self._base = now.mono_ms, cluster_time_ms
         if is_trusted or self._is_lasting(now, cluster_time_ms - now.mono_ms):
+            self._has_lasted = True
             self._trusted.end_probation()
             self._base = now.mono_ms, cluster_time_ms
         since_ms, base_ms = self._base

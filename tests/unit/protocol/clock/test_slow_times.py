@@ -189,3 +189,16 @@ def test_a_given_time_that_a_slow_clock_could_not_use_survives_a_restart() -> No
     (mark,) = b.node.state.stays.marks_of("KA1")
     assert physical_ms(time_of(mark)) == left_ms
     assert a.shown("KA1")
+
+
+def test_a_new_node_expires_no_request_by_two_fast_clocks_that_its_own_contradicts() -> None:
+    """Seed 774586."""
+    stage = Stage()
+    a, b, c = (stage.box(name, number, gates=1) for number, name in enumerate("abc", 1))
+    a.skew_ms = b.skew_ms = 25 * HOUR_MS
+    for box in (a, b, c):
+        box.start(knows={"a", "b"} - {box.name})
+        stage.pass_ms(15_000)
+    c.submit(RecordExit("KA1", 1, REQUEST, wall_ms(stage)))
+    stage.pass_ms(15_000)
+    assert REQUEST in c.node.state.stays.requests
