@@ -288,10 +288,10 @@ class Pulses:
             contexts.popleft()
 
     def forget(self, now: Now) -> None:
-        """Drop the openings that no retry can ask for."""
+        """Drop the finished openings that no retry can ask for."""
         while self._duties:
             key, duty = next(iter(self._duties.items()))
-            if now.mono_ms - duty.known_ms < REMEMBERED_MS:
+            if duty.result is None or now.mono_ms - duty.known_ms < REMEMBERED_MS:
                 return
             del self._duties[key]
 

@@ -68,13 +68,16 @@ def test_an_owner_that_is_killed_after_the_pulse_causes_a_second_command_within_
     assert barrier_of(b, handle) == "opened"
 
 
+@pytest.mark.parametrize("frozen_ms", [4_000, 61_000])
 @pytest.mark.parametrize("sockets_first", [True, False])
-def test_an_owner_that_freezes_before_the_pulse_does_not_pulse_later(sockets_first: bool) -> None:
+def test_an_owner_that_freezes_before_the_pulse_does_not_pulse_later(
+    sockets_first: bool, frozen_ms: int
+) -> None:
     relay, (a, b) = lane("a", "b")
     relay.stalled["a"] = []
     b.submit(CAR)
     a.pause()
-    relay.stage.pass_ms(4_000)
+    relay.stage.pass_ms(frozen_ms)
     a.wake(sockets_first=sockets_first)
     relay.execute(a, *relay.stalled.pop("a"))
     relay.stage.pass_ms(4_000)
