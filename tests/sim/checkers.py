@@ -352,7 +352,8 @@ class Checkers:
             case outcomes.Entry() | outcomes.Exit() | outcomes.Change():
                 dots = outcome.created if isinstance(outcome, outcomes.Change) else (outcome.dot,)
                 for dot in dots:
-                    if self.admissions.acknowledgement(machine, dot).machine == machine.index:
+                    by = self.admissions.acknowledgement(machine, dot)
+                    if (by.machine, by.disk_generation) == (machine.index, machine.disk_generation):
                         self.acknowledge(machine, dot)
             case outcomes.Decision():
                 self.admissions.replied(machine, outcome)
