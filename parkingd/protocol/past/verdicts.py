@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.plates.normalization import without_region
+from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.api.arguments import WALL_MS_MAX
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
@@ -33,7 +33,7 @@ REPEAT_LINES: Final = 64
 TWIN_MS: Final = 120_000
 TWINS_MAX: Final = 4_096
 """A repeat under another plate follows within this time, and within this many requests."""
-ARRIVALS_MAX: Final = 1_024
+ARRIVALS_MAX: Final = 4_096
 """If a wrong clock has put the two further apart, they arrive within this many lines."""
 
 NO_BASIS: Final = 0
@@ -327,4 +327,5 @@ def _are_similar(one: str | None, other: str | None) -> bool:
         return False  # A copied line may have any text as its plate.
     # Each node may complete a plate without a region from another stay.
     is_same_text = without_region(one) == without_region(other)
-    return is_same_text or plate_distance(one, other) is not None
+    are_unreadable = is_unreadable(one) and is_unreadable(other)
+    return is_same_text or are_unreadable or plate_distance(one, other) is not None

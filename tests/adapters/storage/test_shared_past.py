@@ -170,6 +170,21 @@ def test_an_entry_that_is_withdrawn_under_two_plates_is_withdrawn_once(origin: i
     assert totals(history) == [0, 0, 0]
 
 
+def test_an_unreadable_exit_counts_once_if_two_nodes_attribute_it_to_different_cars() -> None:
+    """Seed 774812. One of the nodes has a wrong clock."""
+    history = history_of(line(0, "exited", "NOPLATEFH6OWTLS", 1, 7))
+    pull(history, history_of(line(4 * QUARTER_MS, "exited", "NOPLATEXGHXC23P", 2, 7)))
+    assert totals(history) == [0, 1, 0]
+
+
+def test_a_distant_retry_counts_once_after_a_busy_day_in_a_partition() -> None:
+    """Seed 774799."""
+    day = [line(n * 1_000, "entered", f"CAR{n}") for n in range(1, 2_000)]
+    history = history_of(line(0, "entered", "AB1284", 1, 7), *day)
+    pull(history, history_of(line(4 * QUARTER_MS, "entered", "AB1234", 2, 7)))
+    assert totals(history) == [2_000, 0, 0]
+
+
 def visits_from(at_ms: int) -> list[Occurrence]:
     """A hundred exits and entries of one plate."""
     return [line(at_ms + n * 1_000, ("exited", "entered")[n % 2], "A") for n in range(200)]
