@@ -400,6 +400,11 @@ class LotMetadata:
         """The event that made the greatest claim to this gate."""
         return self._claim_events.get(gate)
 
+    def claims_to_removed_gates(self) -> list[Claim]:
+        """The greatest claims to gates that the lot no longer has."""
+        gates = self.gates
+        return [claim for gate, claim in self._claims.items() if gate > gates]
+
     def claim(self, gate: int) -> Claim | None:
         """The greatest claim to this gate; None if no node has ever served it."""
         return self._claims.get(gate)

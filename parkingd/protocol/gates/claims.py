@@ -231,6 +231,10 @@ class Claims:
                 self._note_new_owner(before, claim, now)
             if gate in self._unnamed and self._unnamed[gate][0] != fence_of(claim):
                 del self._unnamed[gate]
+        for claim in self._shared.replica.state.metadata.claims_to_removed_gates():
+            if claim is not known(claim.gate):  # Its age matters when the gate returns.
+                self._known[claim.gate], self._known_ms[claim.gate] = claim, now.mono_ms
+                self._note(claim)
         return changes
 
     def _notice_count(self) -> None:

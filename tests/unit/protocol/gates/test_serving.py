@@ -275,6 +275,23 @@ def test_a_gate_that_is_removed_and_added_again_does_not_count_as_given_up() -> 
     assert claims(other) == before
 
 
+def test_a_gate_that_is_added_again_does_not_wait_for_an_owner_that_has_long_restarted() -> None:
+    """Seed 775016. Node a has that claim from its disk, and adds the gate in a partition."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    wait_until(stage, lambda: shares([a, b]) == [2, 2], 10_000)
+    a.ask(SetGates(1, None), Change)
+    stage.pass_ms(1_000)
+    b.start(knows=["a"])
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    stage.partition("a")
+    stage.pass_ms(100)
+    a.ask(SetGates(4, None), Change)
+    stage.pass_ms(2_200)
+    assert serves(a) == {1, 2, 3, 4}
+
+
 def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", gates=1)
