@@ -84,7 +84,10 @@ class Copies:
         filled.update(it.quarter for it in page.parts if it.lines and not it.counts.lines)
         count = STEP_LINES if filled else 2 * STEP_LINES  # Few lines need to be judged.
         for start in range(0, len(lines), count):
-            taken += self._take_lines(lines[start : start + count], page.oldest_ms, filled)
+            some = lines[start : start + count]
+            taken += self._take_lines(some, page.oldest_ms, filled)
+            if not counter.new_copies:  # A changed verdict may depend on a line of the next step.
+                filled.update(it.at_ms // QUARTER_MS for it in some)
             yield
         parts = [it for it in page.parts if it.next is None and it.counts != QuarterCounts()]
         for quarter, counts, _, _ in parts:

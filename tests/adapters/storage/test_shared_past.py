@@ -185,6 +185,21 @@ def test_a_distant_retry_counts_once_after_a_busy_day_in_a_partition() -> None:
     assert totals(history) == [2_000, 0, 0]
 
 
+@pytest.mark.parametrize("others", range(2 * counter.STEP_LINES - 4, 2 * counter.STEP_LINES - 1))
+def test_a_copy_keeps_its_verdict_if_its_basis_is_stored_in_the_next_step(others: int) -> None:
+    """Seed 775710. The correction makes the new node judge the plate between the two exits."""
+    source = history_of(
+        *(line(n, "entered", f"CAR{n}") for n in range(others)),
+        line(1_000, "entered", "B"),
+        line(2_000, "corrected", "A", was="B"),
+        line(3_000, "exited", "A", 2, 7),
+        line(3_000, "exited", "A", 1, 8),
+    )
+    new = history_of()
+    pull(new, source)
+    assert all_counts(new).lot == all_counts(source).lot
+
+
 def visits_from(at_ms: int) -> list[Occurrence]:
     """A hundred exits and entries of one plate."""
     return [line(at_ms + n * 1_000, ("exited", "entered")[n % 2], "A") for n in range(200)]
