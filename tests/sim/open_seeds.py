@@ -21,4 +21,13 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
+    # A node with a hung disk erases a plate in its log and sends those events to a member. A crash
+    # then loses the erasure itself, and the member lacks an entry that was never erased.
+    OpenSeed(
+        775790,
+        ("disks", "devices", "erasures"),
+        "689470c4",
+        "known plates: n1 has 1 wrong entries on its list",
+    ),
+)
