@@ -22,6 +22,13 @@ class OpenSeed(NamedTuple):
 
 
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
+    OpenSeed(
+        775704,
+        (),
+        "689470c4",
+        "P5: gate 1 is served by no node for 8750 ms, 8750 ms after the last fault among"
+        " ['n2', 'n3']",
+    ),
     # A node with a hung disk erases a plate in its log and sends those events to a member. A crash
     # then loses the erasure itself, and the member lacks an entry that was never erased.
     OpenSeed(
