@@ -352,8 +352,7 @@ class Checkers:
             case outcomes.Entry() | outcomes.Exit() | outcomes.Change():
                 dots = outcome.created if isinstance(outcome, outcomes.Change) else (outcome.dot,)
                 for dot in dots:
-                    by = self.admissions.acknowledgement(machine, dot)
-                    if (by.machine, by.disk_generation) == (machine.index, machine.disk_generation):
+                    if self.admissions.acknowledgement(machine, dot).machine == machine.index:
                         self.acknowledge(machine, dot)
             case outcomes.Decision():
                 self.admissions.replied(machine, outcome)

@@ -22,6 +22,33 @@ class OpenSeed(NamedTuple):
 
 
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
+    # The node gets the settings of the relay after the last moment for a pulse.
+    OpenSeed(
+        769422,
+        ("batches", "lists", "permits"),
+        "5e8dcbd3",
+        "P12: n0 sends no pulse for f4d928a7866980922f257a4d63920312",
+    ),
+    # In these two, the checker judges the recovered copy of an old admission as a new decision.
+    OpenSeed(
+        769900,
+        (),
+        "5e8dcbd3",
+        "known plates: n3 decides ok for PKW4477, not ['plate_denied'] for ['PKW4477']",
+    ),
+    OpenSeed(
+        772618,
+        ("lots", "passages", "clones"),
+        "5e8dcbd3",
+        "known plates: n0 decides ok for LRY3935, not ['unknown_plate'] for ['LRY3935']",
+    ),
+    # A member's reply names an event that an earlier disk of the asking machine has recorded.
+    OpenSeed(
+        774858,
+        ("addresses", "crowds", "hand-counts"),
+        "78893a67",
+        "P2: n2xx lacks 0b9a.21, acknowledged by n2 at 108.267",
+    ),
     OpenSeed(
         775704,
         (),

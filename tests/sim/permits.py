@@ -27,7 +27,6 @@ from parkingd.protocol.api.commands import (
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.requests.changes.waiting_cars import UNREADABLE_MS
 from tests.sim.checkers import is_joining
 from tests.sim.clock import EPOCH_MS
@@ -161,8 +160,6 @@ class Permits:
             return
         (line,) = relevant
         if line.type == "admitted" and line.replica == machine.replica:
-            if self._is_recovered(line, batches):
-                return
             outcome = "ok"
         elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full"):
             outcome = line.reason
@@ -189,14 +186,6 @@ class Permits:
         if line.plate not in keys or outcome not in expected:
             text = f"{machine.name} decides {outcome} for {line.plate}"
             raise Violation("known plates", f"{text}, not {sorted(expected)} for {keys}")
-
-    def _is_recovered(self, line: Occurrence, batches: tuple[Persist, ...]) -> bool:
-        """Whether a recovery has copied an earlier admission, which was checked at its time."""
-        recovered = ("code", WarningKind.RECORDS_RECOVERED.code)
-        if all(recovered not in it.detail for batch in batches for it in batch.journal):
-            return False
-        stays = self._workload.cluster.checkers.history.by_cause.get(line.request or b"", ())
-        return any((it.origin, it.seq) != (line.replica, line.event) for it in stays)
 
     def _follows_denial(self, machine: Machine, line: Occurrence) -> bool:
         """Whether this denial may be that of a look-alike which the gate has just denied."""

@@ -66,8 +66,6 @@ class Relay:
         self._rng = cluster.streams.stream("relay")
         self._away_ms: defaultdict[int, int] = defaultdict(lambda: -PROMISED_MS)
         """Machine -> until when it cannot reach the relay."""
-        self._configured_ms: dict[tuple[int, int], int] = {}
-        """Machine and process -> since when it has had the settings of the relay."""
         self._first_ms: dict[bytes, int] = {}
         self._live_ms: dict[bytes, int] = {}
         """Request id -> when a client first sent it, and when it last did so while it was new."""
@@ -136,8 +134,6 @@ class Relay:
         """Execute the orders, and judge what the node says about them."""
         if not self._cluster.options.lane_car_every_ms:
             return
-        if machine.node is not None and machine.node._lanes.relays.is_own(GATE):
-            self._configured_ms.setdefault((machine.index, machine.process), self._cluster.time_ms)
         for batch in effects.persist:
             for run in (it for it in batch.runs if it.origin == machine.replica):
                 for seq, packed in enumerate(run.events, run.first):
@@ -234,9 +230,7 @@ class Relay:
         duty = lanes.pulses.known(GATE, request)
         assert duty is not None
         read_ms = machine.clock.virtual_ms(duty.read_ms)
-        configured_ms = self._configured_ms.get((machine.index, machine.process), read_ms)
-        late_ms = max(duty.known_ms - duty.read_ms, configured_ms - read_ms)
-        turn_ms = late_ms + len(cluster.machines) * TURN_MS
+        turn_ms = duty.known_ms - duty.read_ms + len(cluster.machines) * TURN_MS
         is_able = max(self._away_ms[machine.index], machine.awake_ms) < read_ms
         is_able = is_able and lanes.relays.is_own(GATE) and not machine.slow_ms
         is_covered = is_able and turn_ms < PROMISED_MS - 2 * TURN_MS
