@@ -23,7 +23,7 @@ from mmap import MAP_ANONYMOUS, MAP_PRIVATE, mmap
 from typing import Final
 
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.ids import ReplicaId
+from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.wire.messages import Run
 
 RUN_OVERHEAD_BYTES: Final = 22
@@ -175,6 +175,9 @@ class EventLog:
         self._events: dict[ReplicaId, _Origin] = {}
         self._floors: dict[ReplicaId, int] = {}
         self.count = 0
+        self.originals: dict[Dot, bytes] = {}
+        """Events as they were before an erasure that a crash could still undo. `span` returns
+        these, so that no peer keeps an erased event whose erasure is lost."""
 
     def floor(self, origin: ReplicaId) -> int:
         """Everything of ``origin`` up to and including this seq may be missing here."""
@@ -270,7 +273,11 @@ class EventLog:
         taken: list[bytes] = []
         size = RUN_OVERHEAD_BYTES
         if events is not None:
-            for packed in events.following(first, last):
+            following = events.following(first, last)
+            if self.originals:
+                shown = self.originals.get
+                following = (shown((origin, seq), it) for seq, it in enumerate(following, first))
+            for packed in following:
                 size_then = size + len(packed) + EVENT_OVERHEAD_BYTES
                 if size_then > bytes_max:
                     break

@@ -4,6 +4,8 @@ An event that a member still lacks stays in the log, with the erased key in plac
 `core.events.erased`). The scan can be slow, because the set of cars inside does not depend on it.
 The whole log is scanned again after each start, in case the last scan was interrupted. Plates
 that are erased during a scan share the next one.
+
+While a local erasure is not durable, peers get the events unchanged: see `EventLog.originals`.
 """
 
 from __future__ import annotations
@@ -14,7 +16,7 @@ from parkingd.core.events.erased import erased_event
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Listing, Removal
 from parkingd.core.state.erased_spellings import lacks_register
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.ids import ReplicaId
+from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 
@@ -37,6 +39,19 @@ class LogErasure:
         """A scan has ended since the last batch."""
         self.spellings: set[str] = set()
         """Spellings in the log that need a register: see `core.state.erased_spellings`."""
+        self.pending_seq = 0
+        """The seq of the last local erasure, until it is durable; otherwise 0."""
+
+    def keep_original(self, log: EventLog, dot: Dot, packed: bytes) -> None:
+        """Note the bytes of an event whose plate is about to be replaced."""
+        if self.pending_seq:
+            log.originals.setdefault(dot, packed)
+
+    def on_durable(self, log: EventLog, seq: int) -> None:
+        """The local events up to ``seq`` are on disk."""
+        if 0 < self.pending_seq <= seq:
+            self.pending_seq = 0
+            log.originals.clear()
 
     def step(self, log: EventLog, state: LotState) -> None:
         """Scan the next slice, if a scan is due."""
@@ -50,6 +65,7 @@ class LogErasure:
                 event = unpack_event_untrusted(origin, seq, packed)
                 without = erased_event(event, erased)
                 if without is not event:
+                    self.keep_original(log, (origin, seq), packed)
                     packed = pack_event(without)
                     log.replace(origin, seq, packed)
                     self.rewritten.append((origin, seq, packed))

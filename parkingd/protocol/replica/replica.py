@@ -23,7 +23,7 @@ from typing import Final, TypeAlias, cast
 
 from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
-from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key
+from parkingd.core.events.erased import ALL_PLATES, erased_by, erased_event, erased_key
 from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
@@ -334,6 +334,8 @@ class Replica:
         applied = state.apply(event)
         assert applied is Applied.NEW, f"own event {event.seq} was {applied.value}"
         self.own_seq = event.seq
+        if type(body) is Setting and erased_by(body.key):
+            self.log_erasure.pending_seq = event.seq
         self.log.add(self.id, event.seq, packed)
         self._save(self.id, event.seq, (packed,))
         self._minted.append((event,))
@@ -408,6 +410,7 @@ class Replica:
                 raise WireError("foreign_dot", "an event of this replica that it never minted")
             event = unpack_event_untrusted(origin, seq, packed)
             if erased and (without := erased_event(event, erased)) is not event:
+                self.log_erasure.keep_original(self.log, (origin, seq), packed)
                 event, packed = without, pack_event(without)
             self.state.apply(event)
             self.log.add(origin, seq, packed)
@@ -510,6 +513,7 @@ class Replica:
         """The batch with this token and all before it are on disk."""
         self.durable_seq = max(self.durable_seq, own_seq)
         self.durable_token = max(self.durable_token, token)
+        self.log_erasure.on_durable(self.log, own_seq)
         while self._in_flight and self._in_flight[0][0] <= token:
             self.durable_vector = self._in_flight.popleft()[1]
         self._update_own_roster_row()

@@ -490,3 +490,32 @@ def test_a_repair_from_a_snapshot_that_precedes_an_erasure_does_not_bring_the_pl
     assert not state.drop_damaged(state.cut(), context, sent)
     state.restore(sent.values(), frozenset())
     assert "KA314" not in repr(state.records())
+
+
+@pytest.mark.parametrize("arrives_first", [True, False])
+def test_a_node_relays_no_erased_event_before_its_erasure_is_durable(arrives_first) -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.pass_ms(2_000)
+    stage.partition("a")
+    (dot,) = a.ask(ListPlate(ListRow(1, "KA314")), Change).created
+    if arrives_first:
+        c.receive_events(a, dot)
+    c.commits = False
+    c.submit(ForgetPlate("KA314"))
+    c.receive_events(a, dot)
+    b.receive(c.sender(None), Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ]))))
+    c.stop(keep=False)
+    stage.pass_ms(100)
+    assert b.node.state.plate_list.entries == a.node.state.plate_list.entries
+
+
+def test_a_node_relays_the_erased_event_once_its_erasure_is_durable() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    stage.partition("a")
+    (dot,) = a.ask(ListPlate(ListRow(1, "KA314")), Change).created
+    forget(a)
+    (run,) = a.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])
+    assert erased_key("KA314").encode() in run.events[0]
