@@ -49,19 +49,4 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         "78893a67",
         "P2: n2xx lacks 0b9a.21, acknowledged by n2 at 108.267",
     ),
-    OpenSeed(
-        775704,
-        (),
-        "689470c4",
-        "P5: gate 1 is served by no node for 8750 ms, 8750 ms after the last fault among"
-        " ['n2', 'n3']",
-    ),
-    # A node with a hung disk erases a plate in its log and sends those events to a member. A crash
-    # then loses the erasure itself, and the member lacks an entry that was never erased.
-    OpenSeed(
-        775790,
-        ("disks", "devices", "erasures"),
-        "689470c4",
-        "known plates: n1 has 1 wrong entries on its list",
-    ),
 )

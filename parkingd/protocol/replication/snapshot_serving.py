@@ -68,6 +68,7 @@ class Serving:
     has_begun: bool = False
     """The header was sent."""
     sent: int = 0
+    acknowledged: int = 0
     is_done: bool = False
 
 
@@ -91,12 +92,14 @@ class SnapshotServer:
         if sender.link is None or request.lot != shared.lot:
             return
         requester = shared.members.process_of(sender)
-        if request.nonce <= self._last_nonces.get(requester, 0):
-            return  # A late duplicate: answering it would mix two freezes in one transfer.
-        self._last_nonces[requester] = request.nonce
+        last_nonce = self._last_nonces.get(requester, 0)
+        self._last_nonces[requester] = max(last_nonce, request.nonce)
         if self._is_too_old(sender):
             # Without a reply the peer retries every 2 s. After a refusal it would retry at once.
-            shared.counters["snapshots_not_sent"] += 1
+            shared.counters["snapshots_not_sent"] += request.nonce > last_nonce
+            return
+        if request.nonce <= last_nonce:  # A second freeze would mix two states in one transfer.
+            self._send_position(sender.link, request.nonce)
             return
         refusal = ""
         if self._is_joining():
@@ -114,6 +117,20 @@ class SnapshotServer:
         serving.nonce = request.nonce  # The peer may retry while the freeze waits for the disk.
         serving.deadline_ms = now.mono_ms + shared.settings.snapshot_timeout_ms
         self.serve_waiting()
+
+    def _send_position(self, route: Address | Route, nonce: int) -> None:
+        """Answer a repeated request with the last message of its transfer, without its records.
+
+        That message arrives after all earlier ones. So the receiver can tell a lost message from a
+        slow link, and no chunk is sent twice.
+        """
+        serving, send = self.serving.get(route), self._shared.outbox.send
+        if serving is None or serving.nonce != nonce:
+            send(route, SnapshotAbort(nonce, "the transfer has ended"))
+        elif serving.is_done:
+            send(route, _trailer_of(serving))
+        elif serving.has_begun:
+            send(route, SnapshotChunk(nonce, serving.sent - 1, b""))
 
     def _is_too_old(self, sender: Sender) -> bool:
         """Whether the version of the sender could not read this snapshot."""
@@ -147,32 +164,29 @@ class SnapshotServer:
         serving.has_begun = True
         self._shared.counters["snapshots_sent"] += 1
         self._shared.outbox.send(serving.route, replace(serving.header, nonce=serving.nonce))
-        for _ in range(CHUNK_CREDIT):
-            self._send_chunk(serving)
+        self._fill_window(serving)
 
-    def _send_chunk(self, serving: Serving) -> None:
-        if serving.is_done:
-            return
-        payload = next(serving.payloads, None)
-        if payload is not None:
-            chunk = SnapshotChunk(serving.nonce, serving.sent, payload)
-            self._shared.outbox.send(serving.route, chunk)
-            serving.sent += 1
-            return
-        serving.is_done = True
-        records = serving.header.records
-        trailer = SnapshotTrailer(serving.nonce, serving.sent, records, serving.root)
-        self._shared.outbox.send(serving.route, trailer)
+    def _fill_window(self, serving: Serving) -> None:
+        send = self._shared.outbox.send
+        while not serving.is_done and serving.sent < serving.acknowledged + CHUNK_CREDIT:
+            payload = next(serving.payloads, None)
+            if payload is None:
+                serving.is_done = True
+                send(serving.route, _trailer_of(serving))
+            else:
+                send(serving.route, SnapshotChunk(serving.nonce, serving.sent, payload))
+                serving.sent += 1
 
     def receive_ack(self, sender: Sender, ack: SnapshotAck, now: Now) -> None:
-        """Send the next chunk in response to an acknowledgement."""
+        """Send the chunks that this acknowledgement allows."""
         link = sender.link
         serving = self.serving.get(link) if link is not None else None
-        if serving is None or serving.nonce != ack.nonce:
+        if serving is None or serving.nonce != ack.nonce or ack.index >= serving.sent:
             return
         serving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
-        self._send_chunk(serving)
-        if serving.is_done and ack.index + 1 >= serving.sent:
+        serving.acknowledged = max(serving.acknowledged, ack.index + 1)
+        self._fill_window(serving)
+        if serving.is_done and serving.acknowledged == serving.sent:
             del self.serving[serving.route]
 
     # --- time ----------------------------------------------------------------------------
@@ -191,6 +205,10 @@ class SnapshotServer:
         if not self.serving:
             return None
         return min(serving.deadline_ms for serving in self.serving.values())
+
+
+def _trailer_of(serving: Serving) -> SnapshotTrailer:
+    return SnapshotTrailer(serving.nonce, serving.sent, serving.header.records, serving.root)
 
 
 _by_age: Final = itemgetter(ORIGIN, SEQ)

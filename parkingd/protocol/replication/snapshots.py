@@ -56,8 +56,11 @@ busy disk at the sender is mistaken for a network fault. Double: an operator who
 `status` before the warning appears."""
 
 REPEAT_MS: Final = 250
-"""A request is repeated at this interval until its header arrives. The sender ignores duplicates.
-Double: gates wait longer for an owner when a request is lost."""
+"""A request is repeated whenever its transfer has made no progress for this long. The sender then
+reports its position. Double: gates wait longer for an owner when a message is lost."""
+
+LEVEL_OF_POSITIONS: Final = 3
+"""Senders of a lower level do not report their position."""
 
 RETRY_STEP_MS: Final = 100
 RETRY_MS_MAX: Final = 500
@@ -173,7 +176,7 @@ class Snapshots:
 
     def receive_header(self, sender: Sender, header: SnapshotHeader, now: Now) -> None:
         """Validate the header, and start to stream if the replica is empty."""
-        receiving = self._current(sender, header.nonce, now)
+        receiving = self._current(sender, header.nonce)
         if receiving is None or receiving.header == header:
             return
         if receiving.header is not None:
@@ -188,7 +191,7 @@ class Snapshots:
             self._abort("it has events of this replica that this disk lacks", now)
             return
         receiving.header = header
-        receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
+        self._note_progress(receiving, now)
         if self._shared.replica.is_empty and not receiving.repair:
             receiving.streams = True
             self._listener.on_join_paused(True)
@@ -196,16 +199,20 @@ class Snapshots:
 
     def receive_chunk(self, sender: Sender, chunk: SnapshotChunk, now: Now) -> None:
         """Apply a chunk if the snapshot is streamed, otherwise stage it."""
-        receiving = self._current(sender, chunk.nonce, now)
-        if receiving is None or chunk.index < receiving.taken:
+        receiving = self._current(sender, chunk.nonce)
+        if receiving is None:
             return
         if receiving.header is None:
             self._abort("the header is missing", now)
             return
-        if chunk.index != receiving.taken:
+        if chunk.index < receiving.taken:
+            self._acknowledge(receiving)  # The last acknowledgement may have been lost.
+            return
+        if chunk.index != receiving.taken or not chunk.records:
             self._abort("a chunk is missing", now)
             return
         receiving.taken += 1
+        self._note_progress(receiving, now)
         self._shared.clear_warnings(WarningKind.SNAPSHOT_STALLED)
         try:
             if chunk.index < receiving.header.metadata_chunks:
@@ -217,14 +224,21 @@ class Snapshots:
         except WireError as error:
             self._abort(str(error), now)
             return
-        assert sender.link is not None
+        self._acknowledge(receiving)
+
+    def _acknowledge(self, receiving: Receiving) -> None:
         member = self._shared.members.get(receiving.member)
         if member is not None:
-            self._shared.outbox.send(member.link, SnapshotAck(chunk.nonce, chunk.index))
+            ack = SnapshotAck(receiving.request.nonce, receiving.taken - 1)
+            self._shared.outbox.send(member.link, ack)
+
+    def _note_progress(self, receiving: Receiving, now: Now) -> None:
+        receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
+        receiving.repeat_ms = now.mono_ms + REPEAT_MS
 
     def receive_trailer(self, sender: Sender, trailer: SnapshotTrailer, now: Now) -> None:
         """Start the join, now that all chunks have arrived."""
-        receiving = self._current(sender, trailer.nonce, now)
+        receiving = self._current(sender, trailer.nonce)
         if receiving is None:
             return
         if receiving.header is None:
@@ -241,10 +255,10 @@ class Snapshots:
 
     def receive_abort(self, sender: Sender, abort: SnapshotAbort, now: Now) -> None:
         """Drop a transfer that its sender has aborted."""
-        if self._current(sender, abort.nonce, now) is not None:
+        if self._current(sender, abort.nonce) is not None:
             self._abort(abort.reason, now)
 
-    def _current(self, sender: Sender, nonce: int, now: Now) -> Receiving | None:
+    def _current(self, sender: Sender, nonce: int) -> Receiving | None:
         """The transfer to which a message belongs. It ends with the trailer: a join that has begun
         cannot be undone, so no message may abort it."""
         receiving = self.receiving
@@ -252,8 +266,6 @@ class Snapshots:
             return None
         if receiving.request.nonce != nonce or receiving.member != sender.name:
             return None
-        if receiving.header is not None:
-            receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
         return receiving
 
     def _join_chunk(self, receiving: Receiving, payload: bytes, sent: set[Dot] | None) -> None:
@@ -429,10 +441,11 @@ class Snapshots:
         if gone or now.mono_ms >= receiving.deadline_ms:
             began = gone or receiving.header is not None
             self._abort("the sender stopped responding" if began else "no header arrived", now)
-        elif member is not None and receiving.header is None and now.mono_ms >= receiving.repeat_ms:
+        elif member is not None and now.mono_ms >= receiving.repeat_ms:
             receiving.repeat_ms = now.mono_ms + REPEAT_MS
+            is_useful = receiving.header is None or member.level >= LEVEL_OF_POSITIONS
             # If the node has taken a new replica id meanwhile, that join must be on disk too.
-            if self._shared.replica.durable_seq >= receiving.request.join_seq:
+            if is_useful and self._shared.replica.durable_seq >= receiving.request.join_seq:
                 self._shared.outbox.send(member.link, receiving.request)
 
     def next_deadline(self, now_ms: int) -> int | None:
@@ -440,7 +453,7 @@ class Snapshots:
         receiving, due_ms = self.receiving, self.server.next_deadline()
         if receiving is None:
             return due_ms
-        own_ms = now_ms if receiving.slices is not None else receiving.deadline_ms
-        if receiving.header is None:
-            own_ms = min(own_ms, receiving.repeat_ms)
+        own_ms = min(receiving.deadline_ms, receiving.repeat_ms)
+        if receiving.slices is not None:
+            own_ms = now_ms
         return own_ms if due_ms is None else min(own_ms, due_ms)

@@ -370,6 +370,7 @@ class SnapshotChunk:
     index: int
     """From 0."""
     records: bytes
+    """Empty in the reply to a repeated request: the chunk with this index was the last one sent."""
 
 
 @frozen

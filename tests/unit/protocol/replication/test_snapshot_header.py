@@ -1,12 +1,14 @@
-"""The snapshot header: when it is sent, and what happens when it is lost."""
+"""The snapshot header: when it is sent, and what happens when it or a later message is lost."""
 
 from __future__ import annotations
 
 import pytest
 
 from parkingd.protocol.api.commands import Track
+from parkingd.protocol.replication import snapshot_serving
 from parkingd.protocol.wire.messages import (
     SnapshotAbort,
+    SnapshotAck,
     SnapshotChunk,
     SnapshotHeader,
     SnapshotRequest,
@@ -136,7 +138,7 @@ def test_the_chunks_have_a_longer_timeout_than_the_header() -> None:
     stage.deliver(header(stage))
     stage.pass_ms(2 * HEADER_MS)
     assert c.node._snapshots.is_receiving
-    assert len(c.has_sent(SnapshotRequest)) == 1
+    assert len({it.nonce for it in c.has_sent(SnapshotRequest)}) == 1
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_joined"] == 1
@@ -158,6 +160,41 @@ def test_a_duplicate_chunk_does_not_abort_the_transfer() -> None:
     stage, a, c = a_joiner(cars=10)
     stage.deliver(header(stage))
     stage.deliver(stage.waiting(SnapshotChunk)[0], keep=True)
+    stage.release()
+    stage.pass_ms(SLACK_MS)
+    assert c.node.counters["snapshots_dropped"] == 0
+    assert c.node.state.root() == a.node.state.root()
+
+
+@pytest.mark.parametrize("lost", [SnapshotChunk, SnapshotTrailer])
+def test_a_transfer_whose_last_messages_are_lost_is_retried_before_the_timeout(lost) -> None:
+    stage, a, c = a_joiner(cars=10)
+    for packet in stage.waiting(lost) + stage.waiting(SnapshotTrailer) * (lost is SnapshotChunk):
+        stage.packets.remove(packet)
+    stage.release()
+    stage.pass_ms(SLACK_MS)
+    assert c.node.state.root() == a.node.state.root()
+
+
+@pytest.mark.parametrize("lost", [SnapshotChunk, SnapshotAck])
+def test_a_transfer_goes_on_after_a_whole_window_is_lost(lost, monkeypatch) -> None:
+    monkeypatch.setattr(snapshot_serving, "CHUNK_CREDIT", 1)
+    stage, a, c = a_joiner(cars=10)
+    stage.release(lost)
+    stage.packets.clear()
+    stage.release()
+    stage.pass_ms(SLACK_MS)
+    assert c.node.state.root() == a.node.state.root()
+    assert c.node.counters["snapshots_dropped"] == (lost is SnapshotChunk)
+
+
+def test_a_slow_transfer_is_neither_restarted_nor_sent_twice(monkeypatch) -> None:
+    monkeypatch.setattr(snapshot_serving, "CHUNK_CREDIT", 1)
+    stage, a, c = a_joiner(cars=10)
+    stage.pass_ms(HEADER_MS // 2)
+    stage.deliver(header(stage))
+    stage.pass_ms(HEADER_MS)
+    assert sum(bool(it.records) for it in a.has_sent(SnapshotChunk)) == 1
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_dropped"] == 0
