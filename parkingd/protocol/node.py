@@ -175,6 +175,7 @@ class Node:
         self._late_readings = parts.late_readings
         self._delegation = parts.delegation
         self._damage_repair, self._spelling_erasure = parts.damage_repair, parts.spelling_erasure
+        self._lot_merge = parts.lot_merge
         self._device_exchange, self._device_contacts = parts.device_exchange, parts.device_contacts
         self._device_overview, self._signs = parts.device_overview, parts.signs
         self._endpoints, self._lanes = parts.endpoints, parts.lanes
@@ -748,6 +749,7 @@ class Node:
             self._disputed_passages.tick(now)
             self._shared.replica.erase_in_log()
             self._spelling_erasure.tick(now)
+            self._lot_merge.tick(now)
             if not self._shared.clock_offsets.has_jumped(now):
                 # Nothing may expire while events still have wrong times.
                 clock = self._shared.clock

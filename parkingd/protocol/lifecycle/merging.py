@@ -13,10 +13,10 @@ proposal defend it, and no node gives it up.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
-from parkingd.core.events.kinds import Event, Setting
+from parkingd.core.events.kinds import Event, Join, Setting
 from parkingd.core.lot.access import ACCOUNT, TOKEN, TOMBSTONE, Access
 from parkingd.core.lot.metadata import founder_of
 from parkingd.core.lot.registers import AUTO
@@ -57,6 +57,10 @@ UNSURE_MS: Final = 5_000
 may have joined this lot through that member, or may bring its own lot, which this node will hear of
 shortly. Half: a slow exchange takes longer than this. Double: events that were recorded in the
 meantime are ignored for longer."""
+
+JOINS_MS: Final = 1_000
+"""How long a merge waits for the joins of the other lot. Half: more merges weigh the lots without
+them. Double: a value of the lighter lot may be in force for longer."""
 
 
 class NewReplica(NamedTuple):
@@ -110,8 +114,37 @@ class PreMergeState:
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
             self.new_replicas.setdefault(origin, NewReplica(sender.name, events, members))
-        own = {it: upto for it, upto in self.context.vector.items() if not self._is_foreign(it)}
+        self.weigh()
+
+    def awaits_joins(self, now: Now) -> bool:
+        """Whether joins of the other lot are on their way, so that no weight is known yet."""
+        return now.mono_ms - self.since_ms < JOINS_MS and any(
+            new.events.upto(it) and it not in self._metadata.names
+            for it, new in self.new_replicas.items()
+        )
+
+    def weigh(self) -> None:
+        """Update the weight of this lot, without the replicas that belong to the other lots."""
+        others = {*filter(self._is_foreign, self.context.vector), *self._replacements()}
+        own = {it: upto for it, upto in self.context.vector.items() if it not in others}
         self.weight = Weight(*size_of(self._metadata, own), self.weight.is_used)
+
+    def _replacements(self) -> Iterator[ReplicaId]:
+        """The replicas that have just joined this lot in place of a member of another lot."""
+        joins = sorted(
+            (it.time, it.origin, it.body.name, it.body.founder)
+            for it in self._metadata.events.values()
+            if isinstance(it.body, Join)
+        )
+        first: dict[str, ReplicaId] = {}
+        for time, replica, name, founder in joins:
+            is_recent = physical_ms(time) > self._began_ms - TOGETHER_MS
+            if (
+                self._is_foreign(first.setdefault(name, replica))
+                and is_recent
+                and founder != replica
+            ):
+                yield replica
 
     def _is_foreign(self, replica: ReplicaId) -> bool:
         """Whether this replica has joined one of the other lots. Its events may be here already:
@@ -216,6 +249,7 @@ class LotMerge:
         self._may_write = may_write
         self._before: PreMergeState | None = None
         """None unless another lot or an unknown replica appeared recently."""
+        self._is_postponed = False
         self._first_lot: bytes | None = None
         self._neutral_until_ms = 0
         """A node that meets two lots before it has a record belongs to neither, and its first
@@ -273,9 +307,18 @@ class LotMerge:
         before = self._recent(now)
         if before is None or not before.is_merging or not self._may_write(now):
             return
+        self._is_postponed = before.awaits_joins(now)
+        if self._is_postponed:
+            return
+        before.weigh()
         for keys in keys_of(self._shared.replica.state.metadata):
             self._reconcile_keys(before, keys, now)
         self._warn_of_access(before, now)
+
+    def tick(self, now: Now) -> None:
+        """Reconcile if that has waited for the joins of the other lot."""
+        if self._is_postponed:
+            self.reconcile(now)
 
     def _warn_of_access(self, before: PreMergeState, now: Now) -> None:
         """Name the tokens and accounts that the other lots have brought."""

@@ -9,6 +9,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
+from tests.sim.disk import Image
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings, warns
 
@@ -231,3 +232,23 @@ def test_a_busy_node_yields_to_a_lot_with_more_names_although_that_lot_is_down()
     single.persist()
     stage.pass_ms(10_000)
     assert {settings(box)[0] for box in (single, *lanes)} == {400}
+
+
+def test_a_replacement_that_joins_the_other_lot_adds_no_weight_to_it() -> None:
+    stage = Stage()
+    lanes = stage.found(*LANES, spaces=400)
+    stage.box("x", 90, spaces=60).start()
+    stage.box("y", 91, spaces=60).start(knows=["x"])
+    stage.pass_ms(6_000)
+    replacement = lanes[2]
+    replacement.stop()
+    replacement.replica = 92
+    replacement.disk.restore(Image(replica=92), noticed=False)
+    stage.partition(*LANES[:2])
+    replacement.start(knows=["x"])
+    stage.pass_ms(3_000)
+    for number in range(40):
+        replacement.track(f"KA{number}")
+    connect(stage)
+    stage.pass_ms(10_000)
+    assert {settings(box)[0] for box in stage.boxes.values()} == {400}
