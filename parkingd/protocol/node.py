@@ -781,6 +781,7 @@ class Node:
         self._now = now
         if gap_ms > self.settings.pause_guard_ms:
             self._pausing.on_pause(gap_ms, now)
+            self._founding.on_pause(gap_ms)
             self._delegation.on_pause(now)
             self._on_late(self._late_requests.after_pause(gap_ms, now), now)
 

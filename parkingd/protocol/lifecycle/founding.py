@@ -119,7 +119,9 @@ class Founding:
             return
         if shared.lot is not None:
             self._mint_join(now)
-            if shared.has_lot or is_receiving or self._ready_ms is None:
+            # No member sends the state before this node has its join on disk.
+            is_saving = shared.replica.durable_seq < shared.replica.own_seq
+            if shared.has_lot or is_receiving or is_saving or self._ready_ms is None:
                 self._orphan_ms = None
             elif self._orphan_ms is None:
                 self._orphan_ms = now.mono_ms
@@ -134,6 +136,15 @@ class Founding:
         if any(replica < shared.replica_id for replica in lotless):
             return
         self._found(now)
+
+    def on_pause(self, gap_ms: int) -> None:
+        """Extend both waits by the pause, in which this node could hear nobody. Its first part
+        counts, so that the waits end even on a machine that stalls all the time."""
+        gap_ms -= self._shared.settings.pause_guard_ms
+        if self._orphan_ms is not None:
+            self._orphan_ms += gap_ms
+        if self._ready_ms is not None and self._shared.lot is None:
+            self._ready_ms += gap_ms
 
     def on_snapshot_ended(self) -> None:
         """Restart the wait for the lot's state, because `tick` does not run during a join."""

@@ -190,6 +190,37 @@ def test_a_joiner_that_never_receives_the_state_founds_a_lot_itself() -> None:
     b.track("KB1")
 
 
+def test_a_joiner_whose_disk_fails_for_long_founds_no_lot_of_its_own() -> None:
+    """The members answer no pull before the joiner has saved its lot."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 10)
+    b.commits = False
+    b.start(knows=["a"])
+    stage.pass_ms(15_000)
+    b.commits = True
+    b.persist()
+    stage.pass_ms(2_000)
+    assert not b.has_logged("lot_founded")
+    assert b.node.state.root() == a.node.state.root()
+
+
+@pytest.mark.parametrize("lost", [Hello, PullReply])
+def test_a_node_that_is_paused_before_it_has_the_record_founds_no_lot_of_its_own(lost) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    stage.holds = (lost,)
+    b = stage.box("b", 10).start(knows=["a"])
+    stage.pass_ms(500)
+    b.pause()
+    stage.pass_ms(15_000)
+    stage.release()
+    b.wake(sockets_first=False)
+    stage.pass_ms(3_000)
+    assert not b.has_logged("lot_founded")
+    assert b.node.state.root() == a.node.state.root()
+
+
 def test_a_joiner_whose_snapshot_stalls_asks_again_instead_of_founding() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
