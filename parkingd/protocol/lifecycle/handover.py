@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from operator import add
 from typing import Final, Protocol, cast
 
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
@@ -18,7 +19,7 @@ from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIE
 from parkingd.core.lot.levels import is_level_key
 from parkingd.core.lot.registers import HELD_KEYS, is_recount_key
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HybridTime, Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.effects import Stop
@@ -67,6 +68,8 @@ class Handovers:
         self._inherited = shared.replica.state.context.copy()
         """The events that the disk had when this process started."""
         self._defeat: Defeat | None = None
+        self._offset_ms = 0
+        """The cluster time minus the monotonic time, when the messages were made."""
         self._unsent: list[Handover] = []
         """The messages that are not acknowledged yet; the last is in flight."""
         self._received: tuple[Sender, int, int] | None = None
@@ -78,6 +81,7 @@ class Handovers:
         """Send the next message, again if necessary, or exit. ``defeat`` is None unless this node
         has finally lost its name."""
         if defeat is not None and defeat is not self._defeat:
+            self._offset_ms = self._shared.event_time_ms(now) - now.mono_ms
             self._unsent = list(self._messages(defeat, now))[::-1]
         self._defeat = defeat
         self._proceed(now)
@@ -99,7 +103,7 @@ class Handovers:
                 "or stop that node first",
             )
         elif defeat.held is not None:
-            now_ms = shared.clock.cluster_time_ms(now)
+            now_ms = now.mono_ms + self._offset_ms
             message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
             if message.age_ms:
                 message = message._replace(age_ms=now.mono_ms - self._started_ms)
@@ -134,7 +138,7 @@ class Handovers:
         if shared.is_strong:
             records, events = [], list(self._late_exits.as_events(now))
         inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
-        newer = [it for it in records if not self._inherited.contains(*dot_of(it))]
+        newer = [self._caught_up(it) for it in records if not self._inherited.contains(*dot_of(it))]
         for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
             for start in range(0, len(part), ITEMS_MAX):
                 packed = pack_records(part[start : start + ITEMS_MAX])
@@ -142,6 +146,16 @@ class Handovers:
         for start in range(0, len(events), ITEMS_MAX):
             metadata = pack_metadata(events[start : start + ITEMS_MAX])
             yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
+
+    def _caught_up(self, record: Record) -> Record:
+        """The record with its time on the current clock, if a slower one has stamped it. A node
+        without a name restamps nothing, and the receiver corrects only times in the future."""
+        offsets = self._shared.clock_offsets
+        for own in offsets.made_here([record]):
+            step_ms = offsets.step_since_ms(own, physical_ms(own[TIME]))
+            if step_ms > 0:
+                return _with_time(record, partial(add, from_ms(step_ms)))
+        return record
 
     def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
         """The changes by an operator that leave no record: settings, and unlisted plates."""

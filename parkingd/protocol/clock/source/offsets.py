@@ -253,13 +253,21 @@ class ClockOffsets:
     def since_ms(self, stay: Stay) -> int:
         """When this car entered, in the current cluster time, even if the stay has a wrong time
         and has not been restamped yet."""
-        since_ms, period = stay_since_ms(stay), self.of(stay)
-        if period is None or period.is_trusted or is_imported(stay):
+        since_ms = stay_since_ms(stay)
+        if is_imported(stay):
             return since_ms
+        return max(0, since_ms + self.step_since_ms(stay, since_ms))
+
+    def step_since_ms(self, record: Stay | Mark, at_ms: int) -> int:
+        """How far the cluster time has jumped since it stamped this time of the record; 0 if the
+        time is correct, or was given by a client."""
+        period = self.of(record)
+        if period is None or period.is_trusted:
+            return 0
         moved_ms = self.periods[-1].offset_ms - period.offset_ms
-        is_by_clock = since_ms >= period.since_ms + period.offset_ms
-        is_wrong = is_by_clock and abs(moved_ms) > AHEAD_MS_MAX
-        return max(0, since_ms + moved_ms) if is_wrong else since_ms
+        is_delayed = dot_of(record) in self.delayed and at_ms == physical_ms(time_of(record))
+        is_by_clock = is_delayed or at_ms >= period.since_ms + period.offset_ms
+        return moved_ms if is_by_clock and abs(moved_ms) > AHEAD_MS_MAX else 0
 
     def unsure(self) -> Iterator[tuple[Period, int]]:
         """Earlier periods whose time may have been wrong, each with its last line."""

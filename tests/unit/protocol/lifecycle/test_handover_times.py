@@ -1,12 +1,13 @@
-"""A handover of records that a fast clock stamped before their disk was copied."""
+"""A handover of records that a wrong clock has stamped."""
 
 from __future__ import annotations
 
 import pytest
 
+from parkingd.protocol.api.commands import Track
 from tests.unit.protocol.clock.test_restamping import since_ms, wall_ms
 from tests.unit.protocol.lifecycle.test_clones import HOUR_MS, clone_of, has_exited, inside, track
-from tests.unit.scripted import Box, Stage
+from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import wait_until
 
 
@@ -100,3 +101,28 @@ def test_records_from_before_the_boot_of_a_slow_receiver_get_their_times_back() 
     a.skew_ms = 0
     stage.pass_ms(10_000)
     assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
+
+
+@pytest.mark.parametrize("skew_ms", [-HOUR_MS, HOUR_MS - WALL_MS])
+@pytest.mark.parametrize("up_ms", [0, 3_000])
+def test_records_of_a_slow_clock_that_is_set_just_before_the_handover_are_corrected(skew_ms, up_ms):
+    stage = Stage()
+    a = stage.box("a", 1)
+    a.skew_ms = skew_ms
+    a.start()
+    stage.pass_ms(5_000)
+    clone = clone_of(a)
+    stage.partition("clone")
+    a.skew_ms, clone.skew_ms = 0, skew_ms
+    track(a, "OTHER1", "OTHER2")
+    a.exit("BACK1")
+    stage.pass_ms(20_000)
+    clone.start(knows=["a"])
+    stage.pass_ms(up_ms)
+    recorded_ms = wall_ms(stage)
+    clone.submit(Track("BACK1", 1, None, asked_ms=clone.now.mono_ms - 1_000))
+    stage.pass_ms(3_000)
+    clone.skew_ms = 0
+    hand_over(stage, clone)
+    assert inside(a) == ["BACK1", "OTHER1", "OTHER2"]
+    assert abs(since_ms(a, "BACK1") - recorded_ms) < 2_000
