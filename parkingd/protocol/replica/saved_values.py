@@ -46,6 +46,8 @@ META_CLOCK_OFFSETS = "dating"
 `clock.source.offsets`."""
 META_INTENDED_TIMES = "intended_times"
 """The newest `INTENDED_TIMES_MAX` entries of `Replica.intended_times_ms`."""
+META_POSTPONED = "postponed"
+"""The records that late readings have left open: see `clock.repair.late_readings`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 META_ABANDONED_ID = "abandoned_id"
@@ -65,7 +67,13 @@ BATCH_STARTING_KEYS = (
     META_KEPT_SPACES,
     META_LATE_EXITS,
 )
-OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_CLOCK_OFFSETS, META_TIME_LOWER_BOUND, META_ABANDONED_ID)
+OPAQUE_KEYS = (
+    *BATCH_STARTING_KEYS,
+    META_CLOCK_OFFSETS,
+    META_TIME_LOWER_BOUND,
+    META_ABANDONED_ID,
+    META_POSTPONED,
+)
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""
 
@@ -118,7 +126,7 @@ class PackedLot:
 
 
 def pack_intended(times_ms: dict[Dot, int]) -> bytes:
-    """The value of `META_INTENDED_TIMES`."""
+    """The value of `META_INTENDED_TIMES` or `META_POSTPONED`."""
     newest = islice(reversed(times_ms.items()), INTENDED_TIMES_MAX)
     return json.dumps([(*dot, time_ms) for dot, time_ms in newest][::-1]).encode()
 

@@ -5,24 +5,35 @@ closed is never restamped. So while clock repair may be pending, a late reading 
 record with a doubtful time open. When the times are final, the node orders the two. A record that
 still has a future time then counts as the earlier one.
 
-The postponed decisions are kept in memory. After a restart the times alone decide.
+The dots of the open records are saved with the reading. After a restart the times alone decide,
+except that a record which still has a future time counts as the earlier one.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Final, NamedTuple
+from collections.abc import Callable, Iterable
+from typing import Final, NamedTuple, cast
 
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.cars.stays import is_corrected
 from parkingd.core.events.kinds import Enter, Event, Removal
-from parkingd.core.events.records import GATE, PLATE, STAY_FIELDS, Mark, Stay, stay_cause, time_of
+from parkingd.core.events.records import (
+    GATE,
+    PLATE,
+    STAY_FIELDS,
+    Mark,
+    Stay,
+    dot_of,
+    stay_cause,
+    time_of,
+)
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now, dot_cause
 from parkingd.protocol.car_events.entries import is_before, open_dots, requests_of
 from parkingd.protocol.clock.repair.future_exits import WAIT_MS
 from parkingd.protocol.clock.repair.slow_times import latest_slow_time
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_POSTPONED, pack_intended, unpack_intended
 
 WAIT_MS_MAX: Final = 60_000
 """How long a decision waits for an absent member or a wrong clock. Half: a member that restarts
@@ -40,6 +51,8 @@ class _Postponed(NamedTuple):
     read_ms: int | None
     """None: a client gave the time, so it does not change with this node's clock."""
     recorded_ms: int
+    is_restored: bool = False
+    """An earlier process recorded the reading, so its time may be that of a wrong clock."""
 
 
 def latest_plausible_time(shared: NodeContext, now: Now) -> HybridTime:
@@ -62,6 +75,27 @@ class LateReadings:
         self._unsettled_ms = 0
         """When this node last lacked events or knew of a wrong clock."""
         self._postponed: list[_Postponed] = []
+        self._left_open = unpack_intended(shared.replica.saved_values[META_POSTPONED])
+        """Dot of an open record -> the wall milliseconds of the reading that left it open."""
+        self._inherited = dict(self._left_open)
+
+    def _restore(self, now: Now) -> None:
+        """Resume the decisions that an earlier process has postponed."""
+        for record in self._shared.replica.state.stays.cut():
+            if (read_ms := self._inherited.get(dot_of(record))) is not None:
+                doubtful, time = (cast("Stay | Mark", record),), hybrid.from_ms(read_ms)
+                self._postponed.append(
+                    _Postponed(doubtful, None, time, None, now.mono_ms, is_restored=True)
+                )
+        self._inherited, self._left_open = {}, {}
+        self._save(self._postponed)
+
+    def _save(self, readings: Iterable[_Postponed]) -> None:
+        """Add the records of these readings to the saved value."""
+        for reading in readings:
+            for record in reading.doubtful:
+                self._left_open.setdefault(dot_of(record), hybrid.physical_ms(reading.time))
+        self._shared.replica.saved_values[META_POSTPONED] = pack_intended(self._left_open)
 
     def doubtful_records(self, plate: str, now: Now) -> tuple[Stay | Mark, ...]:
         """The records that a late reading must leave open. A stay from before the car's last exit
@@ -101,9 +135,12 @@ class LateReadings:
             self._decide(reading, now)
         else:
             self._postponed.append(reading)
+            self._save([reading])
 
     def tick(self, now: Now) -> None:
         """Call this once a second."""
+        if self._inherited:
+            self._restore(now)
         if self._is_unsettled(now):
             self._unsettled_ms = now.mono_ms
         if not self._postponed or not self._may_mint(now):
@@ -115,6 +152,9 @@ class LateReadings:
                 self._decide(reading, now)
             else:
                 self._postponed.append(reading)
+        if len(self._postponed) < len(postponed):
+            self._left_open = {}
+            self._save(self._postponed)
 
     def _is_unsettled(self, now: Now) -> bool:
         return self._may_lack_events() or bool(self._shared.clock.warnings(now))
@@ -130,13 +170,15 @@ class LateReadings:
     def _decide(self, reading: _Postponed, now: Now) -> None:
         shared, plate = self._shared, reading.doubtful[0][PLATE]
         stays, physical_ms = shared.replica.state.stays, shared.event_time_ms(now)
-        at = reading.time
+        at = min(reading.time, hybrid.from_ms(physical_ms)) if reading.is_restored else reading.time
         if reading.read_ms is not None:
             at = hybrid.from_ms(max(0, physical_ms - now.mono_ms + reading.read_ms))
         latest = latest_plausible_time(shared, now)
         for mark in stays.marks_of(plate):
             if mark in reading.doubtful and time_of(mark) > latest:
                 self._backdate(mark, at)
+        if reading.is_restored:
+            at = 0
         causes = {stay_cause(it) for it in reading.doubtful if len(it) == STAY_FIELDS}
         left_open = [stay for stay in stays.visible(plate) if stay_cause(stay) in causes]
         own = tuple(stay for stay in stays.visible(plate) if stay_cause(stay) == reading.entry)

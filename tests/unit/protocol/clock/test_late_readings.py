@@ -299,3 +299,36 @@ def test_a_late_second_reading_does_not_backdate_the_future_record_of_a_later_vi
     heal_and_sync(stage)
     stage.pass_ms(10_000)
     assert len(a.shown("KA1")) == len(c.shown("KA1")) == enters
+
+
+@pytest.mark.parametrize("is_stay", [True, False])
+def test_a_postponed_decision_about_a_future_record_survives_a_restart(is_stay: bool) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    reboot_apart(stage, b, HOUR_MS)
+    future = b.track("KA1") if is_stay else b.exit("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, future))
+    b.stop()
+    stage.pass_ms(10_000)
+    kind, outcome = (RecordExit, Exit) if is_stay else (Track, Entry)
+    a.ask(kind("KA1", 2, REQUEST, asked_ms=stage.mono_ms - 3_000), outcome, wait_ms=0)
+    assert bool(a.shown("KA1")) == is_stay
+    a.start()
+    stage.pass_ms(WAIT_MS_MAX + 2_000)
+    assert bool(a.shown("KA1")) != is_stay
+
+
+def test_a_restored_decision_keeps_a_stay_that_its_node_has_restamped_to_a_later_time() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    reboot_apart(stage, b, HOUR_MS)
+    asked_ms = stage.mono_ms - 3_000
+    came = b.track("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, came))
+    a.ask(RecordExit("KA1", 2, REQUEST, asked_ms=asked_ms), Exit, wait_ms=0)
+    a.start(knows=["b"])
+    b.skew_ms = 0
+    stage.pass_ms(WAIT_MS_MAX + 2_000)
+    assert a.shown("KA1")
