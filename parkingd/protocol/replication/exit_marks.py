@@ -51,11 +51,18 @@ mark hides."""
 def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
     """The wall time, in milliseconds, since which this node still has the mark of every exit; 0 if
     no mark of this lot has been dropped yet."""
-    lot, stays = shared.lot, shared.replica.state.stays
+    stays = shared.replica.state.stays
     if stays.mark_count > MARKS_MAX - SLICE_MAX:
         return physical_ms(max(marked_at(mark) for mark in oldest_marks(stays, HYBRID_MAX, 1)))
-    before_ms = shared.clock.confirmed_ms(now) - MARKS_MS
-    return before_ms if lot is not None and founded_ms(lot) < before_ms else 0
+    return _retained_since_ms(shared, now)
+
+
+def _retained_since_ms(shared: NodeContext, now: Now) -> int:
+    """No mark since this wall time may expire. A young lot accepts entries of any age, so it keeps
+    all marks. A lot that a fast clock has founded does not stay young."""
+    lot, time_ms = shared.lot, shared.clock.confirmed_ms(now)
+    is_young = lot is None or abs(time_ms - founded_ms(lot)) <= MARKS_MS
+    return 0 if is_young else max(0, time_ms - MARKS_MS)
 
 
 class ExitMarks:
@@ -85,10 +92,8 @@ class ExitMarks:
         if excess > 0:
             marks = oldest_marks(state.stays, HYBRID_MAX, min(excess, SLICE_MAX))
         else:
-            before, latest = (
-                from_ms(max(0, before_ms)),
-                latest_of(shared.clock.cluster_time_ms(now)),
-            )
+            before = from_ms(max(0, min(before_ms, _retained_since_ms(shared, now))))
+            latest = latest_of(shared.clock.cluster_time_ms(now))
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0

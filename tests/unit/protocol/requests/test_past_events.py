@@ -207,6 +207,27 @@ def test_an_entry_older_than_the_retained_exit_marks_is_skipped_with_a_warning(
     assert (result.accepted, result.skipped, result.warnings) == (0, 1, ("too_old",))
 
 
+@pytest.mark.parametrize("founded_ahead_ms", [0, 10 * exit_marks.MARKS_MS])
+def test_an_old_exit_in_a_new_lot_keeps_its_entry_from_being_imported(
+    stage: Stage, founded_ahead_ms: int
+) -> None:
+    a = stage.box("a", 1)
+    a.skew_ms = founded_ahead_ms
+    a.start()
+    stage.pass_ms(5_000)
+    a.start()  # A node trusts the time of the events on its disk.
+    a.skew_ms = 0
+    if founded_ahead_ms:  # Two members outvote that time.
+        stage.box("b", 2).start(knows=["a"])
+        stage.box("c", 3).start(knows=["a"])
+    stage.pass_ms(5_000)
+    since_ms = a.now.wall_ms - 2 * exit_marks.MARKS_MS
+    import_rows(a, ImportRow(1, "KA1", 1, None, b"l" * 16, since_ms + HOUR_MS))
+    stage.pass_ms(5_000)
+    assert import_rows(a, entry("KA1", since_ms)) == (0, 1)
+    assert a.node.state.stays.mark_count == (0 if founded_ahead_ms else 1)
+
+
 def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
     stage: Stage,
 ) -> None:
