@@ -60,9 +60,10 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
 def _retained_since_ms(shared: NodeContext, now: Now) -> int:
     """No mark since this wall time may expire. A young lot accepts entries of any age, so it keeps
     all marks. A lot that a fast clock has founded does not stay young."""
-    lot, time_ms = shared.lot, shared.clock.confirmed_ms(now)
-    is_young = lot is None or abs(time_ms - founded_ms(lot)) <= MARKS_MS
-    return 0 if is_young else max(0, time_ms - MARKS_MS)
+    lot, before_ms = shared.lot, shared.clock.confirmed_ms(now) - MARKS_MS
+    latest_ms = shared.clock.cluster_time_ms(now) + MARKS_MS
+    is_young = lot is None or before_ms <= founded_ms(lot) <= latest_ms
+    return 0 if is_young else max(0, before_ms)
 
 
 class ExitMarks:

@@ -228,6 +228,11 @@ def test_an_old_exit_in_a_new_lot_keeps_its_entry_from_being_imported(
     assert a.node.state.stays.mark_count == (0 if founded_ahead_ms else 1)
 
 
+def test_a_new_lot_whose_time_is_not_confirmed_imports_an_entry_of_any_age(stage: Stage) -> None:
+    (a,) = stage.found("a")
+    assert import_rows(a, entry("KA1", a.now.wall_ms - 100 * exit_marks.MARKS_MS)) == (1, 0)
+
+
 def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
     stage: Stage,
 ) -> None:
