@@ -30,6 +30,7 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         "P12: n0 sends no pulse for f4d928a7866980922f257a4d63920312",
     ),
     # In these two, the checker judges the recovered copy of an old admission as a new decision.
+    # The second seed now draws another history, but its cause remains.
     OpenSeed(
         769900,
         (),

@@ -53,6 +53,13 @@ def short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(resolver, "LIFETIME_S", 0.3)
 
 
+@pytest.fixture
+def long_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Long timeouts, for hundreds of records: the stub is slower than any server."""
+    for limit in ("ATTEMPT_S", "LIFETIME_S", "ROUND_S"):
+        monkeypatch.setattr(resolver, limit, 30.0)
+
+
 def ask(stub: DnsStub) -> Answer | DnsFailure:
     return look_up(SERVICE, Address(stub.host, stub.port))
 
@@ -187,6 +194,7 @@ def test_an_absent_name_server_is_reported(stub: DnsStub) -> None:
     assert answer.state in ("timeout", "unreachable")
 
 
+@pytest.mark.usefixtures("long_timeouts")
 def test_a_truncated_response_is_retried_over_tcp_and_256_of_300_targets_are_used(
     stub: DnsStub,
 ) -> None:
@@ -205,11 +213,8 @@ def test_a_truncated_response_is_retried_over_tcp_and_256_of_300_targets_are_use
     assert all(len(found(target)) == 1 for target in answer.targets)
 
 
-def test_at_most_256_targets_without_addresses_are_queried(
-    stub: DnsStub, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for limit in ("ATTEMPT_S", "LIFETIME_S", "ROUND_S"):  # The stub is slower than any server.
-        monkeypatch.setattr(resolver, limit, 30.0)
+@pytest.mark.usefixtures("long_timeouts")
+def test_at_most_256_targets_without_addresses_are_queried(stub: DnsStub) -> None:
     names = [f"pod-{number:03}.lot.test" for number in range(300)]
     stub.knows(SERVICE, "SRV", *(f"0 0 7744 {name}." for name in names))
     for at, name in enumerate(names):
