@@ -31,6 +31,17 @@ def has_received(box: Box, dot: tuple[int, int]) -> bool:
     return box.node.state.context.contains(*dot)
 
 
+def with_future_stay(stage: Stage) -> tuple[Box, Box, int]:
+    """Two nodes with a stay from the fast clock of b, and a monotonic time before it."""
+    a, b = stage.found("a", "b", gates=2)
+    reboot_apart(stage, b, HOUR_MS)
+    asked_ms = stage.mono_ms - 3_000
+    came = b.track("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, came))
+    return a, b, asked_ms
+
+
 @pytest.mark.parametrize("is_entry_later", [True, False])
 @pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
 def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
@@ -78,12 +89,7 @@ def test_a_postponed_entry_that_yields_leaves_its_retry_at_another_node_open() -
 
 def test_a_late_entry_at_another_gate_conflicts_with_a_stay_that_turns_out_later() -> None:
     stage = Stage()
-    a, b = stage.found("a", "b", gates=2)
-    reboot_apart(stage, b, HOUR_MS)
-    asked_ms = stage.mono_ms - 3_000
-    came = b.track("KA1")
-    stage.heal()
-    wait_until(stage, lambda: has_received(a, came))
+    a, b, asked_ms = with_future_stay(stage)
     a.ask(Track("KA1", 2, REQUEST, asked_ms=asked_ms), Entry, wait_ms=0)
     b.skew_ms = 0
     stage.pass_ms(WAIT_MS_MAX + 1_000)
@@ -321,12 +327,7 @@ def test_a_postponed_decision_about_a_future_record_survives_a_restart(is_stay: 
 
 def test_a_restored_decision_keeps_a_stay_that_its_node_has_restamped_to_a_later_time() -> None:
     stage = Stage()
-    a, b = stage.found("a", "b", gates=2)
-    reboot_apart(stage, b, HOUR_MS)
-    asked_ms = stage.mono_ms - 3_000
-    came = b.track("KA1")
-    stage.heal()
-    wait_until(stage, lambda: has_received(a, came))
+    a, b, asked_ms = with_future_stay(stage)
     a.ask(RecordExit("KA1", 2, REQUEST, asked_ms=asked_ms), Exit, wait_ms=0)
     a.start(knows=["b"])
     b.skew_ms = 0
