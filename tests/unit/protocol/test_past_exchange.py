@@ -30,6 +30,7 @@ from parkingd.protocol.past_exchange.copying import POSTPONED_MS_MAX, ROUND_MS
 from parkingd.protocol.requests.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire.messages import forgotten_refusal
 from tests.properties.strategies import messages
 from tests.sim.disk import FakeDisk, Image
 from tests.unit.scripted import WALL_MS, Box, Stage
@@ -286,6 +287,20 @@ def test_an_ephemeral_node_hands_its_lines_over_before_it_leaves() -> None:
     stage.pass_ms(1_000)
     assert not e.runs
     assert cars(a) == {("entered", "AB1"): 1}
+
+
+def test_a_node_that_has_just_taken_a_new_id_stores_the_denials_of_an_ephemeral_node() -> None:
+    stage, a = lot_with_a_past()
+    e = stage.box("e", 2, ephemeral=True).start(knows=["a"])
+    stage.pass_ms(3_000)
+    a.receive(msg.Sender("old", 1, 1, None), forgotten_refusal(a.replica, ()))
+    stage.pass_ms(1_000)
+    assert a.has_logged("replica_renewed")
+    deny(e, "EF3")
+    e.submit(Leave())
+    stage.pass_ms(5_000)
+    assert not e.runs
+    assert cars(a) - THE_PAST == {("denied", "EF3"): 1}
 
 
 def peak(box: Box) -> int:

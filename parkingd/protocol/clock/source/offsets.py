@@ -276,5 +276,12 @@ class ClockOffsets:
                 yield period, following.line - 1
 
     def has_jumped(self, now: Now) -> bool:
-        """Whether the cluster time has just jumped, so that wrong times may await repair."""
-        return len(self.periods) > 1 and now.mono_ms - self.periods[-1].since_ms < REPAIR_DELAY_MS
+        """Whether the cluster time has just jumped, so that wrong times may await repair. A period
+        that only begins a new replica id is no jump."""
+        for period, before in pairwise(reversed(self.periods)):
+            if now.mono_ms - period.since_ms >= REPAIR_DELAY_MS:
+                break
+            step_ms = abs(period.offset_ms - before.offset_ms)
+            if period.replica == before.replica or step_ms > STEP_MS_MIN:
+                return True
+        return False
