@@ -8,6 +8,7 @@ See docs/protocol-versions.md#driving-a-node."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import field
 from enum import Enum
 from typing import NamedTuple, TypeAlias
@@ -100,8 +101,9 @@ class StoredState:
     """The values match their checksums. False if a version without checksums wrote them."""
     runs: tuple[Run, ...] = ()
     """By origin, then seq; runs may be split anywhere but do not overlap."""
-    records: tuple[tuple[ReplicaId, int, bytes], ...] = ()
-    requests: tuple[tuple[bytes, bytes], ...] = ()
+    records: Iterable[tuple[ReplicaId, int, bytes]] = ()
+    requests: Iterable[tuple[bytes, bytes]] = ()
+    """These two can be read only once."""
     meta: dict[str, bytes] = field(default_factory=dict)
     pending: tuple[tuple[int, bytes], ...] = ()
     """Stays (packed records, numbered) of a younger lot, to be recorded again in this one."""

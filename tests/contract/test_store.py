@@ -163,7 +163,7 @@ def events(state: StoredState) -> list[tuple[int, int, bytes]]:
 
 def content(state: StoredState) -> tuple[object, ...]:
     """All stored data that belongs to the node."""
-    return (events(state), state.records, state.requests, state.meta, state.pending)
+    return (events(state), (*state.records,), (*state.requests,), state.meta, state.pending)
 
 
 def run(origin: int, first: int, last: int) -> Run:
@@ -201,8 +201,8 @@ def test_everything_committed_comes_back_in_order(bench: Bench) -> None:
         (B, 2),
     ]
     assert events(state)[0] == (A, 1, b"7/1")
-    assert state.records == ((A, 1, b"a1"), (A, 9, b"a9"), (B, 2, b"b2"))
-    assert state.requests == ((b"r" * 16, b"effect"),)
+    assert tuple(state.records) == ((A, 1, b"a1"), (A, 9, b"a9"), (B, 2, b"b2"))
+    assert tuple(state.requests) == ((b"r" * 16, b"effect"),)
     assert state.meta == {"context": b"\x00\x01", "hybrid": b"9"}
 
 
@@ -239,7 +239,7 @@ def test_a_crash_keeps_what_was_reported_as_persisted(bench: Bench) -> None:
     bench.commit()
     bench.crash()
     state = bench.start()
-    assert state.records == ((A, 1, b"x"),)
+    assert tuple(state.records) == ((A, 1, b"x"),)
     assert state.meta == {"head": b"1"}
 
 
@@ -251,7 +251,7 @@ def test_a_crash_between_the_parts_of_a_transaction_leaves_nothing_of_it(bench: 
     bench.submit(Persist(open_ended=True, records=((A, 3, b"part"),), token=3))
     assert bench.commit() == []
     bench.crash()
-    assert bench.start().records == ((A, 1, b"before"),)
+    assert tuple(bench.start().records) == ((A, 1, b"before"),)
 
 
 def test_stopping_between_the_parts_of_a_transaction_saves_none_and_reports_it(
@@ -261,7 +261,7 @@ def test_stopping_between_the_parts_of_a_transaction_saves_none_and_reports_it(
     bench.submit(Persist(records=((A, 1, b"before"),), token=1))
     bench.submit(Persist(wipe=True, open_ended=True, records=((A, 2, b"part"),), token=2))
     assert not bench.close()
-    assert bench.start().records == ((A, 1, b"before"),)
+    assert tuple(bench.start().records) == ((A, 1, b"before"),)
 
 
 def test_the_last_part_commits_all_parts(bench: Bench) -> None:
@@ -273,7 +273,7 @@ def test_the_last_part_commits_all_parts(bench: Bench) -> None:
     assert bench.commit()[-1] == Persisted(token=4, own_seq=4)
     assert bench.close()
     state = bench.start()
-    assert state.records == ((A, 2, b"part"), (A, 3, b"part"), (A, 4, b"last"))
+    assert tuple(state.records) == ((A, 2, b"part"), (A, 3, b"part"), (A, 4, b"last"))
     assert state.meta == {"kept": b"1"}
 
 
@@ -343,8 +343,8 @@ def test_the_last_write_to_a_key_wins_within_and_across_batches(bench: Bench) ->
     bench.commit()
     bench.close()
     state = bench.start()
-    assert state.records == ((A, 2, b"y"),)
-    assert state.requests == ((key, b"again"),)
+    assert tuple(state.records) == ((A, 2, b"y"),)
+    assert tuple(state.requests) == ((key, b"again"),)
 
 
 def test_a_running_node_takes_a_new_replica_id_and_keeps_everything_else(bench: Bench) -> None:
@@ -355,7 +355,7 @@ def test_a_running_node_takes_a_new_replica_id_and_keeps_everything_else(bench: 
     bench.crash()
     state = bench.start()
     assert before.replica != state.replica == B
-    assert state.records == ((A, 1, b"x"), (B, 1, b"y"))
+    assert tuple(state.records) == ((A, 1, b"x"), (B, 1, b"y"))
     assert len(events(state)) == 3
     assert state.warnings == ()
 
@@ -493,7 +493,7 @@ def test_a_restored_fake_disk_takes_a_new_id_only_if_the_restore_is_detected(not
     disk.commit_next()
     disk.restore(older, noticed=noticed)
     after = disk.load(WALL_MS)
-    assert after.records == ((A, 1, b"x"),)
+    assert tuple(after.records) == ((A, 1, b"x"),)
     assert (after.replica != before.replica) is noticed
 
 

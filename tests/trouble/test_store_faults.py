@@ -357,7 +357,7 @@ def test_a_corrupt_database_is_set_aside_and_a_new_replica_starts_empty(
     database.write_bytes(broken)
     state = started(path)
     assert state.fresh
-    assert state.records == ()
+    assert tuple(state.records) == ()
     assert state.replica != node.state.replica
     assert state.incarnation > node.state.incarnation
     warning, notice = state.warnings
@@ -537,9 +537,10 @@ def test_commits_continue_during_a_backup_and_the_backup_is_consistent(tmp_path:
     restored.mkdir()
     shutil.copy(copy, restored / "parkingd.db")
     state = started(restored)
-    extra = [seq for origin, seq, _ in state.records if origin == 8]
+    records = list(state.records)
+    extra = [seq for origin, seq, _ in records if origin == 8]
     head = int(state.meta["head"])
-    assert len(state.records) - len(extra) == batches * 1_000
+    assert len(records) - len(extra) == batches * 1_000
     assert extra == list(range(2 * batches + 2, 2 * head + 2))
 
 

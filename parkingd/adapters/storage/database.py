@@ -36,7 +36,6 @@ import contextlib
 import os
 import sqlite3
 import time
-from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby, repeat
@@ -81,6 +80,7 @@ from parkingd.adapters.storage.journal_table import (
     insert_lines,
     read_lines,
 )
+from parkingd.adapters.storage.loaded_rows import PAGE_ROWS, LoadedRows
 from parkingd.adapters.storage.shared_lines import UNINDEXED
 from parkingd.adapters.storage.statements import Value, insert_rows, row_capacity
 from parkingd.adapters.storage.wal_file import PAGE_SIZES
@@ -132,8 +132,8 @@ class Contents(NamedTuple):
     """Everything that the node has stored, in the form of `StoredState`."""
 
     runs: tuple[Run, ...]
-    records: tuple[tuple[ReplicaId, int, bytes], ...]
-    requests: tuple[tuple[bytes, bytes], ...]
+    records: LoadedRows
+    requests: LoadedRows
     meta: dict[str, bytes]
     pending: tuple[tuple[int, bytes], ...]
     journal_seq: int
@@ -230,14 +230,9 @@ class Database:
         own, rows, checksums = read_own(self.connection), self.connection.execute, self._checksums
         meta, checksums.meta, packed = read_meta(self.connection)
         with decoding("a row"):
-            records = rows("SELECT * FROM record").fetchall()
-            requests = tuple(rows("SELECT * FROM request"))
-            pending = tuple(rows("SELECT * FROM pending"))
-            for table, found in (("record", records), ("request", requests), ("pending", pending)):
-                checksums.add(table, found)
-            negative = bisect_left(records, 0, key=itemgetter(0))
-            records += [(unsigned(origin), *rest) for origin, *rest in records[:negative]]
-            del records[:negative]
+            records = LoadedRows(self._read_records())
+            requests = LoadedRows(self._read_pages("request"))
+            pending = tuple(row for page in self._read_pages("pending") for row in page)
             runs = tuple(self._load_runs())
             if STORE_CHECKSUM in own:
                 stored_checksums(packed).require(checksums.stored)
@@ -245,8 +240,21 @@ class Database:
                 rows("PRAGMA application_id = 0")
             checksums.commit()
             return Contents(
-                runs, tuple(records), requests, meta, pending, greatest_seq(self.connection), own
+                runs, records, requests, meta, pending, greatest_seq(self.connection), own
             )
+
+    def _read_records(self) -> Iterator[list[Row]]:
+        """The pages of ``record``, sorted by origin (as an unsigned number) and seq."""
+        yield from self._read_pages("record", "origin >= 0")
+        for page in self._read_pages("record", "origin < 0"):
+            yield [(unsigned(origin), *rest) for origin, *rest in page]
+
+    def _read_pages(self, table: str, where: str = "1") -> Iterator[list[Row]]:
+        """The matching rows in key order. Adds them to the checksum."""
+        cursor = self.connection.execute(f"SELECT * FROM {table} WHERE {where}")
+        while page := cursor.fetchmany(PAGE_ROWS):
+            self._checksums.add(table, page)
+            yield page
 
     def resume(self, closed: Database) -> None:
         """Instead of `load`: continue from the database that has just written this file."""

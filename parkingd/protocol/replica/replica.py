@@ -18,6 +18,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from itertools import islice
 from operator import itemgetter
 from typing import Final, TypeAlias, cast
 
@@ -25,7 +26,7 @@ from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.events.erased import ALL_PLATES, erased_by, erased_event, erased_key
 from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
-from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, RequestEffect, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.registers import ACTION
@@ -198,15 +199,16 @@ class Replica:
                 if not stored.is_verified:
                     unpack_event_untrusted(run.origin, run.first + offset, packed)
                 self.log.add(run.origin, run.first + offset, packed)
-        for start in range(0, len(stored.records), CHUNK_RECORDS_MAX):
-            # Unpacked stays take three times the memory, so only one chunk exists at a time.
-            chunk = [packed for _, _, packed in stored.records[start : start + CHUNK_RECORDS_MAX]]
+        # Unpacked stays take three times the memory, so only one chunk exists at a time.
+        records, requests = iter(stored.records), iter(stored.requests)
+        while chunk := [packed for _, _, packed in islice(records, CHUNK_RECORDS_MAX)]:
             state.add_records(unpack_rows_untrusted(chunk), save=False)
-        effects = unpack_effects_untrusted([packed for _, packed in stored.requests])
-        requests = (request for request, _ in stored.requests)
+        by_id: dict[bytes, RequestEffect] = {}
+        while part := dict(islice(requests, CHUNK_RECORDS_MAX)):
+            by_id.update(zip(part, unpack_effects_untrusted([*part.values()]), strict=True))
         # Requests expire from the front, and the disk returns them in the order of their ids.
-        by_id = zip(requests, effects, strict=True)
-        state.stays.requests.update(sorted(by_id, key=lambda it: state.stays.retention_start(*it)))
+        by_age = sorted(by_id, key=lambda it: state.stays.retention_start(it, by_id[it]))
+        state.stays.requests.update((request, by_id[request]) for request in by_age)
         # A node whose clock was behind erased only up to its own time.
         erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])

@@ -229,7 +229,7 @@ def _marks(columns: Columns) -> list[Mark]:
         column_checks.binaries(ids, "causes")
     column_checks.integers(columns[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
     column_checks.optional_integers(columns[SINCE], checks.WALL_MS_MAX, "since")
-    return cast("list[Mark]", list(zip(*columns, strict=True)))
+    return cast("list[Mark]", _rows_sharing_origins(columns, ORIGIN))
 
 
 def _unread(row: object) -> UnknownRecord:
@@ -278,7 +278,14 @@ def _effects(columns: Columns) -> list[RequestEffect]:
     column_checks.integers(gates, 0, GATES_MAX, "gate")
     column_checks.integers(matched, MATCHED_NONE, MATCHED_CONFLICT, "matched")
     column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
-    return cast("list[RequestEffect]", list(zip(*columns, strict=True)))
+    return cast("list[RequestEffect]", _rows_sharing_origins(columns, EFFECT_ORIGIN))
+
+
+def _rows_sharing_origins(columns: Columns, origin: int) -> list[Column]:
+    """The rows of these checked columns, with one int object for each origin."""
+    table: dict[object, object] = {}
+    origins = map(table.setdefault, columns[origin], columns[origin])
+    return list(zip(*columns[:origin], origins, *columns[origin + 1 :], strict=True))
 
 
 def _check_extras(values: list[object]) -> None:

@@ -22,7 +22,7 @@ def format_after(
 ) -> int:
     meta = () if incomplete is None else ((META_INCOMPLETE, incomplete),)
     with closing(Database.open(path)) as database:
-        before = database.load().records
+        before = tuple(database.load().records)
         database.begin()
         database.apply(Persist(records=(RECORD,), meta=meta, level=level))
         database.commit() if commits else database.roll_back()

@@ -128,11 +128,14 @@ def test_lines_are_committed_atomically_with_their_events(tmp_path: Path) -> Non
         database.begin()
         database.apply(batch)
         database.roll_back()
-        assert (database.load().records, database.load().journal_seq) == ((), 0)
+        assert ((*database.load().records,), database.load().journal_seq) == ((), 0)
         database.begin()
         database.apply(batch)
         database.commit()
-        assert (database.load().records, database.load().journal_seq) == (((7, 1, b"car"),), 700)
+        assert ((*database.load().records,), database.load().journal_seq) == (
+            ((7, 1, b"car"),),
+            700,
+        )
         found = database.read_lines(LineQuery(0, 700, 1_000, LineFilter()))
         assert found.lines == many
 
@@ -267,12 +270,12 @@ def test_a_database_of_format_1_is_migrated_without_loss(tmp_path: Path) -> None
         older.executescript(FORMAT_1.read_text(encoding="utf-8"))
     node = Node(path)
     assert node.state.journal_seq == 0
-    assert node.state.records == ((7, 2, b"record"), (GREAT, 1, b"other"))
+    assert tuple(node.state.records) == ((7, 2, b"record"), (GREAT, 1, b"other"))
     assert [(run.origin, run.events) for run in node.state.runs] == [
         (7, (b"7/1", b"7/2")),
         (GREAT, (b"b/1",)),
     ]
-    assert node.state.requests == ((b"r" * 16, b"effect"),)
+    assert tuple(node.state.requests) == ((b"r" * 16, b"effect"),)
     assert node.state.meta == {"context": b"\x00\x01", "hybrid_high": b"9"}
     node.commit(Persist(journal=LINES, token=1))
     node.close()
