@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.storage import maintenance
+from parkingd.adapters.storage.checksums import STORE_CHECKSUM
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.database_format import OVERWRITES
@@ -79,12 +80,14 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
         with closing(sqlite3.connect(file, isolation_level=None)) as old:
             old.execute("PRAGMA secure_delete = OFF")
             old.execute("PRAGMA application_id = 0")
+            old.execute("DELETE FROM store WHERE key = ?", (STORE_CHECKSUM,))
             old.execute("DELETE FROM request")
     done = len(box.batches)
     box.ask(ForgetPlate("KA314"), Change)
     box.ask(ForgetPlate("KA315"), Change)
     box.stage.pass_ms(2_000)
     store, _, data_dir = open_store(tmp_path)
+    assert not list(tmp_path.rglob("*.corrupt*"))
     for batch in box.batches[done:]:
         store.submit(batch)
     answers: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()

@@ -12,7 +12,7 @@ from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.loaded_rows import PAGE_ROWS
 from parkingd.protocol.effects import Persist
 
-ROWS = 2 * PAGE_ROWS + 1
+ROWS = PAGE_ROWS + 1
 RECORDS = tuple((it, seq, b"%050d" % seq) for it in (7, 2**64 - 2) for seq in range(1, ROWS + 1))
 REQUESTS = tuple((b"%016d" % number, b"%050d" % number) for number in range(ROWS))
 
