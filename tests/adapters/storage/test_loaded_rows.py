@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import tracemalloc
 from contextlib import closing
 from pathlib import Path
@@ -28,6 +29,7 @@ def test_loaded_rows_are_compact_and_are_freed_as_they_are_read(tmp_path: Path) 
             loaded_bytes, _ = tracemalloc.get_traced_memory()
             assert tuple(contents.records) == RECORDS
             assert tuple(contents.requests) == REQUESTS
+            gc.collect()  # Empties the free lists of the interpreter.
             remaining_bytes, _ = tracemalloc.get_traced_memory()
         finally:
             tracemalloc.stop()
