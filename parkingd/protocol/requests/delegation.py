@@ -17,7 +17,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple, TypeVar
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.commands import AskToEnter, Reading
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,
@@ -112,7 +112,8 @@ class Delegation:
         self._answered: dict[int, Outcome] = {}
         """Handle -> a member's reply, for each request whose local reply is still to come."""
         self._given_up: set[int] = set()
-        """The open requests that no member has performed. Their local reply is final."""
+        """The open requests that are late, or that no member has performed. Their local reply is
+        final."""
         self._token, self._progress_ms = 0, now.mono_ms
         """The last durable batch, and when the disk was last seen idle or making progress."""
         self._window = ReplayWindow(shared.members)
@@ -170,11 +171,16 @@ class Delegation:
         self._progress_ms = now.mono_ms
 
     def on_late(self, is_late: IsLate, now: Now) -> None:
-        """Stop retrying the `enter` requests whose clients have given up."""
-        for each in list(self.delegated.values()):
-            is_enter = isinstance(each.command, AskToEnter)
-            if is_enter and is_late(each.handle, each.command, each.deadline_ms):
+        """Neither delegate nor retry a request whose client has given up, except a reading."""
+        for each in self.delegated.values():
+            is_reading = isinstance(each.command, Reading)
+            if not is_reading and is_late(each.handle, each.command, each.deadline_ms):
                 each.deadline_ms = now.mono_ms
+        for handle, command, deadline_ms in self._open.values():
+            if handle < 0 or handle in self.delegated or isinstance(command, Reading):
+                continue
+            if is_late(handle, command, deadline_ms):
+                self._given_up.add(handle)
 
     def tick(self, now: Now) -> None:
         """Delegate the requests that wait for a hung disk, and retry those that got no response."""

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, Leave, ReadLot, RecordExit, SetSpaces, Track
+from parkingd.protocol.api.commands import (
+    AskToEnter,
+    Leave,
+    LetIn,
+    ReadLot,
+    RecordExit,
+    SetSpaces,
+    Track,
+)
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
 from parkingd.protocol.facts import StorageFailed, StorageRecovered
@@ -240,3 +248,25 @@ def test_a_retry_after_the_deadline_has_no_negative_time_left(pair: tuple[Box, B
     a, _ = pair
     request = request_of(1, Track("KA1", 1, REQUEST), a.now.mono_ms - 1, a.now)
     assert decoded(a.encode(request)).remaining_ms == 0
+
+
+@pytest.mark.parametrize("patience_ms", [500, 1_500])
+@pytest.mark.parametrize("verb", [AskToEnter, LetIn, Track])
+def test_only_a_reading_is_delegated_after_its_client_has_given_up(
+    stage: Stage, verb: type[AskToEnter | LetIn | Track], patience_ms: int
+) -> None:
+    """The client gives up before the hung disk is noticed, or after the first attempt is lost."""
+    a, b = stage.found("a", "b", gates=1)
+    stage.pass_ms(3_000)
+    owner, other = (a, b) if serves(a) else (b, a)
+    owner.commits = False
+    stage.holds = (DelegatedRequest,)
+    handle = owner.submit(verb("KA1", 1, REQUEST))
+    stage.pass_ms(patience_ms)
+    owner.abandon(handle)
+    stage.packets.clear()
+    stage.release()
+    stage.pass_ms(4_000)
+    assert bool(other.shown("KA1")) == (verb is Track)
+    recover(stage, owner)
+    assert owner.answer(handle) is not None
