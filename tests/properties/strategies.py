@@ -30,6 +30,7 @@ from parkingd.protocol.limits import (
 )
 from parkingd.protocol.lines import Occurrence
 from parkingd.protocol.past import values as past
+from parkingd.protocol.past.anchors import EPOCHS_SUMMED
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
@@ -313,7 +314,7 @@ past_parts = every_field(
     every_field(
         past.QuarterCounts,
         *(counts, counts, counts, up_to(4, st.tuples(*[counts] * 6)), st.booleans()),
-        st.none() | st.tuples(walls, counts, below(1)),
+        st.none() | st.tuples(walls, counts, below(1), *[counts] * EPOCHS_SUMMED),
     ),
     up_to(4, shared_lines()),
     positions,

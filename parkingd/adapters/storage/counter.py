@@ -237,18 +237,30 @@ class Counter:
             return
         at_ms, inside = self.census
         quarter = at_ms // QUARTER_MS
-        first = anchors.sum_start(quarter)
         # An import of older cars changes the record, but not the sum.
-        is_baseline = self._oldest_new is not None and self._oldest_new < first
+        is_baseline = self._oldest_new is not None and self._oldest_new < anchors.sum_start(quarter)
         self._is_anchor_due, self._oldest_new = False, None
-        if (change := self._quarters.change_since(first)) is None and not inside:
+        changes = self._quarters.changes_in_sum(quarter)
+        if not inside and all(it is None for it in changes):
             return  # An empty node may yet join a lot that has another drift.
-        drift = inside - (change or 0)
-        for latest, (latest_ms, latest_drift, _) in self._quarters.anchors(quarter + 1, quarter):
-            if latest >= anchors.epoch_start(quarter) and latest_drift == drift:
+        drifts = anchors.drifts_of(inside, [it or 0 for it in changes])
+        self._put_anchor(quarter, at_ms, drifts, is_baseline=is_baseline)
+        # An anchor that a fast clock has put into the future would undo the correction.
+        for last, _ in self._quarters.anchors(quarter + 1, anchors.horizon(quarter))[-1:]:
+            if last > quarter:
+                drifts = drifts[anchors.epochs_between(quarter, last) :]
+                self._put_anchor(last, at_ms, drifts, is_baseline=is_baseline)
+
+    def _put_anchor(
+        self, quarter: int, at_ms: int, drifts: tuple[int, ...], *, is_baseline: bool
+    ) -> None:
+        """Store these drifts, unless the latest anchor of the epoch up to this quarter has them."""
+        for latest, anchor in self._quarters.anchors(quarter + 1, quarter):
+            held = anchors.drifts_in(anchor)[: len(drifts)]
+            if held == drifts and not anchors.epochs_between(latest, quarter):
                 return
-            at_ms = max(at_ms, latest_ms + 1)
-        old = self._quarters.get(quarter)
-        anchor = merged_anchor(old.counts.anchor, (at_ms, drift, int(is_baseline)))
-        self._quarters.put(quarter, old, old._replace(counts=old.counts._replace(anchor=anchor)))
+            at_ms = max(at_ms, anchor[0] + 1)
+        old, found = self._quarters.get(quarter), (at_ms, drifts[0], int(is_baseline), *drifts[1:])
+        counts = old.counts._replace(anchor=merged_anchor(old.counts.anchor, found))
+        self._quarters.put(quarter, old, old._replace(counts=counts))
         self.must_commit = True

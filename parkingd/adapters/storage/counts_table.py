@@ -15,6 +15,7 @@ from __future__ import annotations
 import json
 import sqlite3
 from collections.abc import Iterable, Sequence
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 from parkingd.adapters.storage.damage import decoding
@@ -52,11 +53,8 @@ missing, without a new format number."""
 
 COUNT_TABLES: Final = ("gate_count", "lot_count", "quarter", "anchor")
 
-IS_ANCHOR: Final = (
-    "json_valid(value) AND value GLOB '[[]*,*,*]' AND value NOT GLOB '[[]*,*,*,*]'"
-    " AND NOT value GLOB '?*[^0-9, -]*?'"
-)
-"""Whether a row of ``anchor`` is an array of three integers."""
+IS_ANCHOR: Final = "json_valid(value) AND value GLOB '[[]*,*,*]' AND NOT value GLOB '?*[^0-9, -]*?'"
+"""Whether a row of ``anchor`` is an array of at least three integers."""
 
 _QUARTER: Final = """
 SELECT changed, dirty, digest, groups, lines, ifnull(more, 0), ifnull(rise, 0),
@@ -238,11 +236,13 @@ class Quarters:
     def _json(self, sql: str, value: str) -> list[int]:
         return sorted(json.loads(self._connection.execute(sql, (value,)).fetchone()[0]))
 
-    def change_since(self, first: int) -> int | None:
-        """The sum of the changes in occupancy from this quarter on; None if there is none."""
-        sql = "SELECT sum(more) FROM lot_count WHERE quarter >= ?"
-        found: int | None = self._connection.execute(sql, (first,)).fetchone()[0]
-        return found
+    def changes_in_sum(self, quarter: int) -> list[int | None]:
+        """The change in occupancy of each epoch in the sum for this quarter; None if it has no
+        counts. The last one includes all later quarters."""
+        sql = "SELECT sum(more) FROM lot_count WHERE quarter >= ? AND quarter < ?"
+        starts = range(anchors.sum_start(quarter), quarter + 1, anchors.EPOCH_QUARTERS)
+        spans = pairwise([*starts, 2**62])
+        return [self._connection.execute(sql, it).fetchone()[0] for it in spans]
 
     def anchors(self, first: int, last: int) -> list[tuple[int, Anchor]]:
         """The anchors of these quarters, after the last earlier one."""
@@ -252,7 +252,7 @@ class Quarters:
         )
         with decoding("an anchor"):
             rows = json.loads(self._connection.execute(sql, (first, last)).fetchone()[0])
-            return sorted((quarter, (at, drift, base)) for quarter, (at, drift, base) in rows)
+            return sorted((it, (at, drift, *rest)) for it, (at, drift, *rest) in rows)
 
     def expire(self, lines_before_ms: int) -> None:
         """Delete expired counts. Journal lines from before this wall time have expired."""

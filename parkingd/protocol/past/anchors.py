@@ -8,38 +8,57 @@ the current quarter. A reader adds the change between two anchors to the quarter
 
 An anchor is an absolute value. So two nodes that find the same error correct it once, and the next
 anchor undoes a wrong one.
+
+Counts expire, so the start of the sum moves once in an epoch, and that changes the drift. An anchor
+therefore has one drift for each of the next epochs as well. A later anchor is compared with the
+drift that has the same start as its own.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from itertools import pairwise
+from collections.abc import Iterable, Sequence
+from itertools import accumulate, pairwise
 from typing import Final
 
 from parkingd.protocol.past.values import Anchor
 
 EPOCH_QUARTERS: Final = 32 * 96
-"""The start of the sum moves once in an epoch. Only anchors of one epoch can be compared."""
 
 EPOCHS_SUMMED: Final = 11
 """The earlier epochs in the sum. With more, expired counts would change it. With fewer, an error in
 the lines of a member that was away for long would stay undetected."""
 
 
-def epoch_start(quarter: int) -> int:
-    """The first quarter of this quarter's epoch."""
-    return quarter - quarter % EPOCH_QUARTERS
-
-
 def sum_start(quarter: int) -> int:
     """The first quarter of the sum for an anchor of this quarter."""
-    return epoch_start(quarter) - EPOCHS_SUMMED * EPOCH_QUARTERS
+    return (quarter // EPOCH_QUARTERS - EPOCHS_SUMMED) * EPOCH_QUARTERS
+
+
+def epochs_between(earlier: int, later: int) -> int:
+    """How often the start of the sum moves between these two quarters."""
+    return later // EPOCH_QUARTERS - earlier // EPOCH_QUARTERS
+
+
+def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
+    """The drift for this epoch and for the next ones. ``changes``: of each epoch in the sum."""
+    return tuple(accumulate(changes[:-1], initial=inside - sum(changes)))
+
+
+def drifts_in(anchor: Anchor) -> tuple[int, ...]:
+    """The drifts that this anchor has stored, beginning with that of its own epoch."""
+    return anchor[1], *anchor[3:]
+
+
+def horizon(quarter: int) -> int:
+    """The last quarter whose anchor can be compared with one of this quarter."""
+    return (quarter // EPOCH_QUARTERS + EPOCHS_SUMMED + 1) * EPOCH_QUARTERS - 1
 
 
 def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:
     """Quarter -> the change in occupancy that its lines lack. ``anchors``: ascending by quarter."""
     return {
-        quarter: drift - earlier
-        for (previous, (_, earlier, _)), (quarter, (_, drift, is_baseline)) in pairwise(anchors)
-        if drift != earlier and not is_baseline and previous >= epoch_start(quarter)
+        quarter: drift - expected
+        for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors)
+        for expected in drifts_in(earlier)[epochs_between(previous, quarter) :][:1]
+        if drift != expected and not is_baseline
     }

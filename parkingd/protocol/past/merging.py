@@ -108,8 +108,8 @@ def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
     """The later of two anchors of one quarter. It is a baseline if either is."""
     if own is None or other is None:
         return own or other
-    at_ms, drift, _ = max(own, other)
-    return at_ms, drift, max(own[2], other[2])
+    at_ms, drift, _, *later = max(own, other, key=lambda it: (it[:2], it[3:]))
+    return at_ms, drift, max(own[2], other[2]), *later
 
 
 def _weight(counts: QuarterCounts) -> tuple[int, int, tuple[object, ...]]:

@@ -30,9 +30,9 @@ Summary: TypeAlias = tuple[int, int]
 """A quarter, and the digest of its lines and counts (63 bits)."""
 
 
-Anchor: TypeAlias = tuple[int, int, int]
-"""The wall time of a comparison with the record, the drift that it found, and 1 for a baseline,
-which corrects nothing: see `anchors`."""
+Anchor: TypeAlias = tuple[int, ...]
+"""The wall time of a comparison with the record, the drift that it found, 1 for a baseline, which
+corrects nothing, and the drifts for later epochs: see `anchors`."""
 
 
 class QuarterCounts(NamedTuple):

@@ -13,6 +13,7 @@ from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
 from parkingd.protocol.lines import Occurrence
 from parkingd.protocol.past import values
+from parkingd.protocol.past.anchors import EPOCHS_SUMMED
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.layout import (
     BOOLEAN,
@@ -47,11 +48,11 @@ _QUARTER: Final = (0, 2**28)
 _WALL_MS: Final = (0, checks.WALL_MS_MAX)
 
 
-def _integers(*ranges: tuple[int, int]) -> Callable[[object], tuple[int, ...]]:
-    """The reader of an array with one integer for each range."""
+def _integers(*ranges: tuple[int, int], required: int = 0) -> Callable[[object], tuple[int, ...]]:
+    """The reader of an array with one integer for each range, or at least ``required`` of them."""
 
     def read(value: object) -> tuple[int, ...]:
-        items = zip(checks.fields(value, len(ranges), "integers"), ranges, strict=False)
+        items = zip(checks.fields(value, required or len(ranges), "integers"), ranges, strict=False)
         return tuple([checks.integer(item, low, high, "integers") for item, (low, high) in items])
 
     return read
@@ -94,11 +95,12 @@ _WANT: Final = layout(
     values.Want, 3,
     quarter=integer(*_QUARTER), groups=optional(array(_group, GROUPS_MAX)), after=_POSITION,
 )  # fmt: skip
+_ANCHOR: Final = _integers(_WALL_MS, _COUNT, (0, 1), *[_COUNT] * EPOCHS_SUMMED, required=3)
 _COUNTS: Final = layout(
     values.QuarterCounts, 6,
     lines=integer(*_COUNT), more=integer(*_COUNT), rise=integer(*_COUNT),
     gates=array(_integers(*[_COUNT] * 6), ARRAY_LENGTH_MAX), is_closed=BOOLEAN,
-    anchor=optional(checked(_integers(_WALL_MS, _COUNT, (0, 1)))),
+    anchor=optional(checked(_ANCHOR)),
 )  # fmt: skip
 _PART: Final = layout(
     values.Part, 4,

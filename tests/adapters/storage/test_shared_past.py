@@ -19,7 +19,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
-from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED
+from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_start
 from parkingd.protocol.past.values import (
     Part,
     QuarterCounts,
@@ -662,6 +662,45 @@ def test_counts_that_leave_the_sum_are_no_drift() -> None:
     census(history, 0, 1, line(0, "entered", "A"))
     found = census(history, later, 2, line(later * QUARTER_MS, "entered", "B"))
     assert found == [[FIRST, 1, 1], [FIRST + later, 1, 1]]
+
+
+@pytest.mark.parametrize("epochs", [1, 2, EPOCHS_SUMMED])
+def test_the_first_comparison_of_an_epoch_corrects_a_change_that_the_lines_lack(
+    epochs: int,
+) -> None:
+    """The entry of 300 days ago leaves the sum in between, or stays in it."""
+    one, other, later = History.in_memory(), History.in_memory(), epochs * EPOCH_QUARTERS
+    census(one, 0, 1, line(1, "entered", "A")._replace(at_ms=MONDAY_MS - 300 * DAY_MS))
+    pull(other, one)
+    found = census(other, later, 5, line(later * QUARTER_MS, "entered", "B", origin=2))
+    assert found == [[FIRST - 300 * 96, 1, 1], [FIRST + later, 4, 4]]
+
+
+def test_an_imported_car_that_leaves_the_sum_with_the_epoch_is_no_drift() -> None:
+    history, oldest = History.in_memory(), sum_start(FIRST)
+    census(history, 0, 1, line(0, "entered", "A"))
+    census(history, 4, 2, line(1, "entered", "B")._replace(at_ms=oldest * QUARTER_MS))
+    found = census(history, EPOCH_QUARTERS, 3, line(EPOCH_QUARTERS * QUARTER_MS, "entered", "C"))
+    assert found == [[oldest, 1, 1], [FIRST, 1, 1], [FIRST + EPOCH_QUARTERS, 1, 1]]
+
+
+@pytest.mark.parametrize("ahead", [96, 3 * EPOCH_QUARTERS, 20 * EPOCH_QUARTERS])
+def test_the_anchor_of_a_fast_clock_does_not_undo_a_later_correction(ahead: int) -> None:
+    history = History.in_memory()
+    census(history, 0, 1, line(0, "entered", "A"))
+    census(history, ahead, 3, line(1, "entered", "B"))
+    found = census(history, 4, 7, line(4 * QUARTER_MS, "entered", "C"))
+    assert found == [[FIRST, 2, 2], [FIRST + 4, 5, 5]]
+
+
+def test_the_anchor_of_a_slow_clock_is_undone_by_the_next_one_alone() -> None:
+    history = History.in_memory()
+    for quarter, inside in enumerate([1, 2, 4, 7]):
+        census(
+            history, 8 * quarter, inside, line(8 * quarter * QUARTER_MS, "entered", f"A{inside}")
+        )
+    found = census(history, 4, 8, line(4 * QUARTER_MS, "entered", "B"))
+    assert found[-1] == [FIRST + 24, 3, 3]
 
 
 def test_an_idle_node_writes_nothing() -> None:
