@@ -54,7 +54,7 @@ STALL_MS: Final = 1_000
 """Half: a slow memory card has its requests recorded twice. Double: a car waits 2 s at a hung
 disk."""
 SILENT_MS: Final = 1_750
-"""A member's `enter` is late when the member has not repeated it for this long. Half: it is late
+"""A member's request is late when the member has not repeated it for this long. Half: it is late
 between two attempts. Double: a car is admitted 3 s after its driver has given up."""
 DELEGATED_MAX: Final = 4_096
 """The maximum number of requests in progress, on either side. Further ones fail as local ones."""
@@ -122,8 +122,8 @@ class Delegation:
         self._handles: dict[tuple[str, bytes], int] = {}
         """(member, request id) -> that handle, so that a retry joins the request in progress."""
         self._keys: dict[int, tuple[str, bytes]] = {}
-        self._enter_sent_ms: dict[int, int] = {}
-        """Handle of a member's `enter` -> when its latest attempt was sent."""
+        self._sent_ms: dict[int, int] = {}
+        """Handle of a member's request, except a reading -> when its latest attempt was sent."""
 
     # --- local requests and their replies ------------------------------------------------
 
@@ -319,13 +319,13 @@ class Delegation:
             self._handles[key] = -shared.next_nonce()
         handle, command = self._handles[key], command_of(request, sent_ms)
         self._accepted[handle], self._keys[handle] = (sender.link, request.nonce), key
-        if isinstance(command, AskToEnter):
-            self._enter_sent_ms[handle] = sent_ms
+        if not isinstance(command, Reading):
+            self._sent_ms[handle] = sent_ms
         return Accepted(handle, command, sent_ms + request.remaining_ms) if is_new else None
 
     def take_abandoned(self, now: Now) -> set[int]:
-        """The handles of the `enter` requests that their members have stopped repeating."""
-        sent = self._enter_sent_ms
+        """The handles of the requests that their members no longer repeat, except readings."""
+        sent = self._sent_ms
         handles = {handle for handle, ms in sent.items() if now.mono_ms - ms >= SILENT_MS}
         for handle in handles:
             del sent[handle]
@@ -339,5 +339,5 @@ class Delegation:
         link, nonce = self._accepted.pop(handle)
         self._lanes.unwatch(handle)  # The node that has the client waits for the barrier.
         del self._handles[self._keys.pop(handle)]
-        self._enter_sent_ms.pop(handle, None)
+        self._sent_ms.pop(handle, None)
         self._shared.outbox.send(link, answer_of(nonce, outcome))

@@ -144,6 +144,31 @@ def test_a_member_drops_the_enter_of_a_client_that_has_given_up(stage: Stage) ->
     assert not b.shown("KA1")
 
 
+@pytest.mark.parametrize("is_paused", [False, True])
+@pytest.mark.parametrize("verb", [LetIn, Track])
+def test_a_member_keeps_only_a_reading_queued_when_the_retries_have_stopped(
+    stage: Stage, verb: type[LetIn | Track], *, is_paused: bool
+) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    c.stop()
+    b.start(knows=["a"])  # Without c, the node needs a new replica id, and so its disk.
+    stage.pass_ms(300)
+    b.commits = False
+    command = verb("KA1", 1, REQUEST)
+    b.receive(a.sender(a.address), request_of(2**40, command, a.now.mono_ms + 30_000, a.now))
+    stage.pass_ms(300)
+    if is_paused:
+        b.pause()
+    stage.pass_ms(2_500)
+    b.commits = True
+    b.persist()
+    if is_paused:
+        b.wake(sockets_first=True)
+    stage.pass_ms(5_000)
+    assert b.has_sent(DelegatedAnswer)
+    assert bool(b.shown("KA1")) == (verb is Track)
+
+
 def test_a_slow_disk_that_finishes_first_gives_the_only_reply(pair: tuple[Box, Box]) -> None:
     a, _ = pair
     a.commits, a.stage.holds = False, (DelegatedAnswer,)
