@@ -91,8 +91,8 @@ class Cluster:
         self._hosts: dict[str, Machine] = {}
         self.checkers = Checkers(self)
         self.boot_clocks = BootClocks(self)
-        self.lost_replicas: dict[int, str] = {}
-        """Replica ids that no process will use again -> their node's name."""
+        self.lost_replicas: dict[int, set[str]] = {}
+        """Replica ids of lost disks -> the names of their nodes; several if the disk was cloned."""
         self.discovery_due_ms: dict[tuple[int, int], int] = {}
         """(machine, other) -> when a late discovery reports the other machine to this one."""
         for index in range(options.nodes):
@@ -252,7 +252,7 @@ class Cluster:
         """Mark the disk as lost: its replica ids are retired and its acknowledgements are void."""
         machine.disk_generation += 1
         for replica in (*machine.earlier_replicas, machine.replica):
-            self.lost_replicas[replica] = machine.name
+            self.lost_replicas.setdefault(replica, set()).add(machine.name)
         machine.earlier_replicas.clear()
 
     def _close(self, machine: Machine, *, can_restamp: bool) -> None:

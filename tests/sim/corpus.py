@@ -102,6 +102,7 @@ ONCE_FAILED_IN: Final[dict[tuple[int, str], str]] = {
     (721101, "lots"): "a node has overheard events before the first hello",
     (722052, "copies"): "no join is minted under a retired replica id",
     (720166, "copies"): "a disk is full before it has the level of a new id",
+    (792510, "erasures,copies,turned"): "a disk and its clone are both lost",
     (902032, "lots,copies,clocks"): "a clone has merged two lots early",
     (902115, "lots,copies,clocks"): "a witness without a lot hears no peer",
     (903054, "late-requests,disks,addresses"): "a restamped event is lost",

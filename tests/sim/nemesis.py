@@ -371,7 +371,7 @@ class Nemesis:
         self.submit(self._random_machine(rng), SetGates(wanted, rng.randbytes(16)))
 
     def _forget_lost_member(self, rng: random.Random) -> None:
-        lost = sorted(set(self.cluster.lost_replicas.values()))
+        lost = sorted({name for names in self.cluster.lost_replicas.values() for name in names})
         machine = self._random_machine(rng)
         if lost and machine.is_up:
             command = ForgetMember(rng.choice(lost))

@@ -180,11 +180,11 @@ class Run:
             waited = state.roster.members(state.context.vector, state.metadata.released)
             # A replica whose join is lost has no name there, so its hex id is used.
             names = {
-                lost[replica] if replica in state.metadata.names else replica_hex(replica)
+                name if replica in state.metadata.names else replica_hex(replica)
                 for replica in waited
-                if replica in lost
+                for name in lost.get(replica, ())
             }
-            lost = {replica: name for replica, name in lost.items() if replica not in waited}
+            lost = {replica: it for replica, it in lost.items() if replica not in waited}
             for name in sorted(names):
                 self._forget_at(asked, name)
 
