@@ -783,6 +783,7 @@ class Node:
             self._pausing.on_pause(gap_ms, now)
             self._founding.on_pause(gap_ms)
             self._delegation.on_pause(now)
+            self._past.copying.on_pause(gap_ms)
             self._on_late(self._late_requests.after_pause(gap_ms, now), now)
 
     def is_joined(self) -> bool:

@@ -105,6 +105,8 @@ class Copying:
         """When this node may last have missed lines."""
         self._has_copied = False
         """A round has begun and ended since then."""
+        self._alone_ms = now.mono_ms
+        """Since when a node that has not copied has had no member to ask."""
         self._is_census_due = False
         self._clock_offset_ms = now.wall_ms - now.mono_ms
 
@@ -112,7 +114,7 @@ class Copying:
 
     def on_lines_missed(self, now: Now) -> None:
         """The node has learned of events without their lines, as from a snapshot."""
-        self._missed_ms = now.mono_ms + 1
+        self._missed_ms = self._alone_ms = now.mono_ms + 1
         self._has_copied = self._is_census_due = False
 
     def restart(self, now: Now) -> None:
@@ -178,9 +180,16 @@ class Copying:
             self._abandon()
         elif round_.request is not None and now.mono_ms - round_.sent_ms >= RETRY_MS:
             self._send(round_, round_.request, now)
-        is_alone = now.mono_ms - self._missed_ms >= ALONE_MS and not self._access.sources()
-        self._has_copied |= is_alone
-        self._is_census_due = self._has_copied and not shared.clock.is_time_unknown(now)
+        if not self._has_copied and self._access.sources():
+            self._alone_ms = now.mono_ms
+        is_settled = self._has_copied or now.mono_ms - self._alone_ms >= ALONE_MS
+        self._is_census_due = is_settled and not shared.clock.is_time_unknown(now)
+
+    def on_pause(self, gap_ms: int) -> None:
+        """A pause of this process says nothing about the members, so it counts for no timeout."""
+        self._alone_ms += gap_ms
+        if self._round is not None and self._round.until_ms is not None:
+            self._round.until_ms += gap_ms
 
     def _is_hopeless(self, round_: _Round, now: Now) -> bool:
         is_gone = all(it.name != round_.name for it in self._access.sources())

@@ -26,7 +26,12 @@ from parkingd.protocol.past.values import (
     TakePage,
 )
 from parkingd.protocol.past_exchange.access import RETRY_MS
-from parkingd.protocol.past_exchange.copying import POSTPONED_MS_MAX, ROUND_MS
+from parkingd.protocol.past_exchange.copying import (
+    ALONE_MS,
+    POSTPONED_MS_MAX,
+    ROUND_MS,
+    STEP_MS_MAX,
+)
 from parkingd.protocol.requests.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
@@ -111,6 +116,24 @@ def test_a_new_node_copies_the_past_and_publishes_none_of_it() -> None:
     assert b.batches[-1].census == (b.now.wall_ms, 1)
 
 
+def test_a_node_that_is_still_copying_takes_a_census_only_while_it_is_alone_for_long() -> None:
+    stage, _ = lot_with_a_past()
+    stage.holds = (msg.PastPage,)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(2 * ALONE_MS)
+
+    def takes_census_after(wait_ms: int) -> bool:
+        stage.pass_ms(wait_ms)
+        b.track(f"KB{b.now.mono_ms % 1_000_000}")
+        return b.batches[-1].census is not None
+
+    stage.partition("a")
+    assert not takes_census_after(ALONE_MS // 2)
+    assert takes_census_after(ALONE_MS)
+    stage.heal()
+    assert not takes_census_after(ALONE_MS // 2)
+
+
 def test_a_lone_node_sends_nothing_and_has_the_whole_past() -> None:
     stage, a = lot_with_a_past()
     stage.pass_ms(2 * ROUND_MS)
@@ -187,6 +210,22 @@ def test_a_round_survives_a_lost_and_a_duplicated_message(kind: type[msg.Message
     stage.packets.clear()
     stage.pass_ms(RETRY_MS + 1_000)
     stage.packets += stage.waiting(kind)
+    stage.release()
+    stage.pass_ms(RETRY_MS + 1_000)
+    assert cars(b) == THE_PAST
+    assert b.node.counters["past_rounds_failed"] == 0
+
+
+def test_a_round_survives_a_pause_of_all_machines() -> None:
+    stage, a = lot_with_a_past()
+    stage.holds = (msg.PastPage,)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(3_000)
+    for box in (a, b):
+        box.pause()
+    stage.pass_ms(2 * STEP_MS_MAX)
+    for box in (a, b):
+        box.wake(sockets_first=False)
     stage.release()
     stage.pass_ms(RETRY_MS + 1_000)
     assert cars(b) == THE_PAST
