@@ -186,9 +186,11 @@ class Recording:
         self._note_time_source(command, (event.origin, event.seq), at, now)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
         marks = () if at is None else replica.state.stays.marks_of(plate)
+        # An entry that replaces the first record of a request ends its later records too.
+        kept = (stay for stay in inside if stay in replica.state.stays.visible(plate))
         if at is not None and any(at <= time_of(mark) <= plausible for mark in marks):
             warnings = (WARNING_LEFT_LATER,)
-        elif not all(is_before(s, at, plausible) for s in inside) and self._is_dated(command, now):
+        elif not all(is_before(s, at, plausible) for s in kept) and self._is_dated(command, now):
             # The car has entered again since then, and the later stay takes precedence. The
             # request stays open, because its retry at another node may have replaced that stay.
             replica.mint(Removal(plate, None, ((event.origin, event.seq),)), physical_ms)

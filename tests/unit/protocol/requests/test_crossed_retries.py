@@ -44,6 +44,23 @@ def test_an_entry_that_yields_to_a_stay_which_its_retry_has_replaced_stays_insid
     assert a.shown("KA1") == {replacing}
 
 
+def test_an_entry_between_two_records_of_one_request_replaces_that_car(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    stage.partition("a")
+    b.track("KA1", FIRST)
+    between_ms = b.now.wall_ms + 1_000
+    stage.pass_ms(2_000)
+    a.track("KA1", FIRST)
+    stage.heal()
+    stage.pass_ms(15_000)
+    late = a.ask(Track("KA1", 2, SECOND, between_ms), Entry)
+    assert late.warnings == ("missed_exit",)
+    stage.pass_ms(3_000)
+    assert a.shown("KA1") == b.shown("KA1") == {late.dot}
+
+
 def test_two_entries_that_yield_to_each_other_are_a_conflict(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
