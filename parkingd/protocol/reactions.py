@@ -126,6 +126,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         removed: str | None = None
         for event in events:
             body = event.body
+            parts.disputed_rereads.on_event(event)
             if isinstance(body, Enter):
                 if body.plate == removed and body.flags & FLAG_ADMITTED:
                     parts.fair_shares.on_readmission()
@@ -134,10 +135,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 if body.flags & FLAG_REDATED:
                     parts.restamping.corrected.on_entered(event)
             elif isinstance(body, Removal):
-                parts.disputed_rereads.on_removal(body)
                 parts.disputed_passages.on_event(body)
             elif isinstance(body, Correction):
-                parts.disputed_rereads.on_correction(body, (event.origin, event.seq))
                 parts.disputed_passages.on_event(body)
                 parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):

@@ -317,6 +317,12 @@ class Stays(StayTable):
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
+    def closed_causes(self) -> list[bytes]:
+        """The causes that an exit has closed without covering their stays."""
+        if self.visible_count == self.stay_count:
+            return []
+        return [cause for cause in self._by_cause if cause in self._closed]
+
     def removed_stays(self) -> list[Stay]:
         """The stays whose cause a removal has closed without covering them."""
         if self.visible_count == self.stay_count:

@@ -13,7 +13,8 @@ because the second node may have removed its own stay meanwhile: see `Rereads.on
 
 Two nodes may also each take another car for the second reading of one unreadable entry. Only one
 correction of that entry is shown, and one exit ends both. So every node that sees both records each
-car again, with a cause of its own.
+car again, with a cause of its own. The same holds for one such correction if another node has
+recorded the exit of that entry before the second reading.
 """
 
 from __future__ import annotations
@@ -30,9 +31,10 @@ from parkingd.core.cars.stays import (
     is_restamped,
     stay_rank,
 )
-from parkingd.core.events.kinds import FLAG_ADMITTED, Correction, Removal
+from parkingd.core.events.kinds import FLAG_ADMITTED, Correction, Event, Exit, Removal
 from parkingd.core.events.records import (
     CAUSES,
+    EFFECT_PLATE,
     EFFECT_TIME,
     EFFECT_VERB,
     ORIGIN,
@@ -40,6 +42,7 @@ from parkingd.core.events.records import (
     SEQ,
     Stay,
     dot_of,
+    is_of_removal,
     stay_cause,
     time_of,
 )
@@ -68,14 +71,17 @@ class DisputedRereads:
         """Check all plates, because a snapshot may have brought the decisions."""
         self._is_all_due = True
 
-    def on_removal(self, removal: Removal) -> None:
-        """Note a removal of another node. Each decision includes one that closes requests."""
-        if removal.causes:
-            self._due[removal.plate] = None
-
-    def on_correction(self, correction: Correction, dot: Dot) -> None:
-        """Note a correction of another node."""
-        self._corrected.setdefault(correction.cause, {})[dot] = correction.plate
+    def on_event(self, event: Event) -> None:
+        """Note an event of another node."""
+        origin, seq, _, body = event
+        if isinstance(body, Exit):  # Its node may not have known of a correction.
+            for cause in body.causes:
+                if any(map(is_corrected, self._shared.replica.state.stays.stays_of_cause(cause))):
+                    self._corrected.setdefault(cause, {})
+        elif isinstance(body, Correction):
+            self._corrected.setdefault(body.cause, {})[origin, seq] = body.plate
+        elif isinstance(body, Removal) and body.causes:  # Each decision includes such a removal.
+            self._due[body.plate] = None
 
     def tick(self, now: Now) -> None:
         """Call this once a second."""
@@ -85,7 +91,8 @@ class DisputedRereads:
         if self._is_all_due:
             self._due |= {stay[PLATE]: None for stay in stays.removed_stays()}
             self._due |= dict.fromkeys(sorted(stays.conflicts))
-            self._corrected = {it: {} for it in sorted(stays.shared_causes())} | self._corrected
+            causes = sorted(stays.shared_causes() + stays.closed_causes())
+            self._corrected = {it: {} for it in causes} | self._corrected
         due, self._due, self._is_all_due = self._due, {}, False
         while self._corrected:
             self._separate_cars(*self._corrected.popitem(), now)
@@ -103,7 +110,7 @@ class DisputedRereads:
         plates = received | {dot_of(stay): stay[PLATE] for stay in held}
         readings = {dot: it for dot in plates if (it := _reading_before(stays, plates[dot], dot))}
         if all(may_be_one_car(plates[a], plates[b]) for a, b in combinations(readings, 2)):
-            return
+            readings = {dot: it for dot, it in readings.items() if _left_before(stays, cause, it)}
         cars = {folded(it[PLATE]): it for it in held if dot_of(it) in readings}
         for stay in cars.values():
             plate, own_cause = stay[PLATE], restamp_cause(readings[dot_of(stay)])
@@ -177,3 +184,14 @@ def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:
     marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
     effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
     return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
+
+
+def _left_before(stays: Stays, cause: bytes, reading: bytes) -> bool:
+    """Whether the stay of this cause was ended only by exits under its first plate, all of them
+    before this second reading."""
+    if (entry := stays.requests.get(cause)) is None:
+        return False
+    read = stays.requests[reading][EFFECT_TIME]
+    exits = (it for it in stays.marks_of(entry[EFFECT_PLATE]) if not is_of_removal(it))
+    earlier = sum(cause in it[CAUSES] and time_of(it) < read for it in exits)
+    return 0 < earlier == stays.closing_count(cause)

@@ -289,6 +289,31 @@ def test_two_cars_that_a_partition_takes_for_one_unreadable_car_both_stay(
         assert len(inside(a, b)) == cars - gone
 
 
+@pytest.mark.parametrize("log_events_max", [1, 1_000], ids=["snapshot", "log"])
+@pytest.mark.parametrize("first", ["unknown", "KAI"])
+@pytest.mark.parametrize("is_exit_first", [True, False])
+def test_a_reading_after_the_exit_of_the_stay_that_it_corrects_is_another_car(
+    first: str, log_events_max: int, *, is_exit_first: bool
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1, log_events_max=log_events_max)
+    list_plate(a, "KA1")
+    enter(a, first)
+    stage.partition("a")
+    stage.pass_ms(2_500)
+    if is_exit_first:
+        send(b, "exit", first)
+    assert "corrected" in enter(a, "KA1")
+    if not is_exit_first:
+        send(b, "exit", first)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert list(inside(a, b)) == ["KA1"] * is_exit_first
+    send(b, "exit", "KA1")
+    stage.pass_ms(3_000)
+    assert not inside(a, b)
+
+
 def test_a_push_button_counts_another_car(lot: list[Box]) -> None:
     a, b = lot
     enter(a, "KA1")
