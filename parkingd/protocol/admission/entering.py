@@ -370,7 +370,7 @@ class Entering:
             return self._deny(car, verdict, now, mode.hint(verdict))
         if verdict is Verdict.WAIT:
             return self._expire(car, Denial.NOT_READY, now)
-        left_with = settle_exit(self._shared, car.key, now)
+        left_with = settle_exit(self._shared, car.key, car.entry_id, now)
         if left_with is not None:
             self._recounting.note_settled(left_with, now)
         mode.admitted(self._record(car, now))

@@ -17,6 +17,7 @@ from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now, replica_hex
 from parkingd.protocol.api import other_plates
 from parkingd.protocol.car_events.entries import open_dots, requests_of
+from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
 
 
@@ -28,9 +29,9 @@ def is_inside(state: LotState, plate: str) -> bool:
     return state.metadata.is_strict or likely_exit(state.stays.requests, inside) is None
 
 
-def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
+def settle_exit(shared: NodeContext, plate: str, entry: bytes | None, now: Now) -> bytes | None:
     """If the car is listed as inside, settle the unmatched exit by which it probably left. Returns
-    the request id of that exit."""
+    the request id of that exit. ``entry``: the request whose stay follows."""
     stays = shared.replica.state.stays
     inside = stays.visible(plate)
     found = likely_exit(stays.requests, inside) if inside else None
@@ -38,7 +39,8 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
         return None
     request, _ = found
     known = stays.stays_of(plate)
-    body = Removal(plate, settling_request(request), open_dots(known), requests_of(stays, known))
+    causes = merged_into(entry, requests_of(stays, known))
+    body = Removal(plate, settling_request(request), open_dots(known), causes)
     # Within one millisecond, the shared past would replay the removal after the new entry.
     shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))
     return request

@@ -33,6 +33,7 @@ from parkingd.protocol.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_ALIKE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import serves
 
 REQUEST = b"r" * 16
 
@@ -326,6 +327,23 @@ def test_soft_anti_passback_admits_a_car_that_left_under_a_misread_plate(
     assert inside(b) == 1
     assert unmatched(b) == []
     assert decided(a, AskToEnter("KAPI314", 2, b"s" * 16)).reason == "already_inside"
+
+
+def test_a_car_stays_inside_if_its_request_is_a_second_reading_and_settles_an_exit_elsewhere(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    other, gate = min(serves(a)), min(serves(b))
+    a.track("KAPI314", b"f" * 16, gate=other)
+    stage.pass_ms(3_000)
+    b.exit("KAPI3I4")
+    stage.pass_ms(3_000)
+    stage.holds = (Delta,)
+    assert a.ask(Track("KAPI314", other, REQUEST), Entry).warnings == ("read_again",)
+    assert decided(b, AskToEnter("KAPI314", gate, REQUEST)).warnings == ("misread_exit",)
+    stage.release()
+    stage.pass_ms(3_000)
+    assert inside(a) == inside(b) == 1
 
 
 def test_the_line_that_settles_a_misread_exit_is_earlier_than_that_of_the_new_entry(
