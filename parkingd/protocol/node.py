@@ -754,7 +754,7 @@ class Node:
                 # Nothing may expire while events still have wrong times.
                 clock = self._shared.clock
                 self._shared.replica.housekeep(
-                    clock.expiry_time_ms(now), clock.cluster_time_ms(now)
+                    clock.expiry_time_ms(now), clock.cluster_time_ms(now), now
                 )
                 self._exit_marks.tick(now)
             self._snapshots.recover(now)

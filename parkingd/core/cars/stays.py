@@ -406,8 +406,11 @@ class Stays(StayTable):
                     time = max(time, marked_at(mark))
         return time
 
-    def forget_requests(self, before: HybridTime, latest: HybridTime = HYBRID_MAX) -> None:
-        """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call.
+    def forget_requests(
+        self, before: HybridTime, latest: HybridTime = HYBRID_MAX, spared: int = 0
+    ) -> None:
+        """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call,
+        except the last ``spared`` ones.
 
         A request later than ``latest``, the current time, was dated by a wrong clock. It moves to
         the back, so that it does not delay the expiry of the others.
@@ -415,7 +418,8 @@ class Stays(StayTable):
         requests = self.requests
         ahead: list[bytes] = []
         old: list[bytes] = []
-        for request, effect in islice(requests.items(), FORGOTTEN_MAX):
+        count = min(FORGOTTEN_MAX, max(0, len(requests) - spared))
+        for request, effect in islice(requests.items(), count):
             time = self.retention_start(request, effect)
             if time > latest and len(ahead) < FUTURE_MOVED_MAX:
                 ahead.append(request)

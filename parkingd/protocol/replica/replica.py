@@ -37,15 +37,16 @@ from parkingd.core.state.lot_state import (
 )
 from parkingd.core.state.stored_level import stored_level
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
-from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, Now, ReplicaId, Vector
 from parkingd.errors import WireError
 from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX, REQUEST_MEMORY_MS, RUN_BYTES_MAX
+from parkingd.protocol.limits import CHUNK_RECORDS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
 from parkingd.protocol.replica.context_limits import exceeds_gap_limit, has_room_for
 from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
 from parkingd.protocol.replica.log_erasure import LogErasure
+from parkingd.protocol.replica.request_expiry import RequestExpiry
 from parkingd.protocol.replica.saved_values import (
     BATCH_STARTING_KEYS,
     META_AGREED,
@@ -127,6 +128,7 @@ class Replica:
         """The disk has events of the lot, whichever replica id this node has now."""
         self.state = LotState(settings.ambiguous_ms)
         self.log = EventLog()
+        self._request_expiry = RequestExpiry()
         self.is_id_old = stored.is_id_old
         """Events may have been recorded under this id that this disk lacks: see `OwnId`."""
         self.own_seq = 0
@@ -523,13 +525,12 @@ class Replica:
     def _update_own_roster_row(self) -> None:
         self.state.roster.heard(self.id, self.durable_vector)
 
-    def housekeep(self, expiry_time_ms: int, cluster_time_ms: int) -> None:
+    def housekeep(self, expiry_time_ms: int, cluster_time_ms: int, now: Now) -> None:
         """Pack stays, expire old requests and trim the log. For the two times see
         `ClusterClock`."""
         state = self.state
         state.stays.pack()
-        before_ms = max(0, expiry_time_ms - REQUEST_MEMORY_MS)
-        state.stays.forget_requests(from_ms(before_ms), latest_of(cluster_time_ms))
+        self._request_expiry.tick(state.stays, expiry_time_ms, cluster_time_ms, now)
         if state.metadata.founding() is None:
             return  # This node is joining: its join may be only here, whatever the roster says.
         if not self.log.count:

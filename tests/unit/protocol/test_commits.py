@@ -8,7 +8,7 @@ from parkingd.protocol import denial_budget, journal
 from parkingd.protocol.api.commands import AskToEnter, Leave
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.effects import Persist
-from parkingd.protocol.replica import replica
+from parkingd.protocol.replica import replica, request_expiry
 from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.requests.queries import warning_monitor
@@ -26,7 +26,8 @@ def commits(box: Box) -> list[Persist]:
 
 @pytest.fixture
 def short_retention(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replica, "REQUEST_MEMORY_MS", 3_000)
+    monkeypatch.setattr(request_expiry, "REQUEST_MEMORY_MS", 3_000)
+    monkeypatch.setattr(request_expiry, "RESTAMP_WAIT_MS", 0)
     monkeypatch.setattr(exit_marks, "THIN_MS", 5_000)
     monkeypatch.setattr(exit_marks, "MARKS_MS", 8_000)
 

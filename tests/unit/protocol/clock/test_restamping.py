@@ -8,6 +8,7 @@ import pytest
 
 from parkingd.core.cars.restamping import restamped_entry
 from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events import kinds
 from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.hybrid import from_ms, physical_ms
@@ -31,6 +32,7 @@ from parkingd.protocol.api.outcomes import (
     UnmatchedList,
 )
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.requests.changes.recording import LATE_MS
 from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
 from tests.unit.scripted import WALL_MS, Box, Stage
@@ -734,3 +736,20 @@ def test_a_past_exit_ends_an_earlier_stay_that_awaits_restamping() -> None:
     assert not a.shown("KB1")
     stage.pass_ms(5_000)
     assert a.shown("KB1") == b.shown("KB1") == set()
+
+
+def test_a_request_id_that_arrives_with_an_old_time_waits_for_a_restamp() -> None:
+    stage = Stage()
+    (a,) = stage.found("a", gates=1)
+    stage.pass_ms(5_000)
+    old = from_ms(wall_ms(stage) - TEN_YEARS_MS)
+    events = (
+        kinds.Enter("KB1", 1, REQUEST, ()),
+        kinds.Exit("KB1", 1, None, ((2, 1),), (REQUEST,), 1, None),
+    )
+    for seq, body in enumerate(events, 1):
+        a.node.state.apply(kinds.Event(2, seq, old + seq, body))
+    stage.pass_ms(RESTAMP_WAIT_MS - 2_000)
+    assert a.ask(Track("KB1", 1, REQUEST), Entry).warnings == ("repeated",)
+    stage.pass_ms(4_000)
+    assert REQUEST not in a.node.state.stays.requests

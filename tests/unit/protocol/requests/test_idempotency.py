@@ -28,6 +28,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.clock.source import cluster_clock, lower_bound
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.replication import exit_marks
 from tests.unit.scripted import Box, Stage
 
@@ -168,7 +169,7 @@ def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> No
         box.start(knows=[other])
     stage.pass_ms(5_000)
     a.track("KA9")
-    stage.pass_ms(5_000)
+    stage.pass_ms(RESTAMP_WAIT_MS)
     for box in (a, b):
         assert REQUEST not in box.node.state.stays.requests
 
@@ -187,7 +188,7 @@ def test_request_ids_expire_by_age_on_a_node_that_restarts_twice_a_day(
         a.stop()
         stage.mono_ms += REQUEST_MEMORY_MS // 2
         a.start()
-        stage.pass_ms(3_000)
+        stage.pass_ms(RESTAMP_WAIT_MS + 3_000)
     assert set(a.node.state.stays.requests) <= set(ids[-3:])
 
 

@@ -9,7 +9,7 @@ from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ErrorCode, Exit, Failure, ImportResult
-from parkingd.protocol.replica import replica
+from parkingd.protocol.replica import request_expiry
 from parkingd.protocol.replication import exit_marks
 from tests.unit.scripted import Box, Stage
 
@@ -156,7 +156,8 @@ def test_a_row_that_was_removed_or_corrected_by_an_operator_is_not_recorded_agai
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """This holds even after the request ids of the rows have expired."""
-    monkeypatch.setattr(replica, "REQUEST_MEMORY_MS", 1_000)
+    monkeypatch.setattr(request_expiry, "REQUEST_MEMORY_MS", 1_000)
+    monkeypatch.setattr(request_expiry, "RESTAMP_WAIT_MS", 0)
     a, b = pair
     rows = (entry("KA1", a.now.wall_ms - 1, b"1"), entry("KA2", a.now.wall_ms - 1, b"2"))
     assert import_rows(a, *rows) == (2, 0)

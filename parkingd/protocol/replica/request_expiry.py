@@ -1,0 +1,42 @@
+"""Expiry of request ids.
+
+A request id may arrive with the time of a slow clock, shortly before its origin restamps the event.
+A node that did not see that clock cannot tell, and the restamp brings no id of an ended stay back.
+So an id is kept for some time after its arrival, however old it looks.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Final
+
+from parkingd.core.cars.stays import Stays
+from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.ids import Now
+from parkingd.protocol.limits import REQUEST_MEMORY_MS
+
+RESTAMP_WAIT_MS: Final = 60_000
+"""Half: a restamp that a short partition delays comes too late. Double: the ids of an import of old
+stays take memory for longer."""
+
+
+class RequestExpiry:
+    """Expires the request ids of one replica."""
+
+    def __init__(self) -> None:
+        self._arrivals: deque[tuple[int, int]] = deque()
+        """The monotonic time and the number of ids of each recent arrival, oldest first."""
+        self._held = 0
+        """The number of ids after the last call."""
+
+    def tick(self, stays: Stays, expiry_time_ms: int, cluster_time_ms: int, now: Now) -> None:
+        """Call this once a second. For the two times see `ClusterClock`."""
+        arrivals = self._arrivals
+        if (arrived := len(stays.requests) - self._held) > 0:
+            arrivals.append((now.mono_ms, arrived))
+        while arrivals and now.mono_ms - arrivals[0][0] >= RESTAMP_WAIT_MS:
+            arrivals.popleft()
+        before = from_ms(max(0, expiry_time_ms - REQUEST_MEMORY_MS))
+        spared = sum(count for _, count in arrivals)
+        stays.forget_requests(before, latest_of(cluster_time_ms), spared)
+        self._held = len(stays.requests)
