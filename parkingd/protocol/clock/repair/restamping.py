@@ -33,7 +33,7 @@ from parkingd.protocol.car_events.entries import backdated_time
 from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
 from parkingd.protocol.clock.repair.slow_times import has_time_of_row
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
-from parkingd.protocol.clock.source.offsets import Period
+from parkingd.protocol.clock.source.offsets import STEP_MS_MIN, Period
 from parkingd.protocol.lines import MovedLines
 from parkingd.protocol.node_context import NodeContext
 
@@ -64,6 +64,8 @@ class Restamping:
         self._offset_ms = 0
         self._settled_ms: int | None = None
         """The monotonic time of the last jump of the cluster time."""
+        self._lower_bound_ms: int | None = None
+        """The offset with which this node has counted on from the time on its disk."""
         self._waiting: deque[tuple[Stay | Mark, Period]] = deque()
         self._repaired: set[Period] = set()
         self._moved: dict[Dot, bool] = {}
@@ -83,7 +85,10 @@ class Restamping:
             self._settled_ms = now.mono_ms
             self._offset_ms = offset_ms
             self.corrected.check_all()
-        if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_time_unknown(now):
+        if shared.clock.is_time_unknown(now):
+            self._lower_bound_ms = offset_ms
+            return 0
+        if now.mono_ms - self._settled_ms < SETTLED_MS:
             return 0
         if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
             shared.clock_offsets.trust()
@@ -177,11 +182,17 @@ class Restamping:
     def _differ(self, now_ms: int, then_ms: int) -> bool:
         """Whether these two offsets are too far apart. They are not if the clock of a member agrees
         with both: then neither is the better time."""
-        spread_ms = self._shared.settings.clock_spread_ms_max
+        spread_ms = self._tolerance_ms(then_ms)
         clocks = (member.clock_offset_ms for member in self._shared.members.all())
         return abs(now_ms - then_ms) > spread_ms and not any(
             max(abs(it - now_ms), abs(it - then_ms)) <= spread_ms for it in clocks
         )
+
+    def _tolerance_ms(self, offset_ms: int) -> int:
+        """The error up to which events of this offset keep their times. The time on disk is behind
+        by the length of the outage, which may be less than the spread of clocks that agree."""
+        is_lower_bound = offset_ms == self._lower_bound_ms
+        return STEP_MS_MIN if is_lower_bound else self._shared.settings.clock_spread_ms_max
 
     def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
         """These records with the times that the clock gave them. Drops other such times."""
@@ -202,7 +213,7 @@ class Restamping:
         """Restamp one record. Returns False if it was closed meanwhile or needs no repair."""
         replica = self._shared.replica
         is_kept = replica.state.stays.has(record[PLATE], dot_of(record))
-        if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
+        if not is_kept or abs(moved_ms) <= self._tolerance_ms(period.offset_ms):
             return False
         time = by_clock = max(0, record[TIME] + from_ms(moved_ms))
         intended = replica.intended_times_ms

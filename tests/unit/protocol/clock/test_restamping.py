@@ -159,6 +159,26 @@ def test_events_from_before_a_reboot_keep_their_times() -> None:
     assert since_ms(b, "KB1") == shown_ms
 
 
+def test_an_entry_dated_by_the_time_on_disk_is_restamped_after_a_short_outage() -> None:
+    """That time is behind by less than the spread of clocks that agree."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2, boot="first")
+    a.track("KA1", gate=2)
+    stage.pass_ms(100)
+    b.stop()
+    stage.partition("b")
+    stage.pass_ms(4_500)
+    a.exit("KA1")
+    b.skew_ms, b.settings = -TEN_YEARS_MS, replace(b.settings, boot="second")
+    b.start(knows=["a"])
+    stage.pass_ms(3_000)
+    came_ms = wall_ms(stage)
+    b.track("KA1", REQUEST, gate=1)
+    stage.pass_ms(1_000)
+    heal_and_sync(stage)
+    assert since_ms(a, "KA1") == since_ms(b, "KA1") == came_ms
+
+
 def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     """Node a's clock is an hour slow. It connects to b just long enough to receive an exit."""
     a = stage.box("a", 1, gates=1)
