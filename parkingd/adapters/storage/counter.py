@@ -63,7 +63,10 @@ class Counter:
 
     def is_gone(self, plate: str, at_ms: int) -> bool:
         """See `verdicts.IsGone`."""
-        return at_ms <= NO_BASIS or at_ms < self.oldest_ms or self.erased.erases(plate, at_ms)
+        if at_ms <= NO_BASIS or at_ms < self.oldest_ms or self.erased.erases(plate, at_ms):
+            return True
+        # A slow clock has not reached the erasure, but the line may have arrived without its plate.
+        return self.erased.erases(plate, 0) and shared_lines.lacks_plate(self._connection, at_ms)
 
     @property
     def has_backlog(self) -> bool:

@@ -218,6 +218,14 @@ def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) 
     return int(connection.execute(sql, (since_ms, until_ms)).fetchone()[0])
 
 
+def lacks_plate(connection: sqlite3.Connection, at_ms: int) -> bool:
+    """Whether a judged line of this time has lost its plate."""
+    sql = (
+        f"SELECT 1 FROM journal WHERE at_ms = ? AND plate IS NULL AND type IN {tuple(JUDGED_TYPES)}"
+    )
+    return connection.execute(sql, (at_ms,)).fetchone() is not None
+
+
 def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) -> int:
     """The number of shared lines of this quarter: copies, and own lines up to this seq."""
     where = f"at_ms >= ? AND at_ms < ? AND +seq <= ? AND {IS_SHARED}"

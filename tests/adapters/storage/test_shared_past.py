@@ -83,6 +83,15 @@ def erasure(plate: str, after_ms: int) -> ErasedLines:
 # --- verdicts ----------------------------------------------------------------------------
 
 
+def test_a_verdict_is_copied_by_a_node_whose_slow_clock_has_not_reached_the_erasure() -> None:
+    one = history_of(line(0, "entered", "A"), line(9_000, "entered", "A"))
+    slow = history_of(line(1, "entered", "B", origin=2))
+    write(one, journal_erased=(erasure("A", 5_000),))
+    pull(slow, one, erased=erasure("A", -DAY_MS))
+    pull(one, slow)
+    assert all_counts(slow).lot == all_counts(one).lot == [[FIRST, 2, 2]]
+
+
 def test_the_counts_of_a_car_do_not_depend_on_the_order_of_arrival() -> None:
     """The exit came before its entry, nine days after it, and one exit was missed."""
     lines = (
