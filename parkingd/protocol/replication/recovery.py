@@ -95,7 +95,9 @@ def record_again(
         if body is None or (time < known_since and state.context.contains(*dot_of(record))):
             continue  # The mark that ended so old a stay may have been collected.
         if time <= latest:
-            replica.mint_at(body, time)
+            made = replica.mint_at(body, time)
+            if shared.clock.is_time_unknown(now):  # A repair of this node's time must not move it.
+                replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
         else:
             at = _estimated_time(state, record, time - ahead_ms * from_ms(1), now_ms, age_ms)
             made = replica.mint(body, now_ms) if at is None else replica.mint_at(body, at)

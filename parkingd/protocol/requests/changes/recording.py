@@ -453,7 +453,11 @@ class Recording:
         if command.time_ms is None:
             if at is not None:
                 shared.clock_offsets.note_delayed(dot)
-        elif command.time_ms > shared.event_time_ms(now) or shared.clock_offsets.has_jumped(now):
+        elif (
+            command.time_ms > shared.event_time_ms(now)
+            or shared.clock_offsets.has_jumped(now)
+            or shared.clock.is_time_unknown(now)
+        ):
             shared.replica.intended_times_ms[dot] = command.time_ms
 
     def _is_gate(self, gate: int) -> bool:

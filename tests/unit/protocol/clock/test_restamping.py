@@ -179,6 +179,22 @@ def test_an_entry_dated_by_the_time_on_disk_is_restamped_after_a_short_outage() 
     assert since_ms(a, "KA1") == since_ms(b, "KA1") == came_ms
 
 
+def test_a_given_time_is_kept_when_the_time_on_disk_is_corrected() -> None:
+    stage = Stage()
+    (a,) = stage.found("a", gates=1, boot="first")
+    a.track("KA1")
+    a.stop()
+    stage.pass_ms(3_000)
+    a.skew_ms, a.settings = -TEN_YEARS_MS, replace(a.settings, boot="second")
+    a.start()
+    stage.pass_ms(20_000)
+    given_ms = wall_ms(stage) - 10_000
+    a.ask(Track("KB2", 1, None, given_ms), Entry)
+    a.skew_ms = 0
+    stage.pass_ms(5_000)
+    assert since_ms(a, "KB2") == given_ms
+
+
 def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     """Node a's clock is an hour slow. It connects to b just long enough to receive an exit."""
     a = stage.box("a", 1, gates=1)
