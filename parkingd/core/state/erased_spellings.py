@@ -37,6 +37,9 @@ def covered_until(state: LotState, plate: str) -> HybridTime:
 
 
 def lacks_register(state: LotState, plate: str) -> bool:
-    """Whether an erasure covers this spelling further than the spelling's own register does."""
-    until = covered_until(state, plate)
-    return until > 0 and until > state.stays.erased.get(erased_key(plate), 0)
+    """Whether an erasure covers this spelling further than the spelling's own register does.
+    That register counts with its whole time, although a slow clock has not applied all of it."""
+    if not (until := covered_until(state, plate)):
+        return False
+    own = state.metadata.setting_event(erasure_register(erased_key(plate)))
+    return own is None or until > own.time

@@ -315,6 +315,26 @@ def test_a_plate_is_erased_in_all_its_regions() -> None:
     assert traces(a) == traces(a, "KA3141")
 
 
+def test_the_register_of_a_spelling_is_written_once_although_the_clock_was_set_back() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.partition("b")
+    late = b.track(f"KA314{REGION_MARK}D", CAME)
+    stage.pass_ms(8_000)
+    forget(a)
+    b.stop()
+    c = stage.box("c", 3)
+    a.skew_ms = c.skew_ms = -3_600_000
+    c.start(knows=["a"])
+    stage.pass_ms(20_000)
+    a.receive_events(b, late)
+    forget(a, "KB1")
+    stage.pass_ms(5_000)
+    written = a.node.state.context.highest(a.replica)
+    stage.pass_ms(10_000)
+    assert a.node.state.context.highest(a.replica) == written
+
+
 def test_journal_lines_are_kept_but_lose_the_plate() -> None:
     stage = Stage()
     (a,) = stage.found("a")
