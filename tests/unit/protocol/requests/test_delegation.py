@@ -8,6 +8,7 @@ from parkingd.protocol.api.commands import (
     AskToEnter,
     Leave,
     LetIn,
+    PulseGate,
     ReadLot,
     RecordExit,
     SetSpaces,
@@ -18,6 +19,7 @@ from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, E
 from parkingd.protocol.facts import StorageFailed, StorageRecovered
 from parkingd.protocol.requests.delegated_forms import request_of
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, EnterAsk, Heartbeat
+from tests.unit.protocol.lanes.relay import lane
 from tests.unit.scripted import Box, Stage, decoded
 from tests.unit.watching import REQUEST, serves, wait_until, warns
 
@@ -145,16 +147,20 @@ def test_a_member_drops_the_enter_of_a_client_that_has_given_up(stage: Stage) ->
 
 
 @pytest.mark.parametrize("is_paused", [False, True])
-@pytest.mark.parametrize("verb", [LetIn, Track])
+@pytest.mark.parametrize(
+    "command",
+    [LetIn("KA1", 1, REQUEST), PulseGate(1, REQUEST), Track("KA1", 1, REQUEST)],
+    ids=["let_in", "pulse", "track"],
+)
 def test_a_member_keeps_only_a_reading_queued_when_the_retries_have_stopped(
-    stage: Stage, verb: type[LetIn | Track], *, is_paused: bool
+    command: LetIn | PulseGate | Track, *, is_paused: bool
 ) -> None:
-    a, b, c = stage.found("a", "b", "c")
+    relay, (a, b, c) = lane("a", "b", "c")
+    stage = relay.stage
     c.stop()
     b.start(knows=["a"])  # Without c, the node needs a new replica id, and so its disk.
     stage.pass_ms(300)
     b.commits = False
-    command = verb("KA1", 1, REQUEST)
     b.receive(a.sender(a.address), request_of(2**40, command, a.now.mono_ms + 30_000, a.now))
     stage.pass_ms(300)
     if is_paused:
@@ -166,7 +172,9 @@ def test_a_member_keeps_only_a_reading_queued_when_the_retries_have_stopped(
         b.wake(sockets_first=True)
     stage.pass_ms(5_000)
     assert b.has_sent(DelegatedAnswer)
-    assert bool(b.shown("KA1")) == (verb is Track)
+    assert bool(b.shown("KA1")) == isinstance(command, Track)
+    assert not relay.commands
+    assert not b.lines("action", "gate_pulsed")
 
 
 def test_a_slow_disk_that_finishes_first_gives_the_only_reply(pair: tuple[Box, Box]) -> None:
