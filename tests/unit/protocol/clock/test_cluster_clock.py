@@ -388,3 +388,25 @@ def test_two_backlogs_do_not_confirm_that_a_clock_was_set_back(delayed_by, first
     catch_up(9_000)
     assert member(b, "a").clock_offset_ms == WALL_MS
     assert b.shown("KA1") == {again}
+
+
+@pytest.mark.parametrize("is_returning", [False, True])
+@pytest.mark.parametrize(("is_cut_off", "gap_ms"), [(False, 500), (True, 4_600)])
+def test_a_clock_that_is_a_few_seconds_fast_keeps_the_order_of_a_car(
+    stage: Stage, gap_ms: int, *, is_cut_off: bool, is_returning: bool
+) -> None:
+    """In a partition, P3 needs a gap that is greater than the difference of the clocks."""
+    a, b, c = stage.found("a", "b", "c")
+    a.skew_ms = 4_500
+    if is_returning:
+        c.track("KA1")
+    stage.pass_ms(10_000)
+    if is_cut_off:
+        stage.partition("a")
+    first, second = (a.exit, b.track) if is_returning else (a.track, b.exit)
+    first("KA1")
+    stage.pass_ms(gap_ms)
+    second("KA1", gate=2)
+    stage.heal()
+    stage.pass_ms(5_000)
+    assert [bool(box.shown("KA1")) for box in (a, b, c)] == [is_returning] * 3
