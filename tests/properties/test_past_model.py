@@ -11,6 +11,8 @@ from collections import Counter
 from typing import NamedTuple
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from parkingd.adapters.storage.history import History
 from parkingd.core.events.erased import erased_key
@@ -18,6 +20,7 @@ from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
 from parkingd.protocol.past.values import PastAnswer, PastQuery
+from parkingd.protocol.past.verdicts import JUDGED_TYPES
 from tests.adapters.storage.histories import DAY_MS, MONDAY_MS, all_counts, past_of, pull
 
 KEPT_MS = 3 * DAY_MS
@@ -231,3 +234,31 @@ def play(seed: int) -> None:
 @pytest.mark.parametrize("seed", range(16))
 def test_all_nodes_end_with_the_same_past(seed: int) -> None:
     play(seed)
+
+
+@st.composite
+def lines_of_two_plates(draw: st.DrawFn) -> list[Occurrence]:
+    """Lines of every judged type, with repeats and equal times, in the order of arrival."""
+    times, lines = st.sampled_from((0, 1, 1_000, QUARTER_MS, DAY_MS, 9 * DAY_MS)), []
+    for seq in range(1, draw(st.integers(2, 7)) + 1):
+        kind, (plate, other) = draw(st.sampled_from(JUDGED_TYPES)), draw(st.permutations("AB"))
+        earlier_ms, at_ms = sorted((draw(times), draw(times)))
+        detail = {
+            "corrected": (("was", other), ("after_ms", at_ms - earlier_ms)),
+            "redated": (("what", draw(st.sampled_from(("entry", "exit")))),),
+            "exited": (("stay_s", draw(st.integers(0, 1))),),
+        }.get(kind, ())
+        request = draw(st.sampled_from((bytes([seq]) * 16, plate.encode() * 16, None)))
+        fields = 1, "n", draw(st.integers(1, 2)), seq, None, request, detail
+        lines.append(Occurrence(seq, MONDAY_MS + at_ms, kind, plate, *fields))
+    return lines
+
+
+@given(lines_of_two_plates())
+def test_lines_count_the_same_one_by_one_as_all_at_once(lines: list[Occurrence]) -> None:
+    stepwise, at_once = History.in_memory(), History.in_memory()
+    for line in lines:
+        stepwise.apply(Persist(journal=(line,)))
+        counts = all_counts(stepwise)
+    at_once.apply(Persist(journal=tuple(lines)))
+    assert counts == all_counts(at_once)

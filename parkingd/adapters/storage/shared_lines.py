@@ -126,14 +126,21 @@ _RECENT: Final = _of_plate("?2, ?2 - 1", f"{_AT} BETWEEN since - {REPEAT_MS} AND
 _AT_SINCE: Final = _of_plate("?2", f"{_AT} = since")
 _NEXT: Final = _of_plate(_LATER, f"{_AT} > until")
 _SPAN: Final = _of_plate("period", f"{_AT} BETWEEN first AND last")
+_REPLACED: Final = (
+    f"FROM journal INDEXED BY journal_was WHERE type = 'corrected' AND {_WAS} = asked"
+)
+"""The corrections that have replaced the plate. They too say that its car is not inside."""
 _SPANS: Final = f"""
 SELECT json_group_array(json_array(asked,
-    min(ifnull((SELECT {_AT} {_PREVIOUS} {_NEWEST_FIRST} LIMIT 1), since), ifnull((SELECT min(at)
+    min(coalesce((SELECT {_AT} {_PREVIOUS} {_NEWEST_FIRST} LIMIT 1), (SELECT max({_AT}) {_REPLACED}
+        AND {_AT} BETWEEN (?2 - {PERIODS_REACHED}) * {PERIOD_MS} AND since - 1), since),
+        ifnull((SELECT min(at)
         FROM (SELECT {_AT} AS at {_RECENT} {_NEWEST_FIRST} LIMIT {REPEAT_LINES})), since)),
     ifnull((SELECT max(at)
         FROM (SELECT {_AT} AS at, seq {_NEXT} ORDER BY {_PERIOD}, {_AT} LIMIT {REPEAT_LINES})
         WHERE ?3 IS NULL OR seq <= ?3 AND seq NOT IN unjudged), until),
-    (SELECT count(*) + total(type = 'removed' OR instr(detail, '"{VERDICT}"')) < 2 {_AT_SINCE})))
+    (SELECT count(*) + total(type = 'removed' OR instr(detail, '"{VERDICT}"')) < 2 {_AT_SINCE})
+        AND NOT EXISTS (SELECT 1 {_REPLACED} AND {_AT} = since)))
 FROM (SELECT json_extract(value, '$[0]') AS asked, json_extract(value, '$[1]') AS since,
     json_extract(value, '$[2]') AS until FROM json_each(?1) LIMIT -1 OFFSET 0)"""
 """For each [plate, since, until] of one period: the times of the first line that those lines depend
@@ -144,8 +151,8 @@ seq IN (WITH span AS (SELECT json_extract(value, '$[0]') AS asked,
         json_extract(value, '$[1]') AS first, json_extract(value, '$[2]') AS last,
         json_extract(value, '$[3]') AS period FROM json_each(?) LIMIT -1 OFFSET 0)
     SELECT seq {_SPAN.replace("FROM", "FROM span CROSS JOIN", 1)}
-    UNION ALL SELECT seq FROM span CROSS JOIN journal INDEXED BY journal_was
-    WHERE type = 'corrected' AND {_WAS} = asked AND {_AT} BETWEEN first AND last)"""
+    UNION ALL SELECT seq {_REPLACED.replace("FROM", "FROM span CROSS JOIN", 1)}
+    AND {_AT} BETWEEN first AND last)"""
 
 _ORIGINS_OF_RANGES: Final = """
 SELECT json_group_array(json_extract(value, '$[0]')) FROM json_each(?) WHERE EXISTS (

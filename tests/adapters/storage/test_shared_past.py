@@ -363,6 +363,16 @@ def corrected(at_ms: int, plate: str, was: str, origin: int = 1) -> Occurrence:
     return line(at_ms, "corrected", plate, origin, was=was, after_ms=at_ms)._replace(request=None)
 
 
+@pytest.mark.parametrize("exit_ms", [0, 1, 5 * DAY_MS])
+def test_an_exit_follows_a_correction_whose_entry_has_no_line(exit_ms: int) -> None:
+    """Seed 795801. A wrong clock can also put the line of the entry at a later time."""
+    lines = corrected(9, "B", "A"), line(exit_ms, "exited", "A", 2)
+    for first, second in permutations(lines):
+        history = history_of(first)
+        all_counts(history)
+        assert all_counts(write(history, second)).lot == []
+
+
 def test_a_correction_counts_although_it_is_replayed_before_the_oldest_line() -> None:
     """Its entry has expired. The verdicts must not depend on which other old lines a node has."""
     late_ms, changes = 2_000 * QUARTER_MS, []
