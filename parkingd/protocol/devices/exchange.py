@@ -49,71 +49,84 @@ class ReportExchange:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._held: dict[tuple[str, int], Held] = {}
-        """By node and slot."""
+        self._slots: dict[tuple[str, int], dict[int, Held]] = {}
+        """By node and slot, then by incarnation: see `_prune`."""
         self._erasure_stamp: object = None
         self._erasures = 0
 
     def held(self) -> list[Held]:
         """The reports that are not obsolete, without the texts that a `forget` has cleared."""
         self._erase()
-        return [it for it in self._held.values() if not self._is_obsolete(it.report)]
+        best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
+        return [it for it in best if not self._is_obsolete(it.report)]
 
     def own(self, slot: int) -> DeviceState:
         """The state in one of this node's reports."""
         self._erase()
-        return self._held[self._shared.settings.name, slot].report.state
+        return self._slots[self._shared.settings.name, slot][self._shared.incarnation].report.state
 
     def put(self, slot: int, state: DeviceState, now: Now) -> None:
         """Replace one of this node's reports."""
         shared, name = self._shared, self._shared.settings.name
         version, heard_ms = 1, now.mono_ms
-        if (old := self._held.get((name, slot))) is not None:
+        if (old := self._slots.get((name, slot), {}).get(shared.incarnation)) is not None:
             version += old.report.version
             heard_ms = old.heard_ms if old.report.state.heard_ms == state.heard_ms else heard_ms
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
-        self._held[name, slot] = Held(report, heard_ms)
+        self._slots[name, slot] = {shared.incarnation: Held(report, heard_ms)}
 
     def replica_renewed(self, now: Now) -> None:
         """Send this node's reports again under its new replica id."""
-        for node, slot in list(self._held):
+        for node, slot in list(self._slots):
             if node == self._shared.settings.name:
                 self.put(slot, self.own(slot), now)
 
     def on_new_process(self, member: Member, before: Member) -> None:
         """The new process of a member has no reports. After a rollback of its disk it may repeat an
         incarnation, and then also the versions of its reports."""
-        for key, held in list(self._held.items()):
-            held.acknowledged.discard(member.name)
-            if held.report.node == member.name and member.incarnation == before.incarnation:
-                del self._held[key]
+        for (node, _), slot in self._slots.items():
+            for held in slot.values():
+                held.acknowledged.discard(member.name)
+            if node == member.name and member.incarnation == before.incarnation:
+                slot.clear()
 
     def receive(self, member: Member, message: DeviceReport | DeviceAck, now: Now) -> None:
         """Keep and acknowledge a report, or note an acknowledgement."""
         self._erase()
         key = (message.node, message.slot)
-        old = self._held.get(key)
-        version = (message.incarnation, message.version)
-        old_version = (0, 0) if old is None else (old.report.incarnation, old.report.version)
+        old = self._slots.get(key, {}).get(message.incarnation)
         if isinstance(message, DeviceAck):
-            if old is not None and version == old_version:
+            if old is not None and message.version == old.report.version:
                 old.acknowledged.add(member.name)
             return
         if message.erasures == self._erasures:
-            self._shared.outbox.send(member.link, DeviceAck(*key, *version))
+            self._shared.outbox.send(
+                member.link, DeviceAck(*key, message.incarnation, message.version)
+            )
         else:
             message = _without_texts(message)
         if message.node == self._shared.settings.name:
             return
-        if old is not None and version == old_version and message.replica == old.report.replica:
+        new = Held(message, now.mono_ms - message.quiet_ms)
+        if old and (message.version, message.replica) == (old.report.version, old.report.replica):
             if message.state.message:  # An earlier copy may have lost its texts.
                 old.report = message
-        elif old is None or self._rank(message) > self._rank(old.report):
-            self._held[key] = Held(message, now.mono_ms - message.quiet_ms)
+        elif old is None or self._rank(new) > self._rank(old):
+            self._slots.setdefault(key, {})[message.incarnation] = new
+            self._prune(*key)
+
+    def _prune(self, node: str, number: int) -> None:
+        """Keep the report of the member's known process, and the best other one. While the member
+        is silent, a relayed report may be of a later process, or of an earlier one with a fast
+        clock. The member does not repeat a report that this node has acknowledged."""
+        slot, member = self._slots[node, number], self._shared.members.get(node)
+        others = [held for key, held in slot.items() if member is None or key != member.incarnation]
+        for held in sorted(others, key=self._rank)[:-1]:
+            del slot[held.report.incarnation]
 
     def tick(self, now: Now) -> None:
         """Send the members what they lack."""
-        if not self._held:
+        if not self._slots:
             return
         shared, every = self._shared, self.held()
         peers = shared.peers_in_lot()
@@ -144,8 +157,9 @@ class ReportExchange:
             return False
         return now is None or now.mono_ms - since_ms >= GRACE_MS
 
-    def _rank(self, report: DeviceReport) -> tuple[bool, int, int]:
+    def _rank(self, held: Held) -> tuple[bool, int, int]:
         """A machine that has lost its disk may come back with a lower incarnation."""
+        report = held.report
         return not self._is_obsolete(report), report.incarnation, report.version
 
     def _is_obsolete(self, report: DeviceReport) -> bool:
@@ -170,7 +184,7 @@ class ReportExchange:
         erasures = sum(it.origin + it.seq for it in events if it is not None) % NONCE_MAX
         if erasures != self._erasures:
             self._erasures = erasures
-            for held in self._held.values():
+            for held in (it for slot in self._slots.values() for it in slot.values()):
                 held.report = _without_texts(held.report)
 
 

@@ -124,6 +124,27 @@ def test_a_relayed_report_does_not_outrank_a_new_process_with_the_same_incarnati
     assert cameras(b) == cameras(a) != ()
 
 
+@pytest.mark.parametrize("processes", [1, 3])
+def test_a_relayed_report_of_an_earlier_process_does_not_displace_an_acknowledged_one(
+    processes: int,
+) -> None:
+    """Seed 796232. A fast clock has given the earlier processes greater incarnations."""
+    a, b, c = with_camera("a", "b", "c")
+    stage = a.stage
+    post_car(a)
+    stage.pass_ms(SPREAD_MS)
+    report = a.has_sent(DeviceReport)[-1]
+    stage.partition_one_way(a, b, c)
+    stage.pass_ms(5_000)
+    for more in range(1, processes + 1):
+        earlier = report._replace(replica=99, incarnation=report.incarnation + more)
+        b.receive(c.sender(c.address), earlier)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert [it.plate for it in cameras(b)] == ["KAPI314"]
+    assert cameras(a) == cameras(b) == cameras(c)
+
+
 def test_the_reports_of_a_node_outlast_its_replica_id() -> None:
     a, b = with_camera("a", "b")
     post_car(a)
