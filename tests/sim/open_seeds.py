@@ -22,12 +22,18 @@ class OpenSeed(NamedTuple):
 
 
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    # The node gets the settings of the relay after the last moment for a pulse.
+    # In these two, the node gets the settings of the relay after the last moment for a pulse.
     OpenSeed(
         769422,
         ("batches", "lists", "permits"),
         "5e8dcbd3",
         "P12: n0 sends no pulse for f4d928a7866980922f257a4d63920312",
+    ),
+    OpenSeed(
+        796381,
+        ("stragglers",),
+        "941bfac1",
+        "P12: n2 sends no pulse for da181e96a3bc2caf3192fb520b573a67",
     ),
     # In these two, the checker judges the recovered copy of an old admission as a new decision.
     # The second seed now draws another history, but its cause remains.
