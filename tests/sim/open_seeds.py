@@ -56,8 +56,9 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         "78893a67",
         "P2: n2xx lacks 0b9a.21, acknowledged by n2 at 108.267",
     ),
-    # A machine stamps an exit 53 s early and loses power before its clock is corrected. That is a
-    # limit of P3, but `boot_clocks` recognises only errors of more than a minute.
+    # In these two, a machine stamps an event 53 s or 5 s early, and loses power before its clock is
+    # corrected. That is a limit of P3, but `boot_clocks` recognises only errors above a minute.
+    OpenSeed(796731, ("stragglers",), "598b8269", "P3: n0 does not show CAR65, which is inside"),
     OpenSeed(795937, ("listings",), "794d480d", "P3: n0 shows CAR7, which has left"),
     # The rival claim arrives after the release, in the same turn. The checker takes it for known.
     OpenSeed(796204, (), "794d480d", "P5: n1 moves gate 3 33 ms after it had moved"),
