@@ -27,7 +27,11 @@ from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK, META_KEPT_SPACES
+from parkingd.protocol.replica.saved_values import (
+    META_ADDRESS_BOOK,
+    META_AWAITS_SHARE,
+    META_KEPT_SPACES,
+)
 from parkingd.protocol.wire.messages import Shares
 
 LEVEL_OF_SHARE_REPORTS: Final = 3
@@ -56,6 +60,8 @@ class FairShares:
         self._sizes = ShareSizes(shared, unconfirmed)
         self._own_goodbye = own_goodbye
         self._reserved = _unpack(shared.replica.saved_values[META_KEPT_SPACES])
+        self._is_new = not shared.has_lot
+        """This process started without a lot, and has completed no exchange yet."""
         self._shares: dict[str, int] = {}
         """Reachable member -> the share to reserve if it fell silent now."""
         self._divisions: dict[str, Division] = {}
@@ -252,7 +258,7 @@ class FairShares:
                     self._reserve(name, share)
         self._synced = seen
 
-    # --- after this node's goodbye ---------------------------------------------------------
+    # --- while this node has no share ------------------------------------------------------
 
     def _await_share(self) -> None:
         """Leave all free spaces to the members that may have received this node's share. If all
@@ -260,14 +266,19 @@ class FairShares:
         exchanged with all of them, or with one that has a share (`on_report`)."""
         shared = self._shared
         goodbyes = shared.goodbyes()
-        awaited = self._recorded() - goodbyes.keys()
+        met = {m.name for m in shared.peers_in_lot() if m.synced_ms is not None}
+        awaited = self._recorded() - goodbyes.keys() - met
         if goodbyes and not awaited:
-            awaited = {max(goodbyes, key=goodbyes.__getitem__)} - {shared.settings.name}
-        awaited -= {m.name for m in shared.peers_in_lot() if m.synced_ms is not None}
+            awaited = {max(goodbyes, key=goodbyes.__getitem__)} - {shared.settings.name} - met
         if self.is_on:
             share = divided(shared.replica.state.free, max(1, len(awaited)))
             self._replace(dict.fromkeys(sorted(awaited), share))
-        self._own_goodbye.is_in_force = bool(awaited)
+        if shared.has_lot and not awaited:
+            self._end_wait()
+
+    def _end_wait(self) -> None:
+        self._own_goodbye.is_in_force = False
+        self._shared.replica.saved_values[META_AWAITS_SHARE] = b""
 
     # --- reports -------------------------------------------------------------------------
 
@@ -291,7 +302,11 @@ class FairShares:
     def on_report(self, name: str, shares: Shares | None, *, is_synced: bool) -> None:
         """Align the reservations with those of a member, so that both leave a silent member the
         same spaces. ``is_synced``: this node has all events of that member."""
+        was_new, self._is_new = self._is_new, self._is_new and not is_synced
         if shares is not None and not shares.has_share:
+            if was_new:  # That member has no share to divide.
+                self._own_goodbye.is_in_force = True
+                self._shared.replica.saved_values[META_AWAITS_SHARE] = b"1"
             self._pass_on(name)
             return
         theirs = {} if shares is None else dict(shares.spaces)
@@ -303,7 +318,7 @@ class FairShares:
                 aligned |= {each: theirs[each] for each in current}
             self._replace(aligned)
         elif is_synced:
-            self._own_goodbye.is_in_force = False
+            self._end_wait()
             self._replace(theirs)
 
     def _pass_on(self, name: str) -> None:

@@ -312,7 +312,7 @@ class WarningKind(Enum):
         "Give all nodes of one car park the same `--etcd` and `--cluster`.",
         "That node stops, or joins this lot.")
     AWAITING_SHARE = (_CRITICAL,
-        "this node admits no car: when it was stopped, it left its share of the spaces to {names}. "
+        "this node admits no car: its share of the spaces is with {names}. "
         "Start one of them, or run `parkingd-ctl members forget NAME` for each",
         "Start one of those nodes, or check the network. Forget them only if they admit no cars. "
         "`parkingd-ctl set apart admit` also ends the wait.",

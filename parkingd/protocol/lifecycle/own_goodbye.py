@@ -11,6 +11,7 @@ from collections.abc import Callable
 from parkingd.core.lot.goodbyes import LEVEL_OF_GOODBYES, goodbye_setting
 from parkingd.core.time.ids import Now
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_AWAITS_SHARE
 
 
 class OwnGoodbye:
@@ -20,8 +21,10 @@ class OwnGoodbye:
         """``may_mint`` must be false while the node is leaving."""
         self._shared = shared
         self._may_mint = may_mint
-        self.is_in_force = shared.settings.name in shared.goodbyes()
-        """This process started after a goodbye, and has no share yet. `FairShares` clears it."""
+        is_waiting = bool(shared.replica.saved_values[META_AWAITS_SHARE])
+        self.is_in_force = is_waiting or shared.settings.name in shared.goodbyes()
+        """This process has no share yet: it started after a goodbye, or it joined a member that has
+        none. `FairShares` clears it."""
 
     def record(self, now: Now) -> None:
         """Record the goodbye, if some member stays. The last node to leave keeps its share."""

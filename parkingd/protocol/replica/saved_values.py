@@ -35,6 +35,8 @@ META_ADDRESS_BOOK = "address_book"
 """The last known address of each member: see `membership.address_book`."""
 META_KEPT_SPACES = "kept_spaces"
 """The spaces reserved for unreachable members: see `admission.fair_shares`."""
+META_AWAITS_SHARE = "awaits_share"
+"""Not empty while a new node has met only members without a share: see `admission.fair_shares`."""
 META_AGREED = "agreed"
 """The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
 META_LATE_EXITS = "late_exits"
@@ -65,6 +67,7 @@ BATCH_STARTING_KEYS = (
     META_ADDRESS_BOOK,
     META_INCOMPLETE,
     META_KEPT_SPACES,
+    META_AWAITS_SHARE,
     META_LATE_EXITS,
 )
 OPAQUE_KEYS = (

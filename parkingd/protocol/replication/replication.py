@@ -337,6 +337,7 @@ class Replication:
         theirs = from_wire(reply.context)
         self._note_context(sender, theirs, reply.durable)
         self._note_held(sender, theirs, reply.root)
+        self._listener.on_shares(member.name, reply.shares, is_synced=False)
         if self.is_paused:
             return
         replica = shared.replica

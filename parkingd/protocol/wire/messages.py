@@ -285,7 +285,7 @@ class Shares(NamedTuple):
     """The sender's division of the free spaces under the rule ``share``."""
 
     has_share: bool
-    """False: the sender gave its share up with a goodbye, and has no new one yet."""
+    """False: the sender has none since its goodbye, or it has joined a member that has none."""
     spaces: tuple[tuple[str, int], ...] = ()
     """(member, spaces): what the sender reserves for each third member, or would reserve if that
     member fell silent."""

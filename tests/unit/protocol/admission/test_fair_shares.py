@@ -184,6 +184,34 @@ def test_two_members_that_said_goodbye_cannot_give_each_other_a_share() -> None:
     assert arrive(stage, a, b, cars=3) == 0
 
 
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("is_simultaneous", [False, True])
+def test_a_new_node_and_a_member_without_a_share_cannot_give_each_other_one(
+    *, is_simultaneous: bool, is_restarted: bool
+) -> None:
+    """Seed 797743."""
+    stage = Stage()
+    boxes = sharing(stage, "a", "b")
+    for group in [boxes] if is_simultaneous else [[box] for box in boxes]:
+        leave(stage, *group)
+    restart_apart(stage, *([box] for box in boxes))
+    holder, waiting = sorted(boxes, key=lambda box: len(reserved(box)))
+    assert arrive(stage, holder, cars=20) == 20
+    holder.kill()
+    stage.heal()
+    new = stage.box("c", 3).start(knows=[waiting.name])
+    stage.pass_ms(8_000)
+    assert warns(new, WarningKind.AWAITING_SHARE, names=holder.name)
+    if is_restarted:
+        new.kill()
+        new.start()
+        stage.pass_ms(8_000)
+    assert arrive(stage, waiting, new, cars=3) == 0
+    holder.start()
+    stage.pass_ms(10_000)
+    assert arrive(stage, waiting, new, cars=8) == SPACES - 20
+
+
 def test_a_member_that_says_goodbye_on_one_side_and_returns_on_the_other_adds_no_spaces() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
