@@ -155,7 +155,8 @@ class FairShares:
 
     def _update(self, member: Member, now: Now, *, has_departed: bool) -> None:
         name = member.name
-        if member.replica in self._shared.replica.state.metadata.released:
+        is_released = member.replica in self._shared.replica.state.metadata.released
+        if is_released and name not in self._recorded():  # Otherwise it has a new replica id.
             self._release(name)
         elif self._shared.is_linked(member) or self._is_relayed_to(member):
             if name in self._reserved and self._has_synced(name, [member], now):

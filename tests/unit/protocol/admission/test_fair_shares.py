@@ -234,6 +234,21 @@ def test_the_share_of_a_goodbye_is_not_taken_by_both_ends_of_a_broken_link() -> 
     assert 20 <= arrive(stage, b, c, cars=25) <= SPACES + 2
 
 
+def test_a_silent_member_keeps_its_share_when_it_takes_a_new_replica_id() -> None:
+    """Seed 801225. The new id reaches b only through a."""
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    c.kill()
+    stage.pass_ms(3_000)
+    stage.partitions.add(frozenset("bc"))
+    stage.partition_one_way(a, c)
+    before = c.replica
+    c.start()
+    wait_until(stage, lambda: before in b.node.state.metadata.released)
+    stage.pass_ms(1_000)
+    assert reserved(b) == {"c": 10}
+
+
 def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
