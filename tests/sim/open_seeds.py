@@ -62,4 +62,6 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
     OpenSeed(795937, ("listings",), "794d480d", "P3: n0 shows CAR7, which has left"),
     # The rival claim arrives after the release, in the same turn. The checker takes it for known.
     OpenSeed(796204, (), "794d480d", "P5: n1 moves gate 3 33 ms after it had moved"),
+    # The gate is moving between two other nodes, and its release is still in transit.
+    OpenSeed(801105, ("goodbyes",), "536dac84", "P5: n2 leaves gate 4 without an owner"),
 )
