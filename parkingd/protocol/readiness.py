@@ -40,7 +40,7 @@ class Readiness:
         elif now.mono_ms - self._waiting_ms >= FIRST_EXCHANGE_TIMEOUT_MS:
             self._is_exchange_overdue = True
             self._is_needed |= bool(parts.gates.served()) or all(
-                member.gates is None for member in shared.peers_in_lot()
+                member.gates is None or member.leaving for member in shared.peers_in_lot()
             )
 
     def is_synced(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, SetGates, Track
+from parkingd.protocol.api.commands import AskToEnter, Leave, SetGates, Track
 from parkingd.protocol.api.outcomes import Decision, Entry
 from parkingd.protocol.facts import StorageFailed
 from parkingd.protocol.lifecycle.own_id import SUPERSEDED
@@ -100,6 +100,21 @@ def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve(
     a.start(knows=["b"])
     stage.pass_ms(20_000)
     assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
+
+
+def test_a_node_without_an_exchange_takes_the_gates_of_a_leaving_member_if_no_other_can() -> None:
+    """Seed 797757."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=2)
+    stage.holds = (PullReply,)
+    a.start(knows=["b", "c"])
+    stage.pass_ms(20_000)
+    c.pause()
+    stage.pass_ms(1_200)
+    served = b.node._gates.served()
+    b.submit(Leave(), 10_000)
+    stage.pass_ms(250)
+    assert a.node._gates.served() == served != []
 
 
 def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_gates() -> None:
