@@ -64,4 +64,12 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
     OpenSeed(796204, (), "794d480d", "P5: n1 moves gate 3 33 ms after it had moved"),
     # The gate is moving between two other nodes, and its release is still in transit.
     OpenSeed(801105, ("goodbyes",), "536dac84", "P5: n2 leaves gate 4 without an owner"),
+    # A rollback 29 s after the healing makes n3 a flapping member, which gets its gates 1 s before
+    # the deadline. Why its name also cannot be forgotten is not known.
+    OpenSeed(
+        798309,
+        ("cameras",),
+        "b20090a0",
+        "P1: 60 s after healing: the gates are distributed unfairly",
+    ),
 )
