@@ -263,8 +263,8 @@ class FairShares:
 
     def _await_share(self) -> None:
         """Leave all free spaces to the members that may have received this node's share. If all
-        members said goodbye, that is the one that said it last. The wait ends when this node has
-        exchanged with all of them, or with one that has a share (`on_report`)."""
+        members said goodbye or have no share, that is the one that said it last. The wait ends when
+        this node has exchanged with all of them, or with one that has a share (`on_report`)."""
         shared = self._shared
         goodbyes = shared.goodbyes()
         met = {m.name for m in shared.peers_in_lot() if m.synced_ms is not None}
