@@ -159,7 +159,7 @@ class Node:
         self._own_id, self._decommissioning = parts.own_id, parts.decommissioning
         self._exit_marks, self._restamping = parts.exit_marks, parts.restamping
         self._own_level, self._own_goodbye = parts.own_level, parts.own_goodbye
-        self._recounting, self._derived_registers = parts.recounting, parts.derived_registers
+        self._derived_registers = parts.derived_registers
         self._pausing, self._leaving, self._heartbeat_sender = (
             parts.pausing,
             parts.leaving,
@@ -737,8 +737,6 @@ class Node:
         self._entering.should_retry |= self._gates.has_changed
         self._gates.has_changed = False
         self._entering.query_owners(now)
-        if self._recounting.has_cases:
-            self._recounting.tick(now)
 
     def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:

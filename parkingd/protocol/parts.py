@@ -44,7 +44,6 @@ from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.passage_recording import PassageRecording
 from parkingd.protocol.requests.changes.recording import Recording
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
 from parkingd.protocol.requests.delegation import Delegation
@@ -102,7 +101,6 @@ class Parts:
     intake: Intake
     delegation: Delegation
     derived_registers: DerivedRegisters
-    recounting: Recounting
     rereads: Rereads
     waiting_cars: WaitingCars
     recording: Recording

@@ -36,6 +36,8 @@ class NodeSettings:
     admission: str = "local"
     thresholds: Thresholds = DEFAULT_THRESHOLDS
     """The limits of *almost full* and *full*, in percent of the spaces."""
+    has_cameras: bool = False
+    """The node's own file has cameras."""
     ephemeral: bool = False
     """The data of this node does not outlive it. Other nodes stop waiting for it after a while."""
     is_invited: bool = False

@@ -52,7 +52,6 @@ from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.passage_recording import PassageRecording
 from parkingd.protocol.requests.changes.recording import Recording
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
 from parkingd.protocol.requests.delegation import Delegation
@@ -142,22 +141,14 @@ def _wire_recording(parts: Parts, readiness: Readiness) -> None:
     parts.derived_registers = DerivedRegisters(
         shared, parts.consensus, readiness.may_mint_unprompted
     )
-    parts.recounting = Recounting(
-        shared,
-        parts.consensus,
-        readiness.may_mint_unprompted,
-        readiness.may_lack_events,
-    )
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )
-    parts.waiting_cars = WaitingCars(shared, parts.rereads, parts.recounting)
+    parts.waiting_cars = WaitingCars(shared, parts.rereads)
     parts.late_readings = LateReadings(
         shared, readiness.may_mint_unprompted, readiness.may_lack_events
     )
-    parts.recording = Recording(
-        shared, parts.rereads, parts.waiting_cars, parts.recounting, parts.late_readings
-    )
+    parts.recording = Recording(shared, parts.rereads, parts.waiting_cars, parts.late_readings)
     parts.passages = PassageRecording(shared, parts.recording, parts.waiting_cars)
     parts.disputed_passages = DisputedPassages(shared, readiness.may_mint_unprompted)
     parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
@@ -178,7 +169,6 @@ def _wire_admission(parts: Parts, readiness: Readiness) -> None:
         modes,
         readiness.may_mint,
         parts.consensus,
-        parts.recounting,
         arrivals,
         parts.lanes.requests,
     )
@@ -246,6 +236,7 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         roots=parts.roots,
         snapshots=parts.snapshots,
         may_mint=readiness.may_mint,
+        has_cameras=parts.device_overview.has_cameras,
         may_know_requests=readiness.may_know_requests,
         may_lack_events=readiness.may_lack_events,
     )

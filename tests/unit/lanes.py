@@ -26,7 +26,6 @@ from parkingd.protocol.node_context import NodeContext, to_wire
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.requests.changes.lot_settings import LotSettings
 from parkingd.protocol.requests.changes.recording import Recording
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
 from parkingd.protocol.settings import NodeSettings
@@ -62,11 +61,9 @@ class Lane:
             may_lack_events=lambda: False,
             may_miss_cars=lambda: False,
         )
-        # Recounting is never ticked here, so it needs no quorum.
-        recounting = Recounting(self.shared, None, lambda _: True, lambda: False)
-        waiting_cars = WaitingCars(self.shared, rereads, recounting)
+        waiting_cars = WaitingCars(self.shared, rereads)
         late_readings = LateReadings(self.shared, lambda _: True, lambda: False)
-        self._recording = Recording(self.shared, rereads, waiting_cars, recounting, late_readings)
+        self._recording = Recording(self.shared, rereads, waiting_cars, late_readings)
         self._settings = LotSettings(self.shared, lambda: False, lambda _: False)
 
     @property

@@ -105,6 +105,11 @@ class Devices:
     signs: Mapping[str, Display | Relay] = field(default_factory=dict)
     """A relay drives a FULL lamp."""
 
+    @property
+    def has_cameras(self) -> bool:
+        """Whether any camera is replicated. A node may have more in its own file."""
+        return bool(self.cameras)
+
     def barrier(self, gate: int) -> Relay | None:
         """The barrier of this gate, if it has one."""
         lane = self.gates.get(gate)

@@ -22,7 +22,7 @@ from parkingd.core.lot.registers import clamped
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
-LEVEL: Final = 3
+LEVEL: Final = 4
 """The level of this version. A feature compares with its own constant, never with this one."""
 FIRST_LEVEL: Final = 1
 """The level of version 0.1.0."""
@@ -36,6 +36,8 @@ LEVEL_OF_PAST: Final = 3
 """Nodes of a lower level neither copy journal lines nor send them."""
 LEVEL_OF_ACCESS: Final = 3
 """Nodes of a lower level ignore replicated tokens and accounts, and their removal."""
+LEVEL_OF_EXPIRY: Final = 4
+"""Nodes of a lower level count a stay for ever, and take the policy `forgiving` for `soft`."""
 LEVEL_MAX: Final = 1_000_000
 
 RECORDED_WITHIN_MS: Final = 5_000

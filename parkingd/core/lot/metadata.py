@@ -50,7 +50,6 @@ from parkingd.core.lot.registers import (
     REREAD,
     RULES,
     SPACES_MAX,
-    STRICT,
     THRESHOLD_KEYS,
     Band,
     Thresholds,
@@ -150,9 +149,8 @@ class LotMetadata:
         """The admission rule for a node that is partitioned from other members."""
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         """Within this time, another reading of a car at the same gate is a duplicate."""
-        self.is_strict = False
-        """Hard anti-passback: a car that is listed as inside is denied, even if its exit may have
-        been misread."""
+        self.policy = str(self.rule(POLICY))
+        """The kind of anti-passback."""
         self.thresholds = DEFAULT_THRESHOLDS
         self.bands: tuple[Band, Band] = DEFAULT_THRESHOLDS.bands(0)
         """The bands of almost full and of full."""
@@ -268,7 +266,7 @@ class LotMetadata:
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
-        self.is_strict = self.rule(POLICY) == STRICT
+        self.policy = str(self.rule(POLICY))
         self.is_likely = self.rule(COUNT) == LIKELY
         counted, remaining = (HandCount.of(registers.get(key)) for key in HAND_COUNT_KEYS)
         self.hand_count = counted.updated_by(remaining)

@@ -100,6 +100,7 @@ SHARE: Final = "share"
 REREAD: Final = "reread"
 POLICY: Final = "policy"
 STRICT: Final = "strict"
+FORGIVING: Final = "forgiving"
 COUNT: Final = "count"
 LIKELY: Final = "likely"
 ADMIT: Final = "admit"
@@ -118,9 +119,10 @@ RULES: Final = {rule.key: rule for rule in (
     # a car that turns round at once, and was not read when it left, is not seen to come back.
     Rule(REREAD, "reread-seconds", "how long a reread counts as the same car", range(3_600 + 1),
          default=10, about_value="Seconds; 0: off"),
-    Rule(POLICY, "policy", "how misread plates are handled",
-         {"soft": "a car that is recorded as inside is admitted if a similar plate has left",
-          STRICT: "it is denied"},
+    Rule(POLICY, "policy", "what happens when a car that is recorded as inside arrives again",
+         {"soft": "it is admitted if a similar plate has left",
+          STRICT: "it is denied",
+          FORGIVING: "it is admitted, unless it came in at another gate in the last 5 minutes"},
          default="soft", about_value="The policy"),
     Rule(COUNT, "count", "how the cars inside are counted",
          {"listed": "all cars that are recorded as inside",
@@ -139,6 +141,9 @@ RULES: Final = {rule.key: rule for rule in (
     Rule(TITLE, "title", "the name of the car park in the office", None,
          default="", about_value="The name; empty: that of the cluster"),
 )}  # fmt: skip
+
+CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
+"""What a lot sets when it gets its first camera, because cameras misread and miss cars."""
 
 LEVEL_3_RULES: Final = "+level3"
 """Follows the mode in the register ``admission`` once the lot has used a rule of admission that
@@ -250,14 +255,8 @@ def decommissioned_id(key: str) -> ReplicaId | None:
     return replica_of_base32(key[1:]) if key[:1] == _DECOMMISSION else None
 
 
-def recount_key(replica: ReplicaId) -> str:
-    """The register with this replica's correction of the car count: see `unrecognised`. No other
-    replica writes it."""
-    return _RECOUNT + replica_base32(replica)
-
-
 def is_recount_key(key: str) -> bool:
-    """Whether this register holds a replica's correction of the car count."""
+    """Whether this register holds a correction of the count by version 0.2.0 or 0.3.0."""
     return key[:1] == _RECOUNT and replica_of_base32(key[1:]) is not None
 
 

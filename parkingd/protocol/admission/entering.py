@@ -31,12 +31,12 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.arrivals import Arrivals
 from parkingd.protocol.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
 from parkingd.protocol.admission.incoming_asks import LATE_MS, IncomingAsks
-from parkingd.protocol.admission.misread_exits import settle_exit
 from parkingd.protocol.admission.modes import AdmissionMode, Verdict
+from parkingd.protocol.admission.passback import end_earlier_stay
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import look_up, refusal_of
 from parkingd.protocol.api.commands import AskToEnter
-from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT, WARNING_UNKNOWN_MODE, Denial
+from parkingd.protocol.api.denials import WARNING_UNKNOWN_MODE, Denial
 from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
 from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
 from parkingd.protocol.car_events.entries import mint_entry
@@ -55,7 +55,6 @@ from parkingd.protocol.late_requests import IsLate
 from parkingd.protocol.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.settings import ADMISSION_MODES
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
 
@@ -92,7 +91,6 @@ class Entering:
         modes: Mapping[str, AdmissionMode],
         may_mint: Callable[[Now], bool],
         consensus: Consensus,
-        recounting: Recounting,
         arrivals: Arrivals,
         lanes: LaneRequests,
     ) -> None:
@@ -103,7 +101,6 @@ class Entering:
         self._modes = modes
         self._may_mint = may_mint
         self._consensus = consensus
-        self._recounting = recounting
         self._arrivals = arrivals
         self._lanes = lanes
         self.waiting: dict[PendingEnter, None] = {}
@@ -355,7 +352,8 @@ class Entering:
     def _judge(self, car: PendingEnter, mode: AdmissionMode, now: Now) -> bool:
         """The part of `_decide` for a car that is known to be new, or the one that waits."""
         state, arrivals = self._shared.replica.state, self._arrivals
-        refusal = arrivals.refusal(car, now) or refusal_of(state, car)
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        refusal = arrivals.refusal(car, now) or refusal_of(state, car, now_ms)
         warnings: tuple[str, ...] = ()
         if car.waiting is not None:
             warnings = arrivals.record_again(car, now, is_denied=refusal is not None)
@@ -370,12 +368,10 @@ class Entering:
             return self._deny(car, verdict, now, mode.hint(verdict))
         if verdict is Verdict.WAIT:
             return self._expire(car, Denial.NOT_READY, now)
-        left_with = settle_exit(self._shared, car.key, car.entry_id, now)
-        if left_with is not None:
-            self._recounting.note_settled(left_with, now)
+        earlier = end_earlier_stay(self._shared, car, now)
         mode.admitted(self._record(car, now))
         warnings = self._list_warnings(car, now, is_new=True) + arrivals.admitted(car, now)
-        warnings += (WARNING_MISREAD_EXIT,) if left_with is not None else ()
+        warnings += earlier
         self._admit(car, state.metadata.claim(car.gate), warnings)
         return True
 

@@ -23,6 +23,7 @@ from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.modes import Verdict
+from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import AwaitedAck, PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
@@ -69,7 +70,7 @@ class LocalAdmission:
             return Verdict.ADMIT
         others = self._owners_in_time(car, now)  # First, because it may reserve shares.
         groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
-        free = groups.room(car.group) - self.fair_shares.total
+        free = groups.room(car.group) + freed_spaces(state, car.key) - self.fair_shares.total
         if free <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL

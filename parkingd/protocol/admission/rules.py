@@ -15,7 +15,7 @@ from parkingd.core.events.records import DETAILS, PLATE, REASON, Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import is_unreadable, may_be_same_car
 from parkingd.core.state.lot_state import LotState
-from parkingd.protocol.admission.misread_exits import already_inside_hint, is_inside
+from parkingd.protocol.admission.passback import already_inside_hint, is_inside, is_passback
 from parkingd.protocol.admission.pending import PendingEnter, Refusal
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.other_plates import permit_in_use
@@ -41,14 +41,14 @@ def look_up(
     return listed, None
 
 
-def refusal_of(state: LotState, car: PendingEnter) -> Refusal | None:
+def refusal_of(state: LotState, car: PendingEnter, now_ms: int) -> Refusal | None:
     """The first rule that denies the car: closed gate, denied plate, anti-passback, visitor."""
     mode = state.metadata.mode(car.gate)
     if mode == CLOSED:
         return Refusal(Denial.GATE_CLOSED)
     if car.listed is not None and is_denied(car.listed) and mode != OPEN:
         return Refusal(Denial.PLATE_DENIED, car.listed[DETAILS][REASON])
-    if car.waiting is None and is_inside(state, car.key):
+    if car.waiting is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
     if car.listed is None and state.metadata.admits_only_known and mode != OPEN:
         why = "could not be read" if is_unreadable(car.key) else "is not on the list"

@@ -10,6 +10,7 @@ from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.modes import Verdict
+from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import is_permit_drafted
 from parkingd.protocol.api.denials import Denial, kept_for_groups
@@ -34,7 +35,7 @@ class StrongAdmission:
         if is_permit_drafted(replica.state, car, replica.drafts or (), now_ms):
             return Verdict.WAIT
         groups = replica.state.group_spaces(now_ms)
-        room = groups.room(car.group)
+        room = groups.room(car.group) + freed_spaces(replica.state, car.key)
         if room <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL

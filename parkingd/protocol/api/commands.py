@@ -25,7 +25,12 @@ from parkingd.core.lot.access import READ as READ
 from parkingd.core.lot.access import ROLES as ROLES
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.hand_count import LEVEL_OF_HAND_COUNTS
-from parkingd.core.lot.levels import LEVEL_OF_ACCESS, LEVEL_OF_DEVICES, LEVEL_OF_LIST_RULES
+from parkingd.core.lot.levels import (
+    LEVEL_OF_ACCESS,
+    LEVEL_OF_DEVICES,
+    LEVEL_OF_EXPIRY,
+    LEVEL_OF_LIST_RULES,
+)
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as access
@@ -968,6 +973,8 @@ LIST_RULES_LEVEL: Final = Level(
 def required_level(command: Write) -> Level | None:
     """The level that the verb needs, or that these arguments of it need."""
     match command:
+        case SetRule(key=registers.POLICY, value=registers.FORGIVING):
+            return Level(LEVEL_OF_EXPIRY, "a member of version 0.3.0 or older would ignore this")
         case SetRule(key=key, value=value):
             rule = registers.RULES[key]
             is_new = rule.decides_admission and value != rule.default

@@ -35,6 +35,15 @@ class Overview:
         self._shared = shared
         self._exchange = exchange
 
+    def has_cameras(self) -> bool:
+        """Whether the lot has a camera, replicated or in the file of a node."""
+        shared, states = self._shared, (it.report.state for it in self._exchange.held())
+        return (
+            shared.settings.has_cameras
+            or shared.replica.state.metadata.devices.has_cameras
+            or any(it.kind == CAMERA and it.is_configured for it in states)
+        )
+
     def cameras(self, name: str | None, now: Now) -> CameraList:
         """The configured cameras by name, then the strangers. ``name``: only this one."""
         rows = (self._row(reports, now) for reports in self._devices(CAMERA))

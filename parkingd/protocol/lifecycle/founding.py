@@ -17,7 +17,7 @@ from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import founder_of, lot_id
-from parkingd.core.lot.registers import THRESHOLD_KEYS
+from parkingd.core.lot.registers import CAMERA_DEFAULTS, THRESHOLD_KEYS
 from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Now
@@ -181,6 +181,10 @@ class Founding:
         found = Found(lot, settings.spaces, settings.gates, settings.admission)
         shared.replica.mint(found, physical)
         self._write_configured(physical)
+        if settings.has_cameras and not shared.is_strong:
+            for key, value in CAMERA_DEFAULTS.items():
+                shared.replica.mint(Setting(key, value, None, CONFIGURED_REASON), physical)
+            shared.outbox.notice(Level.INFO, "camera_defaults_set", **CAMERA_DEFAULTS)
 
     def has_founded(self, lot: bytes) -> None:
         """Record and log that this node has founded the lot."""

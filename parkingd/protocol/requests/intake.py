@@ -106,8 +106,10 @@ class Intake:
         may_mint: Callable[[Now], bool],
         may_know_requests: Callable[[], bool],
         may_lack_events: Callable[[], bool],
+        has_cameras: Callable[[], bool],
     ) -> None:
         self._shared = shared
+        self._has_cameras = has_cameras
         self._access = access
         self._recording = recording
         self._passages = passages
@@ -298,7 +300,7 @@ class Intake:
         if isinstance(command, AccessChange):
             return self._access.changes.perform(command, now)
         if isinstance(command, ApplyDevices):
-            return apply_devices(self._shared, command, now)
+            return apply_devices(self._shared, command, now, has_cameras=self._has_cameras())
         if isinstance(command, SetLot):
             outcome = self._settings.perform(command, now)
         elif isinstance(command, ListChange):

@@ -52,6 +52,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_LEFT_LATER,
     WARNING_UNMATCHED,
 )
+from parkingd.protocol.car_events import hand_counts
 from parkingd.protocol.car_events.entries import (
     mint_exit,
     open_dots,
@@ -67,15 +68,13 @@ from parkingd.protocol.car_events.legs import mint_correction
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.imports import NOT_A_PLATE
-from parkingd.protocol.requests.changes.recounting import Recounting
 
 
 class CarRepairs:
     """Corrects and removes stays."""
 
-    def __init__(self, shared: NodeContext, recounting: Recounting) -> None:
+    def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._recounting = recounting
 
     def perform(self, command: Correct | CorrectToExit | Remove, now: Now) -> Outcome:
         """As `Recording.perform`."""
@@ -170,7 +169,7 @@ class CarRepairs:
         requests = requests_of(stays, known)
         body = Removal(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
-            self._recounting.note_already_left(stays.visible(plate), now)
+            hand_counts.note_already_left(self._shared, stays.visible(plate), now)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
         return Change(dots, (), (), f"{plate} was removed")
 
@@ -202,7 +201,7 @@ class CarRepairs:
         dots = open_dots(known)
         body = Removal(plate, settling, dots, requests_of(stays, known), reason)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
-        self._recounting.note_settled(request, now)
+        hand_counts.note_settled(self._shared, request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 
 

@@ -21,6 +21,8 @@ from parkingd.core.lot.device_tables import (
     text_of,
 )
 from parkingd.core.lot.devices import Devices, Endpoint
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.registers import CAMERA_DEFAULTS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
 from parkingd.core.time.ids import Now
@@ -33,9 +35,10 @@ from parkingd.protocol.wire.layout import shortened
 
 
 def apply_devices(
-    shared: NodeContext, command: ApplyDevices, now: Now
+    shared: NodeContext, command: ApplyDevices, now: Now, *, has_cameras: bool
 ) -> DeviceChangeList | Failure:
-    """Validate and mint. Either all tables are valid, or none is written."""
+    """Validate and mint. Either all tables are valid, or none is written. ``has_cameras``: the
+    lot has a camera already, perhaps in the file of a node."""
     metadata, content = shared.replica.state.metadata, command.content
     old = tables_in(metadata.texts.whole())
     new = old
@@ -49,6 +52,9 @@ def apply_devices(
             return Failure(ErrorCode.USAGE, str(error), error.hint)
     names = (name for name in new | old if old.get(name) != new.get(name))
     changes = tuple(_change(name, old.get(name), new.get(name)) for name in names)
+    warnings = content.warnings
+    if not has_cameras and any(devices_of(*it).has_cameras for it in new.items()):
+        warnings += _set_camera_defaults(shared, now, dry_run=command.dry_run)
     if not command.dry_run:
         for name, sealed in content.passwords.items():
             _write(shared, name, sealed, "", now)
@@ -57,7 +63,22 @@ def apply_devices(
             _write(shared, name, text_of(new[name]) if name in new else "", reason, now)
         if content.tables is not None and not shared.absent_nodes():
             _erase_unused_passwords(shared, now)
-    return DeviceChangeList(changes, command.dry_run, content.warnings)
+    return DeviceChangeList(changes, command.dry_run, warnings)
+
+
+def _set_camera_defaults(shared: NodeContext, now: Now, *, dry_run: bool) -> tuple[str, ...]:
+    """Write the `CAMERA_DEFAULTS` that nobody has set. Returns what the operator is told."""
+    metadata = shared.replica.state.metadata
+    unset = [it for it in CAMERA_DEFAULTS.items() if metadata.setting_event(it[0]) is None]
+    if shared.is_strong or not unset:
+        return ()
+    names = " and ".join(f"`{key} {value}`" for key, value in unset)
+    if shared.common_level() < LEVEL_OF_EXPIRY:
+        return (f"cameras misread and miss cars: set {names} when every member is upgraded",)
+    for key, value in () if dry_run else unset:
+        body = Setting(key, value, None, "the first camera", metadata.rule(key))
+        shared.replica.mint(body, shared.event_time_ms(now))
+    return (f"the first camera sets {names}, so that misread and missed cars do no lasting harm",)
 
 
 def _erase_unused_passwords(shared: NodeContext, now: Now) -> None:

@@ -70,6 +70,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_READ_AGAIN,
     WARNING_UNMATCHED,
 )
+from parkingd.protocol.car_events import hand_counts
 from parkingd.protocol.car_events.entries import (
     backdated_time,
     is_before,
@@ -91,7 +92,6 @@ from parkingd.protocol.clock.repair.slow_times import latest_slow_time, slow_sta
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.car_repairs import CarRepairs
 from parkingd.protocol.requests.changes.imports import Importer
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
 
@@ -117,21 +117,19 @@ class Recording:
         shared: NodeContext,
         rereads: Rereads,
         waiting_cars: WaitingCars,
-        recounting: Recounting,
         late_readings: LateReadings,
     ) -> None:
         self._late_readings = late_readings
         self._waiting_cars = waiting_cars
         self._shared = shared
-        self._repairs = CarRepairs(shared, recounting)
+        self._repairs = CarRepairs(shared)
         self._importer = Importer(shared, late_readings)
         self._rereads = rereads
-        self._recounting = recounting
 
     def perform(self, command: CarChange, now: Now) -> Outcome:
         """Decide and mint. The caller sends the returned response once the event is on disk."""
         outcome = self._perform(command, now)
-        self._recounting.note_change(now)
+        hand_counts.note_change(self._shared, now)
         return outcome
 
     def _perform(self, command: CarChange, now: Now) -> Outcome:
@@ -196,9 +194,8 @@ class Recording:
             replica.mint(Removal(plate, None, ((event.origin, event.seq),)), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
-            self._recounting.note_already_left(inside, now)  # Its last exit was not recognised.
+            hand_counts.note_already_left(self._shared, inside, now)
         for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
-            self._recounting.note_double_reading(plate, other, now)
             warnings += (just_read(other),)
         return Entry(
             plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
@@ -262,7 +259,6 @@ class Recording:
         alike = self._waiting_cars.exit(plate, command.gate, self._read_at(command, at, now))
         if (again := self._duplicate_exit(plate, alike, command, at, now)) is not None:
             return again
-        inside = self._shared.replica.state.stays.visible(plate)
         physical_ms = self._shared.event_time_ms(now)
         doubtful = self._doubtful_records(command, plate, at, now)
         event, body = mint_exit(
@@ -287,13 +283,8 @@ class Recording:
         if body.matched == MATCHED_NONE:
             warnings.append(WARNING_UNMATCHED)
             self._shared.replies.when_decided(self._count_unmatched)
-        request = command.request or dot_cause((event.origin, event.seq))
-        if body.matched == MATCHED_NONE:
-            self._recounting.note_unmatched_exit(request, plate, event.time, now)
-        elif is_unreadable(plate):
-            self._recounting.note_exit(request, now)
-        elif len(inside) == 1:
-            self._recounting.note_matched_exit(inside[0], now)
+            request = command.request or dot_cause((event.origin, event.seq))
+            hand_counts.note_unmatched_exit(self._shared, request, plate, event.time, now)
         stay_s = stay_seconds(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)
         words = MATCHED_WORDS[body.matched]

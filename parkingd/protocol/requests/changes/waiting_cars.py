@@ -19,9 +19,8 @@ from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, HybridTime, Now
 from parkingd.protocol.api.other_plates import same_car
 from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
-from parkingd.protocol.car_events import legs, passages
+from parkingd.protocol.car_events import hand_counts, legs, passages
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 
 UNREADABLE_MS: Final = 5_000
@@ -37,10 +36,9 @@ def may_be_one_car(plate: str, other: str) -> bool:
 class WaitingCars:
     """Finds and changes the record of the car at a gate."""
 
-    def __init__(self, shared: NodeContext, rereads: Rereads, recounting: Recounting) -> None:
+    def __init__(self, shared: NodeContext, rereads: Rereads) -> None:
         self._shared = shared
         self._rereads = rereads
-        self._recounting = recounting
 
     def entry(self, plate: str, gate: int, read: Now, *, waits: bool = False) -> Stay | None:
         """The stay of which this is a second reading. ``waits``: it was read at a barrier."""
@@ -124,7 +122,7 @@ class WaitingCars:
         """Take an entry or exit back, with its effect on the count."""
         event = legs.withdraw(self._shared, record, now)
         if len(record) != STAY_FIELDS and record[MATCHED] == MATCHED_NONE:
-            self._recounting.note_settled(legs.id_of(record), now)
+            hand_counts.note_settled(self._shared, legs.id_of(record), now)
         return event.origin, event.seq
 
     def withdraw_leg(self, placed: passages.Placed, now: Now) -> None:

@@ -1,0 +1,86 @@
+"""Anti-passback: what happens to a car that is listed as inside and arrives at an entrance.
+
+Under the policy `forgiving`, the arrival shows that the car's exit was missed. Only a plate that
+has just come in at another gate is denied. Under `soft`, the car is admitted if there is further
+evidence that it had left, and the exit with the most similar plate is settled. Under `strict`, the
+car is denied, and the hint names the command that settles the exit.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.cars.unmatched import likely_exit, settling_request
+from parkingd.core.events.kinds import Removal
+from parkingd.core.events.records import EFFECT_PLATE, GATE
+from parkingd.core.lot.registers import FORGIVING, STRICT
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import Now, replica_hex
+from parkingd.protocol.admission.pending import PendingEnter
+from parkingd.protocol.api import other_plates
+from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
+from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
+from parkingd.protocol.car_events import hand_counts
+from parkingd.protocol.car_events.entries import open_dots, requests_of
+from parkingd.protocol.car_events.successors import merged_into
+from parkingd.protocol.node_context import NodeContext
+
+PASSBACK_MS: Final = 300_000
+"""Under `forgiving`, a plate is denied for this long after its entry at another gate. If halved, a
+ticket can be handed back sooner. If doubled, more short visits with a missed exit are denied."""
+
+
+def is_inside(state: LotState, plate: str) -> bool:
+    """Whether this car is listed, and the policy accepts no evidence that it has left."""
+    inside = state.stays.visible(plate)
+    if not inside:
+        return False
+    return state.metadata.policy == STRICT or likely_exit(state.stays.requests, inside) is None
+
+
+def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
+    """Whether this car is denied as `already_inside`."""
+    if state.metadata.policy != FORGIVING:
+        return is_inside(state, car.key)
+    return any(
+        stay[GATE] != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
+        for stay in state.stays.visible(car.key)
+    )
+
+
+def freed_spaces(state: LotState, plate: str) -> int:
+    """The spaces that become free if this car's entry replaces its earlier stay."""
+    return len(state.stays.visible(plate)) if state.metadata.policy == FORGIVING else 0
+
+
+def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[str, ...]:
+    """Prepare the entry of an admitted car that may be listed as inside. Returns the warnings."""
+    state, stays = shared.replica.state, shared.replica.state.stays
+    if not (inside := stays.visible(car.key)):
+        return ()
+    found = None if state.metadata.policy == FORGIVING else likely_exit(stays.requests, inside)
+    if found is None:
+        hand_counts.note_already_left(shared, inside, now)
+        return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
+    request, _ = found
+    known = stays.stays_of(car.key)
+    causes = merged_into(car.entry_id, requests_of(stays, known))
+    body = Removal(car.key, settling_request(request), open_dots(known), causes)
+    # Within one millisecond, the shared past would replay the removal after the new entry.
+    shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))
+    hand_counts.note_settled(shared, request, now)
+    return (WARNING_MISREAD_EXIT,)
+
+
+def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
+    """The hint for an `already_inside` denial: the command that an operator can run."""
+    inside = state.stays.visible(plate)
+    found = likely_exit(state.stays.requests, inside) if inside else None
+    if found is None or is_unreadable(found[1][EFFECT_PLATE]):
+        return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"
+    _, (_, _, left_as, origin, seq, *_) = found
+    settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
+    return other_plates.left_as(left_as, settle)
