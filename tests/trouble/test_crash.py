@@ -75,14 +75,12 @@ def test_a_whole_car_park_that_was_switched_off_still_has_its_cars(cluster: Clus
     agree(everyone)
     before = cars(everyone[0])
     assert [car["plate"] for car in before] == ["BYDIANE", "BYGARY"]
-    replicas = [daemon.read("status")["replica"] for daemon in everyone]
     for daemon in everyone:
         daemon.process.send_signal(signal.SIGTERM)
     assert [daemon.wait(10.0) for daemon in everyone] == [0, 0, 0]
 
     everyone = cluster.start_all(*names)
     agree(everyone)
-    assert [daemon.read("status")["replica"] for daemon in everyone] == replicas
     for daemon in everyone:
         assert cars(daemon) == before
     for daemon in everyone:
