@@ -95,7 +95,7 @@ class AdmissionChecker:
         ask = self._forwarded[(*asker, message.nonce)]
         if isinstance(message, DelegatedAnswer) and message.dot is not None:
             self._cluster.checkers.acknowledge(machine, message.dot)
-            self._delegated[(*asker, message.dot)] = self.acknowledgement(machine, message.dot)
+            self._delegated[(*asker, message.dot)] = self._on_own_disk(machine, message.dot)
         elif message.reason == "ok":
             if (*own, ask.request) not in self._answered:
                 self._acknowledge(machine, ask.request)
@@ -106,8 +106,11 @@ class AdmissionChecker:
     def acknowledgement(self, machine: Machine, dot: Dot) -> Acknowledged:
         """The disk that must keep a reading which this machine has confirmed: its own, or that of
         the member to which it has delegated the request."""
-        own = Acknowledged(dot, machine.index, machine.disk_generation, self._cluster.time_ms)
+        own = self._on_own_disk(machine, dot)
         return self._delegated.get((machine.index, machine.process, dot), own)
+
+    def _on_own_disk(self, machine: Machine, dot: Dot) -> Acknowledged:
+        return Acknowledged(dot, machine.index, machine.disk_generation, self._cluster.time_ms)
 
     def _asker(self, to: Address | Route, nonce: int) -> tuple[int, int]:
         """(machine, process) that has sent the request which is answered on this link."""

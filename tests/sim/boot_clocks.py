@@ -29,9 +29,9 @@ RESTAMP_MS: Final = 10_000
 OFF_MS: Final = 60_000
 """An event whose time is off by more than this was stamped by a wrong clock."""
 
-DEVIANT_OFF_MS: Final = 1_500
-"""Replaces `OFF_MS` beside a deviating clock, which may jump to any error. It exceeds the skew of
-the other clocks."""
+SLIGHTLY_OFF_MS: Final = 1_500
+"""Replaces `OFF_MS` beside a deviating clock, or for a node that continues from the time on its
+disk. Both can be off by any amount. It exceeds the skew of the other clocks."""
 
 
 class BootClocks:
@@ -104,9 +104,10 @@ class BootClocks:
         if is_correction or dot in machine.node._shared.replica.intended_times_ms:
             self._reported.add(dot)
         inherited = [self._never_corrected[old] for old in covers if old in self._never_corrected]
+        is_clock_wrong = self._cluster.options.deviant_ms or self.is_time_unknown(machine)
         if is_correction and inherited:
             self._give_up({dot: plate}, inherited[0])
-        elif abs(off_ms) > (DEVIANT_OFF_MS if self._cluster.options.deviant_ms else OFF_MS):
+        elif abs(off_ms) > (SLIGHTLY_OFF_MS if is_clock_wrong else OFF_MS):
             self._misstamped.setdefault(owner, {})[dot] = plate
 
     def _give_up(self, plates: dict[Dot, str], excuse: Excuse) -> None:

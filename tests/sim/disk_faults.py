@@ -24,13 +24,6 @@ class DiskFaults:
     def __init__(self, nemesis: Nemesis) -> None:
         self._nemesis = nemesis
         self._cluster = nemesis.cluster
-        self._last_rollback_ms = -1
-
-    def rollback_pending(self) -> str | None:
-        """Describe a rollback that is still to come. It may be due after the other faults have
-        ended, and the cluster has healed only after it."""
-        is_pending = self._cluster.time_ms <= self._last_rollback_ms
-        return "a disk is yet to be rolled back" if is_pending else None
 
     def hang(self, rng: random.Random) -> None:
         """Block all writes to one disk for a while, without an error."""
@@ -63,8 +56,8 @@ class DiskFaults:
         alone_ms = rng.choice((0, 0, 4_000, 20_000))
         copy = (machine.disk.snapshot(), machine.disk_generation)
         at_ms = cluster.time_ms + after_ms
-        self._last_rollback_ms = max(self._last_rollback_ms, at_ms)
-        cluster.at(at_ms, self._restore, machine, *copy, alone_ms)
+        if at_ms < FAULTS_MS:
+            cluster.at(at_ms, self._restore, machine, *copy, alone_ms)
 
     def _restore(self, machine: Machine, image: Image, disk_generation: int, alone_ms: int) -> None:
         cluster = self._cluster

@@ -49,7 +49,7 @@ class Nemesis:
         self.counts: dict[str, int] = {}
         self._copies: dict[int, tuple[Image, int, int]] = {}
         self._links = Links(self)
-        self.disks = DiskFaults(self)
+        self._disks = DiskFaults(self)
         self.clones = Clones(cluster)
 
     def begin(self) -> None:
@@ -93,10 +93,10 @@ class Nemesis:
             ("betray", options.commit_crash_every_ms, self._crash_after_commit),
             ("set_gates", options.set_gates_every_ms, self._set_gates),
             ("forget", 25_000 if options.forget else 0, self._forget_lost_member),
-            ("hang", options.hang_every_ms, self.disks.hang),
-            ("start_full", options.start_full_every_ms, self.disks.start_full),
-            ("set_back", options.rollback_every_ms, self.disks.roll_back),
-            ("clone", options.clone_every_ms, self.disks.clone),
+            ("hang", options.hang_every_ms, self._disks.hang),
+            ("start_full", options.start_full_every_ms, self._disks.start_full),
+            ("set_back", options.rollback_every_ms, self._disks.roll_back),
+            ("clone", options.clone_every_ms, self._disks.clone),
             ("running_clone", options.running_clone_every_ms, self.clones.copy_disk),
             ("new_id", options.new_id_every_ms, self._refuse_id),
         ):

@@ -188,9 +188,8 @@ class OwnershipChecker:
         self.moves += 1
         cluster, settings = self._cluster, machine.settings
         changed_ms = None
-        # A release outranks every claim that its node knew. A claim with an equal or greater epoch
-        # must have arrived later in the same turn.
-        known = [made for made in known if made.claim.epoch < claim.epoch]
+        # A claim that arrived in this turn may have arrived after the release.
+        known = [made for made in known if cluster.checkers.knew(machine, made.event[:2])]
         for earlier, later in pairwise(sorted(known, key=_rank)):
             if _claimant_of(earlier.claim) != _claimant_of(later.claim):
                 changed_ms = later.time_ms
@@ -517,16 +516,16 @@ class OwnershipChecker:
             if any(self._is_leaving(index) for index in others):
                 continue
             for gate in range(1, view.gates + 1):
-                if self._is_handed_to(machine, gate):
+                if self._is_moving(machine, gate):
                     continue
                 with self._cluster.checkers.excuses.under(Excuse.LOSS if options.loss else None):
                     if not any(index in others for index in self._owners(gate)):
                         what = f"{machine.name} leaves gate {gate} without an owner"
                         raise Violation("P5", what, f"gate={gate}")
 
-    def _is_handed_to(self, machine: Machine, gate: int) -> bool:
-        """Whether another node has just released this gate to the machine, which has not accepted
-        it. The gate is then not the machine's to hand over, and `_check_views` judges how soon the
+    def _is_moving(self, machine: Machine, gate: int) -> bool:
+        """Whether another node has just released this gate, to the machine or to a third node.
+        The gate is then not the machine's to hand over, and `_check_views` judges how soon the
         other node takes it back. The release need not be the greatest claim, because that claim may
         come from a node outside the view.
         """
@@ -534,7 +533,7 @@ class OwnershipChecker:
             claim = made.claim
             if self._cluster.time_ms - made.time_ms > self._slack_ms or claim.owner == machine.name:
                 break
-            if claim.phase == PHASE_RELEASED and claim.target == machine.name:
+            if claim.phase == PHASE_RELEASED:
                 return True
         return False
 

@@ -160,6 +160,9 @@ class Permits:
             return
         (line,) = relevant
         if line.type == "admitted" and line.replica == machine.replica:
+            stays = self._workload.cluster.checkers.history.by_cause.get(line.request, ())
+            if len({it.time for it in stays}) < len(stays):
+                return  # A recovered copy has the time of its original, and is no decision.
             outcome = "ok"
         elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full"):
             outcome = line.reason

@@ -76,6 +76,8 @@ class Relay:
         self._written_ms = -2 * PROMISED_MS
         self._refuted: dict[bytes, set[tuple[int, int]]] = {}
         """Request id -> the machines and processes that knew it as old when it was last sent."""
+        self._unset_ms: defaultdict[int, int] = defaultdict(int)
+        """Machine -> when it last lacked the settings of the relay."""
         self._held_ms = 0
         self._holding_ms: dict[tuple[int, int], int] = {}
         """Machine and process -> since when it has been able and obliged to hold the barrier."""
@@ -134,6 +136,8 @@ class Relay:
         """Execute the orders, and judge what the node says about them."""
         if not self._cluster.options.lane_car_every_ms:
             return
+        if machine.node is not None and not machine.node._lanes.relays.is_own(GATE):
+            self._unset_ms[machine.index] = self._cluster.time_ms
         for batch in effects.persist:
             for run in (it for it in batch.runs if it.origin == machine.replica):
                 for seq, packed in enumerate(run.events, run.first):
@@ -232,7 +236,7 @@ class Relay:
         read_ms = machine.clock.virtual_ms(duty.read_ms)
         turn_ms = duty.known_ms - duty.read_ms + len(cluster.machines) * TURN_MS
         is_able = max(self._away_ms[machine.index], machine.awake_ms) < read_ms
-        is_able = is_able and lanes.relays.is_own(GATE) and not machine.slow_ms
+        is_able = is_able and self._unset_ms[machine.index] < read_ms and not machine.slow_ms
         is_covered = is_able and turn_ms < PROMISED_MS - 2 * TURN_MS
         with cluster.checkers.excuses.under(None if is_covered else Excuse.NO_WAY_TO_RELAY):
             if not self._commands[request]:

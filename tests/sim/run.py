@@ -107,7 +107,6 @@ class Run:
             reason = (
                 cluster.boot_clocks.restamping_pending()
                 or self.nemesis.clones.running()
-                or self.nemesis.disks.rollback_pending()
                 or convergence(cluster)
                 or misassigned_gates(cluster, self.gate_lists)
                 or self.workload.cameras.difference()
