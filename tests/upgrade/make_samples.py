@@ -1,9 +1,10 @@
 """``python -m tests.upgrade.make_samples VERSION``: let a release write ``tests/golden/VERSION``.
 
 The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
-mode local, a data directory and the etcd keys of the mode strong, and the responses that tests
-compare with. Run it once for each release; it needs the program ``etcd``. With ``format-N`` as
-VERSION, the working tree writes a sample of its database format, in the mode local only.
+mode local, one of a lot with cameras and a corrected count, a data directory and the etcd keys of
+the mode strong, and the responses that tests compare with. Run it once for each release; it needs
+the program ``etcd``. With ``format-N`` as VERSION, the working tree writes a sample of its database
+format, in the mode local only.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from tests.daemon.harness import COMMAND, Cluster
 from tests.daemon.samples import GOLDEN, PLAIN_FILES
 from tests.strong.etcd import EtcdCluster
 from tests.upgrade.release import Release, installed
-from tests.upgrade.test_commands import Ctl
+from tests.upgrade.test_commands import DEVICES, FILES, Ctl
 
 NODE: Final = "gary"
 HISTORY: Final = (
@@ -47,27 +48,57 @@ HISTORY: Final = (
     "correct MISREAD1 RIGHT1",
     "exit STRANGER9 2",
 )
+WITH_CAMERAS: Final = (
+    f"devices apply {FILES}/devices.toml",
+    "set count likely",
+    "token add north lane",
+    "user add anna attendant",
+    "list add PERMIT1 --from 2020-01-01 --days mon-fri --hours 7-19 --permit P17",
+    "enter KAB1080 1 --passage 1",
+    "enter MTX4255 1 --passage 2",
+    "enter HDZ7731 1 --passage 3",
+    "enter LRY3935 1 --passage 4",
+    "enter PKW6402 1 --passage 5",
+    "enter FNC9168 1 --passage 6",
+    "exit FNC9168 2 --passage 7",
+    "exit KA81080 2 --passage 8",
+    "exit MTX42S5 2 --passage 9",
+    "wait --for inside=3",
+    "set inside 2 --reason counted",
+    "exit HD27731 2 --passage 10",
+    "wait --for inside=1",
+)
+"""Three misread exits lower the count: two before a count by hand, and one after it."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
+DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
 
 
-def record(release: Release, folder: Path, root: Path, flags: Sequence[str] = ()) -> None:
-    """Play `HISTORY` on a node of the release, and keep its answers and its data directory."""
+def record(
+    release: Release,
+    folder: Path,
+    root: Path,
+    flags: Sequence[str] = (),
+    history: Sequence[str] = HISTORY,
+) -> None:
+    """Play a history on a node of the release, and keep its answers and its data directory."""
     with Cluster(root) as cluster, Ctl(release.python, cluster) as ctl:
+        (root / "devices.toml").write_text(DEVICES)
         daemon = cluster.start(NODE, *flags, command=release.daemon)
 
         def ask(words: str) -> list[Any]:
-            said = ctl.ask(daemon, *words.split(), "--json")
+            said = ctl.ask(daemon, *words.replace(FILES, str(root)).split(), "--json")
             assert said.status == 0, (words, said)
             documents = [json.loads(line) for line in said.out.splitlines()]
             for document in documents:
                 del document["at"]  # The time of the answer.
             return documents
 
-        for words in HISTORY:
+        for words in history:
             ask(words)
         answers = {"repeated": {"command": REPEATED.split(), "answer": ask(REPEATED)[0]}}
         answers |= {command: ask(command)[0]["items"] for command in LISTINGS}
+        answers |= {command: ask(command)[0] for command in DOCUMENTS}
         answers |= {"root": ask("status")[0]["root"], "log": ask("log")}
         daemon.stop()
         (folder / NODE).mkdir(parents=True)
@@ -99,6 +130,7 @@ def main(version: str) -> None:
             return
         release = installed(version, scratch)
         record(release, folder / "local", scratch / "local")
+        record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS)
         with EtcdCluster(scratch / "etcd") as etcd:
             flags = ("--admission", "strong", *etcd.flags)
             record(release, folder / "strong", scratch / "strong", flags)

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 ROOT: Final = Path(__file__).parents[2]
-COMMITS: Final = {"0.1.0": "3fe3d6c", "0.2.0": "b027367"}
+COMMITS: Final = {"0.1.0": "3fe3d6c", "0.2.0": "b027367", "0.3.0": "8e191f6f"}
 """Version -> its commit. The programs of 0.2.0 report their version as 0.2.0.dev0."""
 
 

@@ -11,7 +11,10 @@ from tests.polling import until
 from tests.upgrade.release import Release
 from tests.upgrade.test_known_plates import with_log
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.1.0", "0.2.0"], indirect=True),
+]
 
 
 def test_a_release_shows_no_hash_and_accepts_the_token_after_its_upgrade(

@@ -29,6 +29,15 @@ PORT: Final = "PORT"
 """A placeholder in the commands below: the port of the second node."""
 GATES: Final = 4
 CARS: Final = "plate,gate\nIMPORT1,1\nIMPORT2,2\n"
+DEVICES: Final = """\
+[gates.1]
+direction = "in"
+plates = { format = "platerecognizer" }
+
+[gates.2]
+direction = "out"
+plates = { plate = "car.number", id = "event" }
+"""
 REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
 ASKED: Final = (
@@ -112,6 +121,42 @@ ADDED_IN_020: Final = (
     f"join 127.0.0.1:{PORT}",
     "demo --day nowhere",
 )
+ADDED_IN_030: Final = (
+    "wait --for balanced",
+    "set title Market",
+    "set near-match look-alikes",
+    "list add PERMIT1 --from 2020-01-01 --days mon-fri --hours 7-19 --permit P17",
+    "list",
+    "list export",
+    "set admit known",
+    "enter VISITOR1 4",
+    "let-in VISITOR1 4 --reason ticket",
+    "set admit all",
+    "track TURNED1 2 --passage 4711",
+    "back-out TURNED1 2 --passage 4711",
+    "search VISIT",
+    "office",
+    "log --shared --type admitted",
+    "set inside 12 --reason counted",
+    "lot",
+    f"devices apply {FILES}/devices.toml --dry-run",
+    f"devices apply {FILES}/devices.toml",
+    "devices export",
+    "devices",
+    "devices test 1",
+    "gate pulse 1",
+    "cameras",
+    "cameras show nowhere",
+    "token add north lane",
+    "tokens",
+    "token remove north",
+    "user add anna attendant",
+    "user link anna",
+    "users",
+    "user remove anna",
+    "access confirm",
+    "doctor",
+)
 LAST: Final = (
     "track LOGGED1 1",
     "correct LOGGED1 LOGGED2",
@@ -125,15 +170,20 @@ LAST: Final = (
     "status",
 )
 """These run after the second node was killed, so the log keeps their events."""
-ASKED_OF: Final = {"0.1.0": (*ASKED, *LAST), "0.2.0": (*ASKED, *ADDED_IN_020, *LAST)}
+ASKED_OF: Final = {
+    "0.1.0": (*ASKED, *LAST),
+    "0.2.0": (*ASKED, *ADDED_IN_020, *LAST),
+    "0.3.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *LAST),
+}
 COMMAND_TABLES: Final = {
     "0.1.0": "parkingd.cli.ctl_options",
     "0.2.0": "parkingd.cli.grammar.commands",
+    "0.3.0": "parkingd.cli.grammar.commands",
 }
 """Version -> the module that has its ``COMMANDS``."""
 
-DRAWN: Final = ("top --once",)
-"""Commands with output for people: only the exit status is compared."""
+DRAWN: Final = ("top --once", "doctor")
+"""Commands whose output is for people or depends on the machine: only the exit status is compared."""
 TABLES: Final = ("conflicts", "discover", "gates", "members", "settings", "unmatched", "vehicles")
 """Commands that also run with -o tsv, which scripts split into columns."""
 
@@ -169,6 +219,7 @@ class Ctl:
 def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Response]:
     """Run a version's commands with this interpreter's parkingd-ctl against these daemons."""
     (root / "cars.csv").write_text(CARS)
+    (root / "devices.toml").write_text(DEVICES)
     said = {}
     with Cluster(root) as cluster, Ctl(python, cluster) as ctl:
         first, second = two_with_a_conflict(cluster, command)

@@ -9,7 +9,10 @@ from tests.daemon.test_doctor import findings
 from tests.polling import until
 from tests.upgrade.release import Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.1.0", "0.2.0"], indirect=True),
+]
 
 
 def test_it_finds_the_faults_of_a_release_and_says_what_it_cannot_check(

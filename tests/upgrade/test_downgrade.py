@@ -62,3 +62,15 @@ def test_0_2_0_gets_a_record_of_format_3_from_a_member(cluster: Cluster, release
     old.wait_for("members=2", "synced")
     agree([old, new])
     assert old.plates() == new.plates() != []
+
+
+@pytest.mark.parametrize("release", ["0.3.0"], indirect=True)
+def test_0_3_0_opens_its_database_again_after_changes_of_its_level(
+    cluster: Cluster, release: Release
+) -> None:
+    changes = (("list", "add", "KA2", "--permit", "P17"), ("token", "add", "north", "lane"))
+    plates = upgrade_and_run(cluster, release, *CHANGES_OF_LEVEL_2, *changes)
+    old = cluster.start("gary", command=release.daemon)
+    assert old.plates() == plates
+    assert [item["plate"] for item in old.read("list")["items"]] == ["KA1", "KA2"]
+    assert [item["name"] for item in old.read("tokens")["items"]] == ["north"]

@@ -10,7 +10,10 @@ import parkingd
 from tests.daemon.harness import Cluster, agree
 from tests.upgrade.release import Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.1.0", "0.2.0"], indirect=True),
+]
 
 GATES = 500
 

@@ -1,0 +1,94 @@
+"""This version opens the data directories of 0.2.0 and later releases without losing data.
+
+The samples ``local`` have a list of known plates, a group with its own spaces, plates with a region
+and a forgotten plate. The sample ``cameras`` has devices, a token, an account, and a count that was
+corrected by misread exits and by hand. `tests.upgrade.make_samples` has their histories, and
+`tests.strong.test_stored_by_releases` opens the first in the admission mode strong.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.daemon.samples import Sample, is_in
+
+LOCAL = ("0.2.0/local", "0.3.0/local")
+CAMERAS = ("0.3.0/cameras",)
+
+
+@pytest.fixture(params=(*LOCAL, *CAMERAS))
+def sample(request: pytest.FixtureRequest) -> Sample:
+    return Sample(request.param)
+
+
+@pytest.fixture
+def gary(cluster: Cluster, sample: Sample) -> Daemon:
+    return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
+
+
+def assert_has_the_record(daemon: Daemon, sample: Sample) -> None:
+    """Assert that the node has every car, unmatched exit, listed plate and setting of the
+    sample."""
+    for command, key in (("vehicles", "plate"), ("unmatched", "plate"), ("list", "plate")):
+        found = by(key, daemon.read(command)["items"])
+        assert found.keys() == by(key, sample.answers[command]).keys(), command
+        assert is_in(by(key, sample.answers[command]), found), command
+    settings = by("key", daemon.read("settings")["items"])
+    assert is_in(by("key", sample.answers["settings"]), settings)
+
+
+def assert_decides_by_the_record(daemon: Daemon, sample: Sample) -> None:
+    repeated = sample.answers["repeated"]
+    answer = daemon.read(*repeated["command"])
+    assert (answer["decision"], answer["plate"]) == ("admitted", repeated["answer"]["plate"])
+    assert len(daemon.plates()) == len(sample.answers["vehicles"])
+    assert daemon.ctl("enter", "DENIED1", 1).document["reason"] == "plate_denied"
+    assert daemon.read("exit", "BORDER1", 1, "--region", "F")["matched"] == "exact"
+    assert daemon.read("where", "BORDER1", "--region", "D")["inside"]
+
+
+def by(key: str, items: list[dict[str, Any]]) -> dict[str, Any]:
+    return {item[key]: item for item in items}
+
+
+def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon, sample: Sample) -> None:
+    assert_has_the_record(gary, sample)
+    assert gary.read("status")["root"] == sample.answers["root"]
+    journal = gary.ctl("log", "-o", "jsonl").out
+    lines = [json.loads(line) for line in journal.splitlines()]
+    assert is_in(sample.answers["log"], lines[: len(sample.answers["log"])])
+    assert "PRIVATE1" not in journal
+
+
+@pytest.mark.parametrize("sample", CAMERAS, indirect=True)
+def test_devices_tokens_and_accounts_are_preserved(gary: Daemon, sample: Sample) -> None:
+    gary.wait_for("synced")
+    for command in ("devices export", "tokens", "users"):
+        assert is_in(sample.answers[command], gary.read(*command.split())), command
+
+
+@pytest.mark.parametrize("sample", CAMERAS, indirect=True)
+def test_a_corrected_count_is_preserved(gary: Daemon, sample: Sample) -> None:
+    was, now = sample.answers["lot"], gary.read("lot")
+    assert now["inside"] == was["inside"] < was["listed"] == now["listed"]
+
+
+@pytest.mark.parametrize("sample", LOCAL, indirect=True)
+def test_the_stored_plate_list_regions_and_request_ids_still_apply(
+    gary: Daemon, sample: Sample
+) -> None:
+    assert_decides_by_the_record(gary, sample)
+
+
+@pytest.mark.slow
+def test_a_node_that_joins_gets_the_whole_record(
+    cluster: Cluster, gary: Daemon, sample: Sample
+) -> None:
+    diane = sample.start(cluster, "diane")
+    diane.wait_for("members=2", "synced")
+    agree([gary, diane])
+    assert_has_the_record(diane, sample)
