@@ -183,7 +183,7 @@ COMMAND_TABLES: Final = {
 """Version -> the module that has its ``COMMANDS``."""
 
 DRAWN: Final = ("top --once", "doctor")
-"""Commands whose output is for people or depends on the machine: only the exit status is compared."""
+"""Commands whose output is for people, or varies: only the exit status is compared."""
 TABLES: Final = ("conflicts", "discover", "gates", "members", "settings", "unmatched", "vehicles")
 """Commands that also run with -o tsv, which scripts split into columns."""
 
