@@ -16,7 +16,7 @@ daemon and in the simulator.
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from random import Random
 from typing import Final, assert_never
@@ -678,7 +678,9 @@ class Node:
         if shared.replica.lot is None and self._peering.table.in_handshake(now):
             self._founding.wait_for_handshake(now)
         if not self._snapshots.is_joining:
-            self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
+            self._founding.tick(
+                now, is_receiving=self._snapshots.is_receiving, deadlines_ms=self._deadlines_ms()
+            )
             self._handovers.tick(self._peering.name_conflicts.defeat, now)
         if self._snapshots.receiving is not None or self._snapshots.server.serving:
             self._snapshots.tick(now)
@@ -706,6 +708,10 @@ class Node:
         self._access.revocations.tick(now)
         if self._roots.rounds:
             self._roots.tick(now)
+
+    def _deadlines_ms(self) -> Iterator[int]:
+        yield from (deadline_ms for _, _, deadline_ms in self._intake.waiting)
+        yield from (car.deadline_ms for car in self._entering.waiting)
 
     def _decide_own_id(self, now: Now) -> None:
         """Take a new replica id if one is due. This must precede all sending: see `OwnId.tick`."""

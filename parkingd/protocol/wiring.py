@@ -81,7 +81,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
 
 def _wire_membership(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
-    parts.founding = Founding(shared)
+    parts.founding = Founding(shared, now)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
     parts.failure_detector = FailureDetector(shared, now)

@@ -53,7 +53,7 @@ class Lane:
         self.replica = Replica(settings, StoredState(replica, 1, fresh=True))
         self.shared = NodeContext(settings, self.replica, 1, Random(replica))
         self.shared.configured = frozenset(configured)
-        self.founding = Founding(self.shared)
+        self.founding = Founding(self.shared, self.now)
         self.lot_merge = LotMerge(self.shared, may_write=lambda _: True)
         rereads = Rereads(
             self.shared,

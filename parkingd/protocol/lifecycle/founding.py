@@ -2,7 +2,8 @@
 
 A node without a lot waits until its sockets are bound and every discovery source has finished its
 first round, then a little longer. If it finds a lot, it joins it. Otherwise the node with the
-lowest replica id, among the connected nodes without a lot, founds one.
+lowest replica id, among the connected nodes without a lot, founds one. The search ends early if a
+waiting request would otherwise time out.
 
 Two lots merge like the two sides of a healed partition: no node stops, no replica id changes, and
 no event is recorded again. Both sides continue under the smaller lot id, which is the older one.
@@ -10,6 +11,7 @@ no event is recorded again. Both sides continue under the smaller lot id, which 
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import cast
 
 from parkingd.core.cars.stays import stay_since_ms
@@ -31,6 +33,15 @@ from parkingd.protocol.wire.messages import Address, Hello, Sender
 HANDSHAKE_WAIT_FACTOR = 2
 """A candidate in handshake delays the founding by at most this many windows in all."""
 
+SEARCH_MS_MIN = 3_000
+"""No request ends the search sooner than this after the node's start."""
+
+REQUEST_MARGIN_MS = 1_750
+"""The time that a waiting request is left for the founding, the gate claims and its own commit."""
+
+CONTACT_MS = 500
+"""The time for a node to respond to a hello, or to announce the lot that it has founded."""
+
 MISMATCH_MS = 60_000
 """A node with another admission mode counts as gone after this long without contact. It rejects
 every hello, and hellos are retried every few seconds."""
@@ -39,8 +50,9 @@ every hello, and hellos are retried every few seconds."""
 class Founding:
     """Founds or joins a lot, and decides when this node may mint events in it."""
 
-    def __init__(self, shared: NodeContext) -> None:
+    def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
+        self._started_ms = now.mono_ms
         self._ready_ms: int | None = None
         self._window_ms = 0
         self.founded_here = False
@@ -109,9 +121,10 @@ class Founding:
 
     # --- time ----------------------------------------------------------------------------
 
-    def tick(self, now: Now, *, is_receiving: bool) -> None:
+    def tick(self, now: Now, *, is_receiving: bool, deadlines_ms: Iterable[int] = ()) -> None:
         """Found a lot when the window has passed, or when no node delivers the state of the lot
-        that this node has joined. Also mint the join event of a new replica id."""
+        that this node has joined. Also mint the join event of a new replica id.
+        ``deadlines_ms``: those of the waiting requests."""
         shared = self._shared
         if shared.is_strong:
             if shared.lot is not None:
@@ -128,14 +141,21 @@ class Founding:
             elif now.mono_ms - self._orphan_ms >= shared.settings.orphan_ms:
                 self._found(now)
             return
-        if self._ready_ms is None or now.mono_ms < self._ready_ms + self._window_ms:
-            return
-        if shared.has_name_conflict:
-            return  # This node may have to exit, because another node has its name.
-        lotless = [m.replica for m in shared.members.alive() if m.lot is None]
-        if any(replica < shared.replica_id for replica in lotless):
-            return
-        self._found(now)
+        # With a name conflict, this node may have to exit.
+        if not shared.has_name_conflict and self._is_search_over(deadlines_ms, now):
+            self._found(now)
+
+    def _is_search_over(self, deadlines_ms: Iterable[int], now: Now) -> bool:
+        if self._ready_ms is None:
+            return False
+        own, members = self._shared.replica_id, self._shared.members.alive()
+        is_first = not any(it.lot is None and it.replica < own for it in members)
+        if is_first and now.mono_ms >= self._ready_ms + self._window_ms:
+            return True
+        # The lowest replica id does not know of this node's requests, so it only gets a head start.
+        at_ms = now.mono_ms - (0 if is_first else CONTACT_MS)
+        earliest_ms = max(self._started_ms + SEARCH_MS_MIN, self._ready_ms + CONTACT_MS)
+        return at_ms >= earliest_ms and any(at_ms >= it - REQUEST_MARGIN_MS for it in deadlines_ms)
 
     def on_pause(self, gap_ms: int) -> None:
         """Extend both waits by the pause, in which this node could hear nobody. Its first part
@@ -145,6 +165,7 @@ class Founding:
             self._orphan_ms += gap_ms
         if self._ready_ms is not None and self._shared.lot is None:
             self._ready_ms += gap_ms
+            self._started_ms += gap_ms
 
     def on_snapshot_ended(self) -> None:
         """Restart the wait for the lot's state, because `tick` does not run during a join."""
