@@ -1,17 +1,19 @@
 """Selects the daemon that a command line or a program addresses.
 
 The order of precedence is ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PARKINGD_NAME``, then
-the only running daemon. A daemon is running if the lock file beside its control socket is held. The
-search covers the given runtime directory, or else all those of this user and of the system.
+the only running daemon, or for some commands any daemon of the only car park. A daemon is running
+if the lock file beside its control socket is held. The search covers the given runtime directory,
+or else all those of this user and of the system.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from contextlib import closing
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from parkingd.adapters.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Trouble
+from parkingd.adapters.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, ControlClient, Trouble
 from parkingd.adapters.system.rundir import (
     Daemon,
     check_name,
@@ -21,6 +23,9 @@ from parkingd.adapters.system.rundir import (
     search_dirs,
 )
 from parkingd.errors import UsageError
+
+PROBE_S_MAX: Final = 1.0
+"""One of several daemons is passed over if it does not report its status within this time."""
 
 
 class Target(NamedTuple):
@@ -32,9 +37,13 @@ class Target(NamedTuple):
     control: str | None = None
 
 
-def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
+def find_socket(
+    given: Target,
+    environ: Mapping[str, str],
+    choose: Callable[[list[Daemon]], Daemon | None] = lambda _: None,
+) -> Path | Trouble:
     """The control socket of the chosen daemon, or why there is none. Raises UsageError and
-    ConfigError."""
+    ConfigError. ``choose`` may select one of several daemons if no name is given."""
     if given.control:
         return _control_path(given.control)
     if not given.name and environ.get("PARKINGD_CONTROL"):
@@ -50,6 +59,8 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
     if len(matching) == 1:
         return matching[0].socket
     if matching:
+        if name is None and (chosen := choose(matching)):
+            return chosen.socket
         listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in matching)
         what = "daemons run here" if name is None else f"daemons named {name} run here"
         raise UsageError(f"{len(matching)} {what}:\n{listed}", _disambiguation_hint(matching))
@@ -64,6 +75,23 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
             "run this as the daemon's user",
         )
     return _no_daemon(who, name, cluster, running, directories)
+
+
+def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
+    """The first daemon that is ready, or else responds; None if they may keep different lots. One
+    that reports no lot counts with those in its directory, where daemons discover each other."""
+    probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
+    statuses = {}
+    for daemon in daemons:
+        if not isinstance(client := ControlClient.connect(daemon.socket, probe_s), Trouble):
+            with closing(client):
+                if not isinstance(status := client.call("status", {}), Trouble):
+                    statuses[daemon] = status
+    lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}
+    unknown = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
+    if len({(it.cluster, lot) for it, lot in lots.items()}) + len(unknown) > 1:
+        return None
+    return max(statuses, key=lambda it: statuses[it]["ready"], default=None)
 
 
 def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:

@@ -480,6 +480,17 @@ COMMANDS: Final = {
     "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }
 
+_ABOUT_ONE_NODE: Final = frozenset(
+    "access backup discover doctor invite join leave status version wait".split()  # noqa: SIM905
+)
+
+
+def is_about_one_node(command: str, args: argparse.Namespace) -> bool:
+    """Whether it matters which node of a car park gets this command."""
+    given = vars(args)
+    reads_own_log = given.get("first") is not None or given.get("local") or given.get("log")
+    return command in _ABOUT_ONE_NODE or bool(reads_own_log)
+
 
 def parser_of(command: str) -> FlagParser:
     """The parser of one command, including the global flags."""

@@ -31,7 +31,8 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--name",
         metavar="NODE",
-        help="the daemon to use; default: the only one on this machine (PARKINGD_NAME)",
+        help="the daemon to use; default: the only one on this machine, or for a command about the"
+        " car park any that keeps it (PARKINGD_NAME)",
     )
     group.add_argument(
         "--cluster",

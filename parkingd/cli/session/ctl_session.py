@@ -35,11 +35,12 @@ from parkingd.adapters.ctl_client.conventions import (
     request_id,
     timeout_s,
 )
-from parkingd.adapters.ctl_client.target import Target, find_socket
+from parkingd.adapters.ctl_client.target import Target, any_of_one_lot, find_socket
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.printable import printable
 from parkingd.adapters.secrets.masking import masked
-from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.adapters.system.rundir import Daemon
+from parkingd.cli.grammar.commands import COMMANDS, is_about_one_node
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.error_text import message, shortened
 from parkingd.cli.text.flag_parser import did_you_mean
@@ -144,7 +145,7 @@ class Session:
     def connect(self) -> ControlClient | Trouble:
         """The connection to the daemon, opened on first use."""
         if self._client is None:
-            socket = self.socket or find_socket(self._target(), self._environ)
+            socket = self.socket or find_socket(self._target(), self._environ, self._choose)
             if isinstance(socket, Trouble):
                 return socket
             self.socket = socket
@@ -153,6 +154,13 @@ class Session:
                 return client
             self._client = client
         return self._client
+
+    def _choose(self, daemons: list[Daemon]) -> Daemon | None:
+        if is_about_one_node(self._command, self.args):
+            return None
+        if chosen := any_of_one_lot(daemons, self.timeout_s / 2):
+            self.args.name = chosen.name  # For `with_target`.
+        return chosen
 
     def close(self) -> None:
         """Close the connection, if there is one; the next `connect` opens a new one."""

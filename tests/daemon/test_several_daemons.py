@@ -1,0 +1,43 @@
+"""parkingd-ctl without --name, on a machine with several daemons."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+
+from tests.daemon.harness import Answer, Cluster, agree, ctl_plain
+
+pytestmark = pytest.mark.slow
+
+
+def ctl(cluster: Cluster, words: str) -> Answer:
+    return ctl_plain(*words.split(), "--runtime-dir", str(cluster.runtime / "all"))
+
+
+def asks_which(answer: Answer) -> bool:
+    return answer.status == 2 and "choose one with --name" in answer.err
+
+
+def test_only_a_command_about_one_node_needs_its_name(cluster: Cluster) -> None:
+    daemons = cluster.start_all("larry", "gary", "harry")
+    assert ctl(cluster, "track ABC123 1").status == 0
+    for words in ("vehicles", "export", "log"):
+        assert "ABC123" in ctl(cluster, words).out, words
+    assert ctl(cluster, "top --once").status == 0
+    for words in ("status", "leave", "doctor", "log --local", "export --log", "watch --from 1"):
+        assert asks_which(ctl(cluster, words)), words
+    agree(daemons)
+
+    daemons[1].process.send_signal(signal.SIGSTOP)
+    assert ctl(cluster, "where ABC123 --json").document["node"] != "gary"
+
+
+@pytest.mark.parametrize(
+    "other", [{"PARKINGD_CLUSTER": "east"}, {"PARKINGD_COOKIE": "k7Qx2mVd9Lp4Zr8w"}]
+)
+def test_no_daemon_is_chosen_among_two_car_parks(cluster: Cluster, other: dict[str, str]) -> None:
+    gary = cluster.start("gary")
+    cluster.start("joe", "--cluster", other.get("PARKINGD_CLUSTER", "default"), environment=other)
+    assert asks_which(ctl(cluster, "track ABC123 1"))
+    assert gary.plates() == []
