@@ -350,6 +350,8 @@ tests:
         values: 1x50
       - series: parkingd_camera_state{job="lot", instance="joe", camera="yard", state="wrong_clock"}
         values: 1x50
+      - series: parkingd_camera_state{job="lot", instance="joe", camera="east", state="reads_badly"}
+        values: 1x50
     alert_rule_test:
       - eval_time: 2m
         alertname: CameraRefused
@@ -365,6 +367,13 @@ tests:
             exp_annotations:
               summary: Camera north has stopped sending heartbeats
               description: Check its power and its network, and that the node in its URL runs.
+      - eval_time: 11m
+        alertname: CameraReadsBadly
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lot, camera: east}
+            exp_annotations:
+              summary: Camera east reads much worse than before
+              description: Check its lens, its aim and its light.
       - eval_time: 11m
         alertname: CameraClock
         exp_alerts:

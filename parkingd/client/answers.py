@@ -420,6 +420,16 @@ class DeviceRefusal:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class IgnoredRow:
+    """The readings of a camera that were ignored for one cause."""
+
+    cause: str
+    reason: str
+    readings: int
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Camera:
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
@@ -435,6 +445,11 @@ class Camera:
     clock_offset_s: float | None
     refusal: DeviceRefusal | None
     message: str | None
+    cars: int = 0
+    exits: int = 0
+    unreadable_share: float | None = None
+    unmatched_share: float | None = None
+    ignored: tuple[IgnoredRow, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -182,6 +182,8 @@ class DeviceContact(NamedTuple):
     plate: str = ""
     clock_offset_ms: int | None = None
     """How far the device's clock is ahead."""
+    ignored: str = ""
+    """The key of `device_refusals.IGNORED`, if the message has a car that was ignored."""
 
 
 @frozen

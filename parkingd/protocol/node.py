@@ -69,6 +69,7 @@ from parkingd.protocol.facts import (
     StorageRecovered,
     StorageSlow,
 )
+from parkingd.protocol.lanes.pulses import LIVE_MS
 from parkingd.protocol.late_requests import IsLate, LateRequests
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext, from_wire
@@ -78,6 +79,7 @@ from parkingd.protocol.requests.delegated_forms import LaneCommand
 from parkingd.protocol.schedule import Schedule
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import (
+    ApproachSeen,
     BarrierQuery,
     DelegatedAnswer,
     DelegatedRequest,
@@ -405,7 +407,7 @@ class Node:
                 self._delegation.receive_answer(sender, message, now)
             case DeviceReport() | DeviceAck():
                 self._device_exchange.receive(member, message, now)
-            case Opening() | Opened() | BarrierQuery():
+            case Opening() | Opened() | BarrierQuery() | ApproachSeen():
                 self._lanes.receive(sender, message, now)
             case PastAsk() | PastChanges() | PastWant() | PastPage() | PastPush() | PastAck():
                 self._past.receive(member, sender.link, message, now)
@@ -481,7 +483,7 @@ class Node:
 
     # --- submit --------------------------------------------------------------------------
 
-    def submit(  # noqa: C901 - one arm per kind
+    def submit(
         self,
         handle: int,
         command: Command,
@@ -504,7 +506,22 @@ class Node:
         if until_ms is None:
             self._shared.outbox.reply(handle, TOO_LATE)
             return
-        deadline_ms = until_ms
+        cameras = self._lanes.cameras
+        if isinstance(command, LetIn):
+            cameras.on_let_in(command, now)
+        elif isinstance(command, AskToEnter | RecordExit) and not self._delegation.is_accepted(
+            handle
+        ):
+            if (screened := cameras.screen(handle, command, now)) is None:
+                return
+            command = screened
+            if cameras.is_shut(handle):  # No node pulses for a reading of this age.
+                arrived_ms = now.mono_ms - LIVE_MS
+        self._dispatch(handle, command, until_ms, now, arrived_ms)
+
+    def _dispatch(  # noqa: C901 - one arm per kind
+        self, handle: int, command: Command, deadline_ms: int, now: Now, arrived_ms: int | None
+    ) -> None:
         if isinstance(command, AskToEnter):
             read_ms = self._lanes.requests.read_ms(command, arrived_ms, now)
             command = replace(self._entering.with_denied_guess(command, now), read_ms=read_ms)
@@ -546,7 +563,14 @@ class Node:
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
         """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
         self._begin(now)
-        self._intake.on_tracks([self._delegation.watch(it) for it in requests], now)
+        screen, watch = self._lanes.cameras.screen, self._delegation.watch
+        tracks = [
+            watch((handle, track, deadline_ms))
+            for handle, it, deadline_ms in requests
+            if (track := it if it.view is None else screen(handle, it, now))
+        ]
+        if tracks:
+            self._intake.on_tracks(tracks, now)
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
             self._schedule.wake()
         else:  # The replies wait for the disk, and no timer is needed.

@@ -162,7 +162,8 @@ def _wire_admission(parts: Parts, readiness: Readiness) -> None:
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
     parts.device_exchange = ReportExchange(shared)
     parts.endpoints = Endpoints(shared, parts.device_exchange)
-    parts.lanes = Lanes(shared, parts.endpoints, readiness.is_ready)
+    parts.device_contacts = Contacts(shared, parts.device_exchange)
+    parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
     parts.entering = Entering(
         shared,
         parts.gates,
@@ -177,7 +178,6 @@ def _wire_admission(parts: Parts, readiness: Readiness) -> None:
 def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
     parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
-    parts.device_contacts = Contacts(shared, parts.device_exchange)
     parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints)
     attendance = Attendance(shared, parts.peering.book, now)
     parts.reports = Reports(

@@ -191,18 +191,18 @@ def test_a_trial_explains_a_message_and_records_nothing(gary: Daemon, tmp_path: 
 
 def test_a_message_with_several_cars_gets_a_response_for_each(gary: Daemon) -> None:
     def post(number: int, *gates: int) -> tuple[int, Any]:
-        cars = [{"plate": f"ROW{number}{gate}", "gate": gate} for gate in gates]
+        cars = [{"plate": f"ROW{number * 111}{gate}", "gate": gate} for gate in gates]
         return Api(gary, "lane").ask("POST", "/v1/cameras/street", {"n": number, "cars": cars})
 
     status, document = post(1, 1, 2)
-    assert (status, document["kind"], document["plate"]) == (200, "Entry", "ROW11")
-    assert [car["plate"] for car in document["cars"]] == ["ROW11", "ROW12"]
+    assert (status, document["kind"], document["plate"]) == (200, "Entry", "ROW1111")
+    assert [car["plate"] for car in document["cars"]] == ["ROW1111", "ROW1112"]
     assert all("repeated" in car["warnings"] for car in post(1, 1, 2)[1]["cars"])
     assert "cars" not in post(2, 1)[1]
     status, document = post(3, 1, 99, 2)
     assert (status, document["kind"], document["code"]) == (404, "Error", "unknown_gate")
     assert [car["kind"] for car in document["cars"]] == ["Entry", "Error", "Entry"]
-    assert {"ROW11", "ROW12", "ROW21", "ROW31", "ROW32"} <= set(gary.plates())
+    assert {"ROW1111", "ROW1112", "ROW2221", "ROW3331", "ROW3332"} <= set(gary.plates())
 
 
 def test_a_program_follows_the_journal_over_http(gary: Daemon) -> None:

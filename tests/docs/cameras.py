@@ -24,7 +24,7 @@ def _row(*cells: str) -> str:
 
 def _facts(known: Format) -> Iterator[tuple[str, str]]:
     yield "a car", _conditions(known.only)
-    yield "no passing car", _conditions(known.unless)
+    yield "no passing car", ", or ".join(_conditions(dict([it])) for it in known.unless.items())
     yield "a heartbeat", _conditions(known.heartbeat)
     yield "camera", _path(known.camera)
     yield "plate", _path(known.plate)

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import json
+import secrets
 import signal
 import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from itertools import count
 from pathlib import Path
 from typing import Final
 
-from tests.daemon.harness import plate_numbers
 from tests.net.lab import TIMEOUT_S, TRIO, NetLab, frozen
 from tests.net.network import SUBNET, run
 from tests.polling import until
@@ -30,7 +31,7 @@ class SharedAddress:
     def __init__(self, lab: NetLab) -> None:
         self._lab = lab
         self._camera = lab.network.add_machine()
-        self._plates = plate_numbers("SA")
+        self._plates = (secrets.token_hex(5) for _ in count())  # Similar ones would be one car.
         tokens, config, vrrp = (lab.root / name for name in ("tokens", "node.toml", "vrrp.conf"))
         tokens.touch(mode=0o600)
         tokens.write_text(f"lane {TOKEN}\n")

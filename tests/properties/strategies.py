@@ -379,6 +379,8 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             *(names, names, st.booleans(), walls, texts, walls, walls, walls),
             *(st.none() | st.integers(-(2**50), 2**50), walls, texts, texts),
             *(walls, names, texts, texts, st.booleans(), st.booleans(), st.booleans()),
+            up_to(3, every_field(msg.Ignored, names, numbers, walls)),
+            every_field(msg.Quality, *[numbers] * 4, names),
         ),
         *(walls, nonces),
     ),
@@ -387,7 +389,17 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         msg.Opening, upwards(GATES_MAX), ids16, walls, walls, *[st.booleans()] * 3
     ),
     msg.Opened: every_field(
-        msg.Opened, upwards(GATES_MAX), up_to(4, ids16), walls, walls, st.booleans()
+        msg.Opened, upwards(GATES_MAX), up_to(4, ids16), walls, walls, st.booleans(), st.booleans()
+    ),
+    msg.ApproachSeen: every_field(
+        msg.ApproachSeen,
+        every_field(
+            msg.Approach,
+            *(upwards(GATES_MAX), texts, st.booleans(), ids16, walls, walls, walls),
+            *(st.none() | ids16, st.none() | ids16, st.booleans(), texts, names, st.booleans()),
+            *(optional_walls, numbers, walls, walls),
+        ),
+        *(walls, walls, names, st.booleans(), st.booleans()),
     ),
     msg.BarrierQuery: every_field(msg.BarrierQuery, upwards(GATES_MAX)),
     msg.PastAsk: every_field(msg.PastAsk, nonces, nonces, numbers),
@@ -439,6 +451,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         passages,
         optional_walls,
         st.text(max_size=40),
+        every_field(msg.Earlier, texts, names),
     ),
     msg.DelegatedRequest: every_field(
         msg.DelegatedRequest,

@@ -64,6 +64,12 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.Opening(2, CAUSE, WALL_MS, 40, True, True, True),
     msg.Opened(2, (CAUSE,), WALL_MS, 7, True),
     msg.BarrierQuery(2),
+    msg.ApproachSeen(
+        msg.Approach(
+            *(2, "AB13", True, CAUSE, -5, 6, 7, LOT, None, False, "AB12", "full", True, 9, 2, 3, 4)
+        ),
+        *(8, WALL_MS, "north", False, True),
+    ),
     msg.PastAsk(17, 99, 4),
     msg.PastChanges(17, 99, 6, ((1_988_888, 2**62),), True),
     msg.PastWant(18, (past.Want(1_988_888, ((REPLICA, True, 5),), (WALL_MS, -7)),)),
@@ -134,6 +140,19 @@ LATER: dict[str, msg.Message] = {
     ),
     "message/Heartbeat/every": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), (), False, 10, ("hoek", "larry"), 7
+    ),
+    "message/EnterAsk/earlier": msg.EnterAsk(
+        15, "AB13", 3, CAUSE, 4, "hoek", 4_900, earlier=msg.Earlier("AB12", "full")
+    ),
+    "message/DeviceReport/quality": msg.DeviceReport(
+        *("gary", REPLICA, 3, 8, 5),
+        msg.DeviceState(
+            "camera",
+            "north",
+            True,
+            ignored=(msg.Ignored("parked", 2, WALL_MS),),
+            quality=msg.Quality(9, 1, 8, 2, "unmatched"),
+        ),
     ),
     "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
     "message/Refused/held": msg.forgotten_refusal(REPLICA, CONTEXT),

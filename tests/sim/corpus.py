@@ -27,6 +27,7 @@ GATE_SEEDS: Final[dict[tuple[str, ...], Sequence[int]]] = {
     ("erasures",): (13000,),
     ("barriers",): (34000,),
     ("attendants",): (39000,),
+    ("camera-lanes",): (41000,),
     ("stragglers",): (40000,),
     ("calm-barriers",): (35000,),
     ("cameras",): (31000,),

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     from parkingd.protocol.node import Node
     from tests.sim.workload import Workload
 
-NAMES: Final = ("cameras.north", "cameras.south", "gates.1")
+NAMES: Final = ("cameras.north", "cameras.south", "cameras.east")
+"""These cameras name no gate: similar plates of other worlds follow too closely to be two cars."""
 
 
 class DeviceSettings:
@@ -45,8 +46,7 @@ class DeviceSettings:
             return
         name = rng.choice(NAMES)
         camera = {"plate": f"p{len(self._applied):04}" * rng.choice((1, 40, 120))}
-        table = {"direction": "in", "plates": camera} if name.startswith("gates") else camera
-        self._tables[name] = text_of(table)
+        self._tables[name] = text_of(camera)
         if rng.random() < 0.2:
             del self._tables[name]
         for _ in range(rng.choice((1, 1, 2))):
@@ -78,6 +78,6 @@ class DeviceSettings:
         if whole != restarted.whole() or whole.keys() != wanted:
             raise Violation("devices", f"{name} lacks the last version of one of {sorted(wanted)}")
         plates = sorted(str(it["plate"]) for it in metadata.devices.cameras.values())
-        cameras = (it.get("plates", it) for it in map(json.loads, whole.values()))
+        cameras = map(json.loads, whole.values())
         if plates != sorted(it["plate"] for it in cameras if "plate" in it):
             raise Violation("devices", f"{name} uses other cameras than its tables have")

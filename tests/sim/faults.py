@@ -30,7 +30,7 @@ from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.devices import exchange
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.journal import Journal
-from parkingd.protocol.lanes import pulses
+from parkingd.protocol.lanes import approaches, pulses
 from parkingd.protocol.lanes.lanes import Lanes
 from parkingd.protocol.lanes.requests import LaneRequests
 from parkingd.protocol.late_requests import LateRequests
@@ -696,6 +696,13 @@ def only_the_owner_pulses() -> Iterator[None]:
         return original(self, gate, *rest) if is_first else []
 
     with replaced(pulses.Pulses, "_pulse", pulse):
+        yield
+
+
+@plant_in("camera-lanes")
+def waiting_car_taken_for_parked() -> Iterator[None]:
+    """The second reading of a car is skipped, whether or not the first has had its pulse."""
+    with replaced(approaches, "is_standing", lambda car: car.seen_ms > car.began_ms):
         yield
 
 

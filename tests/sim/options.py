@@ -154,6 +154,8 @@ class Options:
     """A car arrives at a gate that has a barrier."""
     attended_share: float = 0.0
     """At that gate, how often an attendant lets the car in or opens the barrier for it."""
+    has_lane_camera: bool = False
+    """A camera reads those cars in one of the two directions, and each of them twice."""
     cut_owner_every_ms: int = 0
     """The owner of that gate is cut off from all nodes."""
     hold_every_ms: int = 0

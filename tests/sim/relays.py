@@ -13,6 +13,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from parkingd.core.events.kinds import Enter
@@ -22,6 +23,7 @@ from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    CameraView,
     Command,
     LetIn,
     PulseGate,
@@ -33,6 +35,7 @@ from parkingd.protocol.api.outcomes import Decision, Exit
 from parkingd.protocol.effects import BarrierOrder, Effects, Pulse
 from parkingd.protocol.facts import BarrierAnswered
 from parkingd.protocol.wire import codec
+from parkingd.protocol.wire.messages import Passage
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 
@@ -288,8 +291,15 @@ class LaneTraffic:
                 cluster.checkers.relay.cut_off(machine, duration_ms)
         self._cars += 1
         plate = f"LANE{self._cars}N{rng.randrange(10**4)}"
+        if cluster.options.has_lane_camera:
+            plate = f"LANE{rng.randbytes(5).hex().upper()}"
         for after_ms, kind in ((0, AskToEnter), (rng.randrange(6_000, 9_000), RecordExit)):
             command = self._attended(kind(plate, GATE, rng.randbytes(16)))
+            if cluster.options.has_lane_camera and self._cars % 2 == bool(after_ms):
+                command = kind(plate, GATE, command.request, view=CameraView("lane"))
+                request, passage = rng.randbytes(16), Passage(rng.randbytes(16))
+                second = replace(command, plate=f"{plate}7", request=request, passage=passage)
+                cluster.at(cluster.time_ms + after_ms + rng.randrange(4_000), self._post, second)
             for again_ms in (0, rng.randrange(OLD_MS, 4 * OLD_MS))[: rng.randint(1, 2)]:
                 cluster.at(cluster.time_ms + after_ms + again_ms, self._post, command)
         cluster.at(cluster.time_ms + after_ms + OLD_MS + TURN_MS, self._exits.append, command)

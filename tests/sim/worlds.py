@@ -356,7 +356,7 @@ def barriers(options: Options, rng: random.Random) -> Options:
     readings reach several nodes
     """
     if options.devices_every_ms:
-        return options  # That world replaces the table of gate 1.
+        return options  # That world removes the table of gate 1.
     return replace(
         options,
         lane_car_every_ms=rng.choice((1_500, 4_000)),
@@ -371,6 +371,12 @@ def attendants(options: Options, rng: random.Random) -> Options:
     nodes
     """
     return replace(barriers(options, rng), attended_share=0.5)
+
+
+@world
+def camera_lanes(options: Options, rng: random.Random) -> Options:
+    """as `barriers`, and a camera reads each car a second time, under a similar plate"""
+    return replace(barriers(options, rng), has_lane_camera=True)
 
 
 @world

@@ -115,9 +115,10 @@ def _address_fields(request: Request) -> dict[str, str]:
     return {name: value for name, value in parse_qsl(request.query) if name != "token"}
 
 
-def _fit(reading: Reading) -> int:
+def _fit(reading: Reading) -> tuple[int, bool]:
     """Of several cameras of a gate, the one whose table fits a message best has sent it."""
-    return (NotUnderstood, PassedOver, Heartbeat, Car).index(type(reading))
+    is_own = isinstance(reading, PassedOver) and bool(reading.cause)
+    return (NotUnderstood, PassedOver, Heartbeat, Car).index(type(reading)), is_own
 
 
 def _severity(answer: Document | Trouble) -> int:

@@ -71,17 +71,19 @@ class Camera:
     def without_car(self, message: Message) -> Heartbeat | PassedOver | None:
         """What the message is if it reports no car. Raises UsageError if it has another format."""
         known = self.format
-        reason = mismatch(message, known.only)
-        if reason is None and meets(message, known.unless):
-            reason = f"by {', '.join(known.unless)}, the car is not passing"
-        if reason is None:
+        if (reason := mismatch(message, known.only)) is None:
+            for path, value in known.unless.items():
+                if meets(message, {path: value}):
+                    return PassedOver(f"by {path}, the car is not passing", "parked")
             return None
         if meets(message, known.heartbeat):
             return Heartbeat()
         if known.signature and not has(message, known.signature):
             what = f"{OTHER_FORMAT} {self.given['format']}"
             raise UsageError(what, _contents(message))
-        return PassedOver(reason)
+        name = {path: it for path, it in known.only.items() if path == known.camera}
+        is_own_car = has(message, known.plate) and mismatch(message, name) is None
+        return PassedOver(reason, "filtered" if is_own_car else "")
 
     def plate_of(self, message: Message, notes: Notes) -> str:
         """The text of the plate, or `UNREADABLE`. Raises UsageError."""

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from parkingd.adapters.cameras.reader import CameraReader
-from parkingd.adapters.cameras.readings import OTHER_FORMAT, Car, Heartbeat, Reading
+from parkingd.adapters.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import Document
-from parkingd.protocol.api.device_refusals import CAMERA, Cause
+from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
+from parkingd.protocol.api.reading_warnings import WARNING_NOTHING_RECORDED
 from parkingd.protocol.facts import Content, DeviceContact
 
 
@@ -25,8 +26,19 @@ def contact_of(
         )
     if isinstance(reading, Car):
         plate = answer.get("plate") or ""
+        contact = contact._replace(ignored=_ignored(answer))
         return contact._replace(content=Content.CAR, plate=plate, detail=reading.warning)
     if isinstance(reading, Heartbeat):
         return contact._replace(content=Content.HEARTBEAT)
     content = Content.FILTERED if "only" in camera.given else Content.OTHER
-    return contact._replace(content=content, detail=reading.reason)
+    ignored = reading.cause if isinstance(reading, PassedOver) else ""
+    return contact._replace(content=content, detail=reading.reason, ignored=ignored)
+
+
+def _ignored(answer: Document) -> str:
+    """The key of `IGNORED` for the node's answer to a reading; empty if it was not ignored."""
+    codes = (*answer.get("warnings", ()), answer.get("reason"))
+    if WARNING_NOTHING_RECORDED in codes:
+        return "wrong_way"
+    late = "late" if answer.get("barrier") == "skipped" else ""
+    return next((it for it in IGNORED if it in codes), late)

@@ -21,11 +21,13 @@ class Format:
     only: Mapping[str, str] = field(default_factory=dict)
     """The conditions of a message that reports a car."""
     unless: Mapping[str, str] = field(default_factory=dict)
-    """The conditions of a message that reports a car which is not passing."""
+    """Each of these conditions marks a car that is parked, or otherwise not passing."""
     heartbeat: Mapping[str, str] = field(default_factory=dict)
     """The conditions of a heartbeat."""
     last: Mapping[str, str] = field(default_factory=dict)
     """The conditions of the message that follows when the car is out of sight."""
+    may_be_only_last: bool = False
+    """Whether that is the only message of a car by default. Alone, it then opens a barrier."""
     camera: str = ""
     """The path of the camera's name, if the product serves several cameras."""
     plate: str = ""
@@ -106,7 +108,7 @@ FORMATS: Final = {
         "with `camera`.",
         signature="after.id|id",
         only={"plate|after.recognized_license_plate": "*"},
-        unless={"after.false_positive": "true"},
+        unless={"after.false_positive": "true", "after.stationary": "true"},
         last={"type": "end"},
         camera="camera|after.camera",
         plate="plate|after.recognized_license_plate",
@@ -153,6 +155,7 @@ FORMATS: Final = {
         unless={"is_parked": "true"},
         heartbeat={"data_type": "heartbeat"},
         last={"is_preview": "false"},
+        may_be_only_last=True,
         camera="camera_id",
         plate="best_plate_number|best_plate.plate|results.plate",
         id=("camera_id|data_type", "epoch_start|epoch_time"),

@@ -1,7 +1,7 @@
 """Addresses the values of a message by paths.
 
 A *path* is dotted, as in ``ANPR.licensePlate``. ``A|B`` means A, or B if A is absent. A number in a
-path is an index; otherwise the first item of a list is used.
+path is an index; otherwise the first item of a list is used. A condition is met by any item.
 
 If the path of the plate passes through a list, each item is one car, and the other paths are
 resolved with only that item in the list.
@@ -9,7 +9,7 @@ resolved with only that item in the list.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
 from parkingd.adapters.cameras.messages import ELEMENT_TEXT, Message
@@ -19,12 +19,15 @@ _ABSENT: Final = object()
 
 def text_at(message: Message, path: str) -> str | None:
     """The value at this path as text; None if there is none."""
-    for value in _values(message, path):
+    return next(_texts(_values(message, path)), None)
+
+
+def _texts(values: Iterable[object]) -> Iterator[str]:
+    for value in values:
         scalar = value.get(ELEMENT_TEXT) if isinstance(value, dict) else value
         if isinstance(scalar, str | int | float):
             # JSON can contain a lone surrogate, which cannot be encoded.
-            return str(scalar).strip().encode("utf-8", "replace").decode()
-    return None
+            yield str(scalar).strip().encode("utf-8", "replace").decode()
 
 
 def has(message: Message, path: str) -> bool:
@@ -43,11 +46,12 @@ def mismatch(message: Message, conditions: Mapping[str, str]) -> str | None:
     A condition maps a path to a value, in any case. ``a|b`` is either value, and ``*`` is any.
     """
     for path, wanted in conditions.items():
-        if not has(message, path):
+        items = next(filter(None, (_items(message, it) for it in path.split("|"))), None)
+        if items is None:
             return f"{shown(path)} is missing"
-        found = text_at(message, path) or ""
-        if wanted != "*" and found.lower() not in (wanted.lower(), *wanted.lower().split("|")):
-            return f"{shown(path)} is {redacted(found)}, not {wanted!r}"
+        found, accepted = list(_texts(items)) or [""], {wanted.lower(), *wanted.lower().split("|")}
+        if wanted != "*" and accepted.isdisjoint(map(str.lower, found)):
+            return f"{shown(path)} is {redacted(found[0])}, not {wanted!r}"
     return None
 
 
@@ -90,6 +94,22 @@ def _values(message: Message, path: str) -> Iterator[object]:
             elif value is not None:
                 value = _ABSENT
         yield _first(value)
+
+
+def _items(message: Message, path: str) -> list[object]:
+    """The values at a path without alternatives, through all items of its lists."""
+    found: list[object] = []
+    todo: list[tuple[object, list[str]]] = [(message, path.split("."))]
+    for value, names in todo:
+        if isinstance(value, list) and names and names[0].isdecimal():
+            todo += [(it, names[1:]) for it in value[int(names[0]) :][:1]]
+        elif isinstance(value, list):
+            todo += [(it, names) for it in value]
+        elif names and isinstance(value, dict):
+            todo.append((value.get(names[0]), names[1:]))
+        elif not names and value is not None:
+            found.append(value)
+    return found
 
 
 def _first(value: Any) -> Any:

@@ -31,6 +31,7 @@ from parkingd.core.plates.normalization import UNREADABLE, normalise_plate
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
+from parkingd.protocol.limits import NAME_LENGTH_MAX
 
 CARS_MAX: Final = 16
 """The most cars in one message. No camera sees more, and all are recorded before the response."""
@@ -132,6 +133,8 @@ class CameraReader:
                     found.append(self._reading(car, arrived_s, numbers))
                 except UsageError as error:
                     found.append(NotUnderstood(str(error), error.hint))
+        for further in [it for it in found if isinstance(it, Car) and "camera" in it.args][1:]:
+            further.args["is_beside"] = True
         return found
 
     def _reading(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Reading:
@@ -160,9 +163,11 @@ class CameraReader:
         seen = seen._replace(is_backing_out=self._is_backing_out(seen, notes))
         verb = _verb(camera, seen, notes)
         if verb == "enter" and earlier and _only_confirms(camera, earlier, seen):
-            return PassedOver("the car is out of sight, and has been decided")
+            return PassedOver("the car is out of sight, and has been decided", "out_of_sight")
         if verb == "back_out" and not self._may_have_recorded(seen):
-            return PassedOver("the car moves against the lane, and was not seen coming")
+            return PassedOver(
+                "the car moves against the lane, and was not seen coming", "wrong_way"
+            )
         # The last of several messages is sent some seconds after its time, so it teaches nothing.
         clock = copy(self._clock) if seen.is_last and earlier else self._clock
         late_s = None
@@ -176,12 +181,12 @@ class CameraReader:
         if age_s is None and late_s is not None:
             age_s, seen = late_s, seen._replace(is_late=True)
             notes.why.append(f"the message is {late_s:.0f} s late, so it opens no barrier")
-        args = _args(verb, gate, seen, age_s)
+        args = _args(verb, gate, seen, age_s) | _view(camera, verb, seen, earlier, notes)
         if camera.is_replicated and not camera.topic:
             args.setdefault("request", self._id_of_copies(verb, gate, seen))
         self._recent.append(seen)
         if verb == "enter" and seen.is_late:  # A record would lock the car out, if it still waits.
-            return PassedOver(notes.why[-1])
+            return PassedOver(notes.why[-1], "late")
         return Car(verb, args, tuple(notes.why), notes.warning)
 
     def _id_of_copies(self, verb: str, gate: int, seen: _Seen) -> bytes:
@@ -278,7 +283,7 @@ def _rear_plates_warning(camera: Camera) -> str:
 
 def _args(verb: str, gate: int, seen: _Seen, age_s: float | None) -> dict[str, object]:
     args: dict[str, object] = {"plate": seen.plate, "gate": gate}
-    if verb == "enter" and seen.plate != seen.text:
+    if verb != "back_out" and seen.plate != seen.text:
         args["guess"] = seen.text
     if age_s is not None:
         args["time_ms"] = round((seen.arrived_s - age_s) * 1_000)
@@ -287,6 +292,19 @@ def _args(verb: str, gate: int, seen: _Seen, age_s: float | None) -> dict[str, o
         args["request"] = _hash(repr((seen.passage, verb, seen.text, seen.plate, revision)))
         args |= {"passage": seen.passage} | ({"revision": revision} if revision else {})
     return args
+
+
+def _view(
+    camera: Camera, verb: str, seen: _Seen, earlier: _Seen | None, notes: Notes
+) -> dict[str, object]:
+    """The arguments that only a camera's request has: see `CameraView` and `BackOut`."""
+    if verb == "back_out":
+        return {"is_entry": camera.direction == IN}
+    is_only = camera.format.may_be_only_last and (earlier is None or earlier.is_last)
+    if is_gone := seen.is_last and not is_only:
+        notes.why.append("the car is out of sight, so the message opens no barrier")
+    is_assumed = camera.is_two_way and seen.direction is None
+    return {"camera": camera.name[:NAME_LENGTH_MAX], "is_gone": is_gone, "is_assumed": is_assumed}
 
 
 def _only_confirms(camera: Camera, earlier: _Seen, seen: _Seen) -> bool:

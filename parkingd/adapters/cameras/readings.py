@@ -32,6 +32,8 @@ class PassedOver:
     """The message is understood, and there is nothing to record."""
 
     reason: str
+    cause: str = ""
+    """The key of `device_refusals.IGNORED`, if the message has a car of this camera."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,7 +29,8 @@ KEYS: Final = {
     "camera": "The camera's name in a product that serves several. The others are passed over.",
     "topic": "The [MQTT](howto-mqtt.md) topic of the messages. It may have `+` and `#`.",
     "only": 'Messages without these values are passed over, as in `{ type = "plate" }`. `"a|b"` '
-    'is either value, and `"*"` is any. These conditions are added to those of the format.',
+    'is either value, and `"*"` is any. A list needs one such item. These conditions are added '
+    "to those of the format.",
     "plate": "The path of the plate. A car with an unreadable plate is counted too.",
     "id": "The path, or the list of paths, whose values identify one car. Later messages with "
     "that id correct the plate or the direction.",

@@ -27,7 +27,7 @@ OWN_TYPES: Final = ("denied", "denials_summarized", "similar_plate")
 REMEMBERED_MAX: Final = 4_096
 """The most pending events, and the most ids of published ones."""
 
-_BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", "barrier_failed")
+_BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", "barrier_failed", "barrier_reopened")
 """Several nodes may record such an event for one reading."""
 
 _WITHOUT_PLATES: Final = frozenset(

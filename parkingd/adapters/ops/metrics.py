@@ -37,7 +37,15 @@ from parkingd.protocol.wire.messages import WIRE_VERSION
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 PREFIX: Final = "parkingd_"
 LOT_STATES: Final = ("open", "almost_full", "full", "closed")
-CAMERA_STATES: Final = ("ok", "waiting", "refused", "silent", "wrong_clock", "unreachable")
+CAMERA_STATES: Final = (
+    "ok",
+    "waiting",
+    "refused",
+    "silent",
+    "wrong_clock",
+    "reads_badly",
+    "unreachable",
+)
 
 _COUNTERS: Final = {
     "pauses": "Pauses of this process longer than half a second.",
@@ -414,6 +422,24 @@ def _cameras(scrape: MetricsInput) -> Iterator[Metric]:
         "How far the clock of the camera is ahead.",
         ("camera",),
         [((row.name,), row.clock_offset_s) for row in cameras if row.clock_offset_s is not None],
+    )
+    yield _gauges(
+        "camera_cars",
+        "Cars that the camera has read in the last day.",
+        ("camera",),
+        [((row.name,), row.cars) for row in cameras],
+    )
+    yield _gauges(
+        "camera_unreadable_ratio",
+        "Share of the camera's cars in the last day that had no readable plate.",
+        ("camera",),
+        [((it.name,), it.unreadable_share) for it in cameras if it.unreadable_share is not None],
+    )
+    yield _gauges(
+        "camera_unmatched_ratio",
+        "Share of the camera's exits in the last day that ended no stay.",
+        ("camera",),
+        [((it.name,), it.unmatched_share) for it in cameras if it.unmatched_share is not None],
     )
     refusals = sorted(scrape.daemon.node.device_refusals.items())
     yield _counts(

@@ -110,6 +110,8 @@ class Lanes(LaneComputers):
             GATE_TABLE.format(gate=gate, host=HOST, port=self.relay.port, pulse_ms=PULSE_MS)
             for gate in self._gates
         )
+        # In an accelerated day, a car leaves as soon after its entry as a rear plate would be read.
+        self.call(NAMES[0], "set_reread_seconds", {"reread_seconds": 0})
         self.call(NAMES[0], "devices_apply", {"file": file})
         self.root()
 

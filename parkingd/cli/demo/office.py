@@ -30,6 +30,7 @@ class DemoOffice:
         self._cluster = cluster
         self._nodes = nodes
         car = {"plate": DRIVER, "gate": SIDE_GATE}
+        nodes.call(NAMES[0], "set_policy", {"policy": "soft"})
         nodes.call(NAMES[0], "set_title", {"title": "Demo car park"})
         nodes.call(NAMES[0], "name_gate", {"gate": SIDE_GATE, "name": "Side entrance"})
         nodes.call(NAMES[0], "track", car | {"time_ms": wall_ms() - ENTERED_AGO_MS})

@@ -100,6 +100,9 @@ _WARNING_TEXTS: Final[Mapping[str, str]] = {
     "superseded": "this passage has had a later message: nothing was changed (superseded)",
     "passage_ended": "this car has since backed out or passed a gate: nothing was changed"
     " (passage_ended)",
+    "opposite_direction": "this gate has just seen this car in the other direction: nothing was"
+    " recorded (opposite_direction)",
+    "standing": "the barrier has already opened for this car: no pulse was sent (standing)",
     "nothing_recorded": "this gate has no recent entry or exit of this car (nothing_recorded)",
     "misread_exit": "this car was recorded as inside: its exit was read as a similar plate"
     " (misread_exit)",

@@ -33,9 +33,14 @@ def camera_cells(camera: Document, at: str) -> Document:
     }
 
 
-def refusal_notes(document: Document) -> Iterator[str]:
-    """A paragraph for each camera that has been refused."""
+def camera_notes(document: Document) -> Iterator[str]:
+    """Paragraphs on how each camera reads, what was ignored, and why it has been refused."""
     for camera in document["items"]:
+        if camera.get("cars") or camera.get("ignored"):
+            yield ""
+            yield from _wrapped(f"{camera['name']}, last day: {_last_day(camera)}", "", "  ")
+            for text in _ignored(camera, document["at"]):
+                yield from _wrapped(text, "  ignored ", "    ")
         if camera["refusal"] is not None:
             yield ""
             name = camera["name"] or "(no name)"
@@ -55,6 +60,8 @@ def camera_details(document: Document) -> Iterator[str]:
             "last heard": camera["last_heard"]
             and f"{cells['heard']} by {camera['heard_by']} from {camera['sender']}",
             "last car": ", ".join(filter(None, (cells["car"], camera["plate"]))),
+            "last day": camera.get("cars") and _last_day(camera),
+            "ignored": "; ".join(_ignored(camera, document["at"])),
             "heartbeat": camera["heartbeat_s"] and f"every {_duration(camera['heartbeat_s'])}",
             "clock": cells["clock"],
             "refusal": refusal and _refusal(camera, document["at"]),
@@ -64,6 +71,17 @@ def camera_details(document: Document) -> Iterator[str]:
         for field, text in fields.items():
             yield from _wrapped(text or "-", f"{field:<12}", " " * 12)
         yield f"{'message':<12}{printable(camera['message'] or '-')}"  # One line, to be copied.
+
+
+def _last_day(camera: Document) -> str:
+    shares = {"unreadable": "unreadable_share", "of exits unmatched": "unmatched_share"}
+    known = (f"{camera[key]:.1%} {it}" for it, key in shares.items() if camera[key] is not None)
+    return ", ".join((f"{camera['cars']} {'car' if camera['cars'] == 1 else 'cars'}", *known))
+
+
+def _ignored(camera: Document, at: str) -> Iterator[str]:
+    for it in camera.get("ignored", ()):
+        yield f"{it['readings']}, last {_ago(it['time'], at)} ({it['cause']}): {it['reason']}"
 
 
 def _refusal(camera: Document, at: str) -> str:

@@ -19,7 +19,7 @@ from typing import Any, Final
 from parkingd.adapters.documents.document_values import ENVELOPE, Document
 from parkingd.adapters.documents.printable import printable
 from parkingd.adapters.documents.spreadsheet import escape_formula
-from parkingd.cli.text.camera_table import camera_cells, refusal_notes
+from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
 from parkingd.cli.text.report_table import report_rows
 from parkingd.cli.text.times import local_time
@@ -36,7 +36,8 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "PlateList": "plate access group until reason by time valid_from days hours zone permit",
     "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
     "CameraList": "name state nodes last_heard heard_by sender last_car plate heartbeat_s "
-    "clock_offset_s refused_at refused_by refused_sender cause",
+    "clock_offset_s refused_at refused_by refused_sender cause cars exits unreadable_share "
+    "unmatched_share",
     "DeviceList": "device type address node state time reason",
     "DeviceChangeList": "device change what",
     "TokenList": "name role source created by",
@@ -111,6 +112,7 @@ _COLOURS: Final[Mapping[str, int]] = {
     "waiting": 33,
     "warning": 33,
     "wrong_clock": 33,
+    "reads_badly": 33,
     "silent": 31,
     "critical": 31,
     "suspect": 33,
@@ -226,7 +228,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     for row in rows:
         yield aligned(row, widths, state if colour else None)
     if kind == "CameraList":
-        yield from refusal_notes(document)
+        yield from camera_notes(document)
 
 
 def _report_table(report: Document) -> Iterator[str]:

@@ -115,6 +115,13 @@ class Devices:
         lane = self.gates.get(gate)
         return None if lane is None else lane.barrier
 
+    def camera_at(self, gate: int, *, is_entry: bool) -> str | None:
+        """The name of the first camera that reads the cars of this gate in this direction."""
+        for name, table in self.cameras.items():
+            if table.get("gate") == gate and table.get("direction") != (OUT if is_entry else IN):
+                return name
+        return None
+
     def endpoints(self) -> Iterator[Endpoint]:
         """The barriers, the broker and the signs."""
         barriers = (lane.barrier for lane in self.gates.values())

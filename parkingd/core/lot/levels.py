@@ -38,6 +38,8 @@ LEVEL_OF_ACCESS: Final = 3
 """Nodes of a lower level ignore replicated tokens and accounts, and their removal."""
 LEVEL_OF_EXPIRY: Final = 4
 """Nodes of a lower level count a stay for ever, and take the policy `forgiving` for `soft`."""
+LEVEL_OF_APPROACHES: Final = 4
+"""Nodes of a lower level do not know the message `ApproachSeen`."""
 LEVEL_MAX: Final = 1_000_000
 
 RECORDED_WITHIN_MS: Final = 5_000

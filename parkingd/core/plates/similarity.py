@@ -108,6 +108,18 @@ def two_apart(wanted: Sequence[str], plates: Sequence[str]) -> Iterator[tuple[st
         yield from ((plate, other) for plate, known in near if _differences(form, known) == 2)
 
 
+def may_be_misreadings(one: str, other: str) -> bool:
+    """Whether the Levenshtein distance of the folded forms is at most a third of the longer one.
+    That is evidence of one car only where no other car can be."""
+    one, other = fold((one, other))
+    row = list(range(len(other) + 1))
+    for letter in one:
+        above, row = row, [row[0] + 1]
+        for place, each in enumerate(other):
+            row.append(min(row[-1] + 1, above[place + 1] + 1, above[place] + (letter != each)))
+    return 3 * row[-1] <= max(len(one), len(other))
+
+
 def index_of(wanted: Iterable[str]) -> Index:
     """The index in which `search` looks for these plates."""
     index: Index = {}

@@ -75,7 +75,9 @@ class Arrivals:
             is_reading = car.plate != NO_READING
             if (denied := self._just_denied(car, now)) is not None:
                 judged = denied
-            elif stay := self._waiting_cars.entry(car.key, car.gate, now, waits=is_reading):
+            elif stay := self._waiting_cars.entry(
+                car.key, car.gate, now, car.earlier, waits=is_reading
+            ):
                 car.waiting = stay
                 if not self._waiting_cars.is_better(car.key, stay, now):
                     judged = stay[PLATE]
@@ -165,7 +167,7 @@ class Arrivals:
         self._shared.replies.when_decided(note)
 
     def is_new_denial(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
-        """Note a denial by the state of the lot. False if the passage or request has had it."""
+        """Note a denial by the state of the lot. False if this car has just had it."""
         if reason is Denial.PASSAGE_ENDED:
             return False
         passage = car.request if car.passage is None else car.passage.id
@@ -175,4 +177,5 @@ class Arrivals:
             self._shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
             if car.waiting is None:
                 self._waiting_cars.note_car(car.key, car.gate, now)
-        return before is None or before[1:3] != (reason, passage)
+        is_repeated = before is not None and before[1:3] == (reason, passage)
+        return not is_repeated and reason != car.earlier.denial

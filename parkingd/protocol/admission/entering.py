@@ -126,7 +126,7 @@ class Entering:
         assert command.request is not None, "`Delegation.watch` gives every request an id"
         car = PendingEnter(command.plate, command.gate, command.request, deadline_ms, handle)
         car.seen, car.waiting_ms, car.passage = command.seen, command.asked_ms, command.passage
-        car.read_ms, car.by = command.read_ms, command.by
+        car.read_ms, car.by, car.earlier = command.read_ms, command.by, command.earlier
         if len(self.waiting) >= CARS_MAX:
             reason = "too many `enter` requests are pending at this node"
             self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "retry later"))
@@ -318,7 +318,7 @@ class Entering:
         the greatest claim now known. Returns whether a response was sent. The retry of a message of
         a passage is judged again, because a later message may have changed the car."""
         state = self._shared.replica.state
-        effect = repeated_reading(state, car.request, VERB_ENTER, car.key)
+        effect = repeated_reading(state, car.request, VERB_ENTER, car.key, car.earlier.key)
         if effect is None or car.passage is not None:
             return False
         if isinstance(effect, Failure):

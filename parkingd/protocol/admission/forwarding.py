@@ -231,6 +231,7 @@ class Forwarding:
             car.passage,
             None if car.read_ms is None else max(0, sent_ms - car.read_ms),
             car.by,
+            car.earlier,
         )
         self._shared.outbox.send(hop.link, ask)
         return nonce

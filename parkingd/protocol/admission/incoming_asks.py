@@ -54,6 +54,7 @@ class IncomingAsks:
             ask.passage,
             None if ask.age_ms is None else now.mono_ms - age_ms - ask.age_ms,
             ask.by,
+            ask.earlier,
         )
 
     def may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:

@@ -11,7 +11,7 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.car_events.passages import Placed
-from parkingd.protocol.wire.messages import Address, Passage, Route
+from parkingd.protocol.wire.messages import NEW_CAR, Address, Earlier, Passage, Route
 
 
 class Refusal(NamedTuple):
@@ -57,6 +57,7 @@ class PendingEnter:
     read_ms: int | None = None
     """When the car was read, in monotonic milliseconds. Older versions do not forward that."""
     by: str = ""
+    earlier: Earlier = NEW_CAR
     """See `AskToEnter`."""
     is_repeated: bool = False
     """The request id had an effect before, perhaps by an earlier attempt of this node."""

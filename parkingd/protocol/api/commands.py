@@ -55,9 +55,21 @@ from parkingd.protocol.limits import (
 )
 from parkingd.protocol.lines import LineFilter
 from parkingd.protocol.past.values import ReadPast
-from parkingd.protocol.wire.messages import PORT_MAX, Passage
+from parkingd.protocol.wire.messages import NEW_CAR, PORT_MAX, Earlier, Passage
 
 # --- the commands --------------------------------------------------------------------------------
+
+
+class CameraView(NamedTuple):
+    """What a camera's message says beside its plate."""
+
+    camera: str
+    is_gone: bool = False
+    """The car is out of sight."""
+    is_assumed: bool = False
+    """The lane has two directions, and the message states none."""
+    is_beside: bool = False
+    """The message has other cars, so a similar plate is no second reading."""
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
@@ -74,6 +86,11 @@ class Track:
     passage: Passage | None = None
     by: str = ""
     """The name of the token or account; empty for the control socket."""
+    guess: str | None = None
+    """What a camera has read with too little confidence."""
+    view: CameraView | None = None
+    earlier: Earlier = NEW_CAR
+    """`CameraLanes.screen` sets it."""
 
 
 @frozen
@@ -89,6 +106,9 @@ class RecordExit:
     """As for an entry."""
     passage: Passage | None = None
     by: str = ""
+    guess: str | None = None
+    view: CameraView | None = None
+    earlier: Earlier = NEW_CAR
 
 
 @frozen
@@ -104,10 +124,12 @@ class AskToEnter:
     """For a delegated request: since when a hung disk has blocked it, in monotonic milliseconds."""
     passage: Passage | None = None
     guess: str | None = None
-    """What a camera has read with too little confidence. It counts only if it is a denied plate."""
+    """As for `Track`. It is judged only if it is a denied plate."""
     by: str = ""
     read_ms: int | None = None
     """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
+    view: CameraView | None = None
+    earlier: Earlier = NEW_CAR
 
 
 @frozen
@@ -123,6 +145,8 @@ class BackOut:
     """As for an entry."""
     passage: Passage | None = None
     by: str = ""
+    is_entry: bool | None = None
+    """The direction of the camera, whose records alone are withdrawn; None: either."""
 
 
 @frozen
@@ -663,6 +687,11 @@ _PASSAGE: Final = (
     Argument("passage", types.PASSAGE, "The camera's id of the car, equal in all its messages"),
     Argument("revision", types.REVISION, "A number that grows with each message of the passage"),
 )
+_VIEW: Final = (
+    Argument("guess", types.PLATE),
+    Argument("camera", nonempty_text(NAME_LENGTH_MAX)),
+    *(Argument(it, types.FLAG) for it in CameraView._fields[1:]),
+)
 _REASON: Final = Argument("reason", types.REASON, "The reason, for the journal", default="")
 _GROUP: Final = Argument("group", types.GROUP, "The group of known plates", default="")
 LINE_FILTERS: Final = (
@@ -738,6 +767,9 @@ def _rule(rule: registers.Rule) -> Verb:
 
 def _prepare_reading(fields: Fields) -> Fields:
     """A passage id that is text is unique at its gate. One that is bytes is unique in the lot."""
+    camera, *flags = (fields.pop(it, None) for it in CameraView._fields)
+    if camera is not None:
+        fields["view"] = CameraView(str(camera), *map(bool, flags))
     id_, revision = fields["passage"], cast("int | None", fields.pop("revision"))
     if isinstance(id_, str):
         text = f"{fields['gate']} {id_}".encode(errors="replace")
@@ -778,14 +810,15 @@ VERBS: Final = {verb.name: verb for verb in (
     # Cars.
     Verb("enter", AskToEnter, "Ask whether a car may come in", "Decision", _LANES,
          (*_READING, Argument("seen", types.FENCE, "The greatest fence that the barrier has seen"),
-          *_PASSAGE, Argument("guess", types.PLATE)),
+          *_PASSAGE, *_VIEW),
          changes=True, prepare=_prepare_reading),
     Verb("track", Track, "Record a car that came in; accepted even if the lot is full", "Entry",
-         _LANES, (*_READING, _TIME, *_PASSAGE), changes=True, prepare=_prepare_reading),
+         _LANES, (*_READING, _TIME, *_PASSAGE, *_VIEW), changes=True, prepare=_prepare_reading),
     Verb("exit", RecordExit, "Record a car that left", "Exit", _LANES,
-         (*_READING, _TIME, *_PASSAGE), changes=True, prepare=_prepare_reading),
+         (*_READING, _TIME, *_PASSAGE, *_VIEW), changes=True, prepare=_prepare_reading),
     Verb("back_out", BackOut, "Withdraw the entry or exit of a car that turned back", "Change",
-         _LANES, (*_READING, _TIME, *_PASSAGE), changes=True, prepare=_prepare_reading),
+         _LANES, (*_READING, _TIME, *_PASSAGE, Argument("is_entry", types.FLAG)),
+         changes=True, prepare=_prepare_reading),
     Verb("let_in", LetIn, "Record a car whatever the rules say, and open the barrier", "Change",
          _STAFF, (*_READING, _REASON), changes=True),
     Verb("import_rows", ImportRows, "Import past entries and exits; duplicate rows are skipped",

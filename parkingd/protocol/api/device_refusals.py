@@ -54,6 +54,19 @@ class Cause(Enum):
 
 CAUSES: Final = {cause.code: cause for cause in Cause}
 
+IGNORED: Final = {
+    "filtered": "the message does not meet the conditions of the camera's table",
+    "parked": "the camera says that the car is parked, or is not passing",
+    "out_of_sight": "the car had left the camera's view",
+    "wrong_way": "the car moved against the lane, and was not seen coming",
+    "late": "the message came too late to open the barrier",
+    "opposite_direction": "the gate had just seen this car in the other direction",
+    "standing": "the barrier had already opened for this car, which stayed in view",
+    "superseded": "a later message about this car had arrived first",
+    "passage_ended": "the car had since backed out, or passed a gate again",
+}
+"""Why a valid reading is ignored. A code that is also a warning of a response means the same."""
+
 
 class BarrierFault(Enum):
     """Why a barrier has not confirmed. Its code is its name in lower case."""

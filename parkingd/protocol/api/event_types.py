@@ -44,6 +44,7 @@ EVENT_TYPES: Final = (
     "gate_served",
     "gate_contested",
     "gate_pulsed",
+    "barrier_reopened",
     "barrier_failed",
     "member_joined",
     "member_suspect",

@@ -267,6 +267,14 @@ class WarningKind(Enum):
         "the clock of camera {name} is {count} s {way}",
         "Set the camera's clock, preferably by NTP, or give its time zone as `zone` in its table.",
         "The camera's messages have the correct time.")
+    CAMERA_UNREADABLE = (_WARNING,
+        "camera {name} reads far fewer plates than before",
+        "Clear its lens of snow and dirt, and check its aim and its light.",
+        "Fewer than 6 of its last 50 cars are unreadable.")
+    CAMERA_UNMATCHED = (_WARNING,
+        "far more exits than before at camera {name} match no car inside",
+        "Check the lens and the aim of this camera, and of the cameras at the entrances.",
+        "Fewer than a fifth of its recent exits are unmatched.")
     BARRIER_FAILED = (_WARNING,
         "the barrier of gate {gate} fails at {nodes}, because {reason}",
         "The barrier opens as long as one node can switch it. `devices test N` tries "

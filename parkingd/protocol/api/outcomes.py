@@ -365,6 +365,19 @@ class RefusalRow:
 
 
 @frozen
+class IgnoredRow:
+    """The readings of a camera that were ignored for one cause."""
+
+    cause: str
+    """A code, such as ``parked``."""
+    reason: str
+    readings: int
+    """Since the start of the node that has counted most."""
+    time: WallMs
+    """Of the last one."""
+
+
+@frozen
 class CameraRow:
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
@@ -372,7 +385,7 @@ class CameraRow:
     """Empty if the sender has given none."""
     state: str
     """``ok``, ``waiting`` (not heard yet), ``refused``, ``silent``, ``wrong_clock``,
-    ``unreachable`` (its node is), or ``unknown`` (probably not a camera)."""
+    ``reads_badly``, ``unreachable`` (its node is), or ``unknown`` (probably not a camera)."""
     nodes: tuple[str, ...]
     """The nodes that have a table for it."""
     last_heard: WallMs | None
@@ -387,6 +400,16 @@ class CameraRow:
     refusal: RefusalRow | None
     message: str | None
     """The first 2 KiB of its last message, without pictures and secrets."""
+    cars: int = 0
+    """Its cars in the last day, denied ones too."""
+    exits: int = 0
+    """How many of them were leaving."""
+    unreadable_share: float | None = None
+    """The share of its cars without a readable plate, from 0 to 1."""
+    unmatched_share: float | None = None
+    """The share of its exits that ended no stay."""
+    ignored: tuple[IgnoredRow, ...] = ()
+    """The latest first."""
 
 
 @frozen

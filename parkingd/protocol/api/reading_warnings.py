@@ -20,3 +20,14 @@ WARNING_MISSED_EXIT: Final = "missed_exit"
 WARNING_LEFT_LATER: Final = "left_after_this_entry"
 WARNING_CAME_AGAIN: Final = "came_again_later"
 WARNING_UNMATCHED: Final = "unmatched"
+WARNING_OPPOSITE: Final = "opposite_direction"
+"""The gate has just seen this car in the other direction, so nothing was recorded."""
+WARNING_STANDING: Final = "standing"
+"""The barrier has opened for this car, which is still in view. It gets no further pulse."""
+WARNING_GONE: Final = "out_of_sight"
+"""The camera no longer sees the car, so the message opens nothing."""
+
+NOT_AT_BARRIER: Final = frozenset(
+    {WARNING_SUPERSEDED, WARNING_PASSAGE_ENDED, WARNING_LEFT_LATER, WARNING_CAME_AGAIN}
+)
+"""The warnings of a message that does not report a car at the barrier."""

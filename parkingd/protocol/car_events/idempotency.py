@@ -8,7 +8,7 @@ from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.erased import erased_key
 from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, RequestEffect
 from parkingd.core.plates.normalization import is_unreadable, without_region
-from parkingd.core.plates.similarity import folded
+from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
@@ -35,14 +35,17 @@ def repeated(
 
 
 def repeated_reading(
-    state: LotState, request: bytes | None, verb: int, plate: str
+    state: LotState, request: bytes | None, verb: int, plate: str, earlier: str = ""
 ) -> RequestEffect | Failure | None:
     """As `repeated`, for a request that may have counted as a second reading. Its effect then has
-    the plate of the first reading."""
+    the plate of the first reading. ``earlier``: that plate, if the gate still knows it."""
     effect = None if request is None else state.stays.request_effect(request)
     if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
         first = effect[EFFECT_PLATE]
         if is_unreadable(plate) or folded(first) == folded(plate):
+            return effect
+        is_like = is_unreadable(first) or may_be_misreadings(first, plate)
+        if first == earlier or (is_like and state.metadata.devices.has_cameras):
             return effect
     return effect and repeated(state, request, verb, plate)
 

@@ -24,13 +24,14 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.devices.endpoints import ENDPOINTS_MAX
 from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.devices.rhythm import Rhythm
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import DeviceState
+from parkingd.protocol.wire.messages import DeviceState, Ignored
 
 STRANGERS_MAX: Final = 8
 
@@ -72,6 +73,7 @@ class Contacts:
         self._configured: dict[tuple[str, str], _Device] = {}
         self._strangers: dict[tuple[str, str, str], _Device] = {}
         """By kind, name and sender."""
+        self.quality = ReadingQuality()
         self.refusals: Counter[tuple[str, str, str]] = Counter()
         """(kind, name, cause) -> count since the start. The name of a stranger is empty."""
 
@@ -121,7 +123,11 @@ class Contacts:
         self._exchange.put(device.slot, state, now)
 
     def tick(self, now: Now) -> None:
-        """Close the refusals that are over."""
+        """Close the refusals that are over, and report how well the cameras read."""
+        for device in self._configured.values():
+            state = self._exchange.own(device.slot)
+            if (quality := self.quality.of(state.name, now)) != state.quality:
+                self._exchange.put(device.slot, state._replace(quality=quality), now)
         for device in (*self._configured.values(), *self._strangers.values()):
             if device.refusals and now.mono_ms >= device.open_until_ms:
                 state = _closed(device, self._exchange.own(device.slot))
@@ -143,6 +149,10 @@ class Contacts:
         self, device: _Device, state: DeviceState, contact: DeviceContact, wall_ms: int
     ) -> DeviceState:
         state = state._replace(accepted_ms=wall_ms)
+        if cause := contact.ignored:
+            readings = 1 + sum(it.readings for it in state.ignored if it.cause == cause)
+            others = (it for it in state.ignored if it.cause != cause)
+            state = state._replace(ignored=(Ignored(cause, readings, wall_ms), *others))
         is_car = contact.content is Content.CAR
         if is_car:
             state = state._replace(car_ms=wall_ms, plate=contact.plate)

@@ -11,15 +11,16 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.device_refusals import CAMERA, CAUSES
+from parkingd.protocol.api.device_refusals import CAMERA, CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, RefusalRow
+from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
 from parkingd.protocol.devices.listing import device_list
+from parkingd.protocol.devices.quality import UNMATCHED, UNREADABLE
 from parkingd.protocol.limits import DEVICE_CLOCK_TOLERANCE_S
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.wire.messages import DeviceReport
+from parkingd.protocol.wire.messages import DeviceReport, Quality
 
 MISSED_HEARTBEATS: Final = 3
 
@@ -98,7 +99,7 @@ class Overview:
             state = "unreachable"
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
-        offset_ms = _clock_offset_ms(reports)
+        offset_ms, day = _clock_offset_ms(reports), self._quality(reports)
         return CameraRow(
             name=latest.state.name,
             state=state,
@@ -112,7 +113,17 @@ class Overview:
             clock_offset_s=None if offset_ms is None else offset_ms / 1000,
             refusal=_refusal_row(shown, is_open=refused is not None or not nodes),
             message=(refused or latest).state.message or None,
+            cars=day.cars,
+            exits=day.exits,
+            unreadable_share=round(day.unreadable / day.cars, 4) if day.cars else None,
+            unmatched_share=round(day.unmatched / day.exits, 4) if day.exits else None,
+            ignored=_ignored_rows(all_reports),
         )
+
+    def _quality(self, reports: list[Held]) -> Quality:
+        """Every node counts all cars, so the one that has missed fewest is right."""
+        current = (it.report for it in reports if self._exchange.is_current(it.report))
+        return max((it.state.quality for it in current), default=Quality())
 
     def _warnings(self, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
         """The warnings about one device, the most urgent first."""
@@ -134,6 +145,8 @@ class Overview:
             member = self._shared.members.get(latest.node)
             if self._exchange.is_current(latest, now) or (member is not None and member.has_ended):
                 yield WarningKind.CAMERA_SILENT.of(name=name)
+        if (kind := _WORSE.get(self._quality(reports).worse)) is not None:
+            yield kind.of(name=name)
         offset_s = round((_clock_offset_ms(reports) or 0) / 1000)
         if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self._exchange.is_current(latest):
             way = "fast" if offset_s > 0 else "slow"
@@ -152,7 +165,9 @@ class Overview:
                 yield report
 
 
+_WORSE: Final = {UNREADABLE: WarningKind.CAMERA_UNREADABLE, UNMATCHED: WarningKind.CAMERA_UNMATCHED}
 _STATES: Final = {
+    **dict.fromkeys(_WORSE.values(), "reads_badly"),
     WarningKind.CAMERA_REFUSED: "refused",
     WarningKind.CAMERA_SILENT: "silent",
     WarningKind.CAMERA_CLOCK: "wrong_clock",
@@ -174,6 +189,16 @@ def _interval_ms(reports: list[Held]) -> int:
 def _clock_offset_ms(reports: list[Held]) -> int | None:
     offsets = (held.report.state.clock_offset_ms for held in reports)
     return next((it for it in offsets if it is not None), None)
+
+
+def _ignored_rows(reports: list[DeviceReport]) -> tuple[IgnoredRow, ...]:
+    """Several nodes may have got each message, so their numbers are not added."""
+    rows = [
+        IgnoredRow(cause, reason, max(it.readings for it in own), max(it.last_ms for it in own))
+        for cause, reason in IGNORED.items()
+        if (own := [it for each in reports for it in each.state.ignored if it.cause == cause])
+    ]
+    return tuple(sorted(rows, key=lambda it: -it.time))
 
 
 def _refusal_row(report: DeviceReport, *, is_open: bool) -> RefusalRow | None:

@@ -6,30 +6,41 @@ from collections.abc import Callable
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.devices.endpoints import Endpoints
+from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.facts import BarrierAnswered, LocalBarriers
+from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.checks import Checks
 from parkingd.protocol.lanes.pulses import Pulses
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.lanes.requests import LaneRequests
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.wire.messages import BarrierQuery, Opened, Opening, Sender
+from parkingd.protocol.wire.messages import ApproachSeen, BarrierQuery, Opened, Opening, Sender
 
 
 class Lanes:
     """The barriers at one node."""
 
     def __init__(
-        self, shared: NodeContext, endpoints: Endpoints, is_ready: Callable[[], bool]
+        self,
+        shared: NodeContext,
+        endpoints: Endpoints,
+        quality: ReadingQuality,
+        is_ready: Callable[[], bool],
     ) -> None:
         self.relays = Relays(shared, endpoints)
         self.pulses = Pulses(shared, self.relays, is_ready)
-        self.requests = LaneRequests(shared, self.relays, self.pulses)
+        self.cameras = CameraLanes(shared, quality)
+        self.requests = LaneRequests(shared, self.relays, self.pulses, self.cameras)
         self.checks = Checks(shared, self.relays, endpoints)
 
-    def receive(self, sender: Sender, message: Opening | Opened | BarrierQuery, now: Now) -> None:
+    def receive(
+        self, sender: Sender, message: Opening | Opened | BarrierQuery | ApproachSeen, now: Now
+    ) -> None:
         """Handle a message of a member."""
         if isinstance(message, BarrierQuery):
             self.relays.check(message.gate, now)
+        elif isinstance(message, ApproachSeen):
+            self.cameras.receive(sender, message, now)
         else:
             self.pulses.receive(sender, message, now)
 
@@ -45,23 +56,28 @@ class Lanes:
         self.relays.tick(now)
         self.pulses.sample_context(now)
         self.pulses.forget(now)
+        self.cameras.expire(now)
         self.pulses.due_ms = now.mono_ms  # Only `advance` pulses: it sees the whole turn.
 
     @property
     def is_busy(self) -> bool:
         """Whether `advance` may have something to do."""
-        is_waiting = self.pulses.due_ms is not None or bool(self.checks.waiting)
+        is_waiting = self.pulses.due_ms is not None or bool(
+            self.checks.waiting or self.cameras.screened
+        )
         return is_waiting or self.relays.is_any_own or self.requests.is_busy
 
     def advance(self, now: Now) -> None:
         """Order the pulses that are due, and hold or release the replies in the outbox."""
         requests, pulses = self.requests, self.pulses
         pulses.follow_modes(now)
+        self.cameras.note_decisions(now)
         requests.screen_replies(now)
         requests.start_openings(now)
         if pulses.due_ms is not None:
             pulses.advance(now)
         requests.release(now)
+        self.cameras.note_pulses(now)
         self.checks.answer(now)
 
     def next_deadline(self, now_ms: int) -> int | None:

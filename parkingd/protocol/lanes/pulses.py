@@ -26,7 +26,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_TIME, RequestEffect, effect_dot
+from parkingd.core.events.erased import is_erased
+from parkingd.core.events.records import (
+    EFFECT_ORIGIN,
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    RequestEffect,
+    effect_dot,
+)
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
@@ -153,6 +160,8 @@ class Pulses:
         self, gate: int, request: bytes, read_ms: int, now: Now, *, is_again: bool
     ) -> Duty | None:
         duty = self.known(gate, request)
+        if duty is not None:
+            duty.is_again |= is_again  # The response to a copy does not say so.
         if duty is not None or now.mono_ms - read_ms >= LAST_TRY_MS:
             return duty
         duty = self._remember(Duty(gate, request, read_ms, now.mono_ms, is_again))
@@ -186,6 +195,8 @@ class Pulses:
                 # A member that has heard this node's announcement may not hear the sender.
                 age_ms = now.mono_ms - at_ms
                 self._relays.send_to_peers(message._replace(wall_ms=now.wall_ms, age_ms=age_ms))
+            if message.is_again:
+                self._note_reopening(served, now)
             self._confirm(gate, served, at_ms, is_holding=message.is_holding)
             return
         if message.is_outdated or self._is_outdated(sender, message, now):
@@ -248,13 +259,23 @@ class Pulses:
             barrier.retry_ms, is_holding = 0, barrier.is_holding
             # The confirmation may have waited for a paused node.
             age_ms = max(0, now.mono_ms - pulse.not_after_ms)
+            if is_again := bool(served) and all(duty.is_again for duty in served):
+                self._note_reopening(served, now)
             self._confirm(pulse.gate, served, now.mono_ms - age_ms, is_holding=is_holding)
             requests = tuple(duty.request for duty in served[-OPENED_REQUESTS_MAX:])
             self._relays.send_to_peers(
-                Opened(pulse.gate, requests, now.wall_ms, age_ms, is_holding)
+                Opened(pulse.gate, requests, now.wall_ms, age_ms, is_holding, is_again)
             )
         elif answer.fault is BarrierFault.UNAUTHORIZED:
             barrier.retry_ms = now.mono_ms + LIVE_MS  # Some devices lock a user that insists.
+
+    def _note_reopening(self, served: list[Duty], now: Now) -> None:
+        """A pulse for second readings alone has no line of an entry or exit that explains it."""
+        if any(it.result != OPENED for it in served):
+            shared, gate, request = self._shared, served[0].gate, served[0].request
+            effect = shared.replica.state.stays.request_effect(request)
+            plate = effect[EFFECT_PLATE] if effect and not is_erased(effect[EFFECT_PLATE]) else None
+            shared.journal.note("barrier_reopened", now, plate=plate, gate=gate, request=request)
 
     def _confirm(self, gate: int, served: list[Duty], at_ms: int, *, is_holding: bool) -> None:
         barrier = self._barriers.setdefault(gate, _Barrier())

@@ -21,6 +21,7 @@ from parkingd.protocol.api.commands import AskToEnter, LetIn, PulseGate, RecordE
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Exit, Failure, Outcome
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.effects import Reply
+from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.pulses import FAILED, LIVE_MS, OPENED, SKIPPED, Duty, Pulses
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.node_context import NodeContext
@@ -30,15 +31,6 @@ Opener: TypeAlias = AskToEnter | RecordExit | PulseGate | LetIn
 
 PENDING: Final = "pending"
 
-_GONE: Final = frozenset(
-    {
-        said.WARNING_SUPERSEDED,
-        said.WARNING_PASSAGE_ENDED,
-        said.WARNING_LEFT_LATER,
-        said.WARNING_CAME_AGAIN,
-    }
-)
-"""The warnings of a message that does not report a car at the barrier."""
 _AGAIN: Final = frozenset({said.WARNING_READ_AGAIN, said.WARNING_CORRECTED})
 
 
@@ -67,10 +59,13 @@ class _Client:
 class LaneRequests:
     """The requests at gates with a barrier, from their arrival to their response."""
 
-    def __init__(self, shared: NodeContext, relays: Relays, pulses: Pulses) -> None:
+    def __init__(
+        self, shared: NodeContext, relays: Relays, pulses: Pulses, cameras: CameraLanes
+    ) -> None:
         self._shared = shared
         self.has_barrier = relays.exists
         self._pulses = pulses
+        self._cameras = cameras
         self._loaded = shared.replica.state.context.copy()
         """The events that were on disk at the start."""
         self._clients: dict[int, _Client] = {}
@@ -125,7 +120,7 @@ class LaneRequests:
             self._decided.append((reading, warnings))
 
     def _may_open(self, reading: Reading, warnings: tuple[str, ...]) -> bool:
-        return self.has_barrier(reading.gate) and _GONE.isdisjoint(warnings)
+        return self.has_barrier(reading.gate) and said.NOT_AT_BARRIER.isdisjoint(warnings)
 
     def on_outcome(self, handle: int, outcome: Outcome, *, is_repeated: bool = False) -> None:
         """Note the decision on a request, whose response may still wait for the disk.
@@ -135,7 +130,10 @@ class LaneRequests:
             client.is_decided = self._may_open(client.reading, granted.warnings)
             client.is_retried_here = is_repeated and WARNING_REPEATED not in granted.warnings
             repeated = (WARNING_REPEATED,) if is_repeated else ()
-            self.on_granted(client.reading, granted.warnings + repeated)
+            warnings = granted.warnings + repeated
+            if WARNING_REPEATED in warnings and self._cameras.has_opened(handle):
+                warnings += (said.WARNING_READ_AGAIN,)  # A copy of a second reading.
+            self.on_granted(client.reading, warnings)
 
     def start_openings(self, now: Now) -> None:
         """Hand the granted requests that are live to `Pulses`."""

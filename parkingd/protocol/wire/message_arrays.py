@@ -45,6 +45,7 @@ from parkingd.protocol.wire.layout import (
     nested,
     optional,
     shortened,
+    table,
     text,
 )
 
@@ -74,7 +75,19 @@ RUNS: Final = array(parts.run, REPLICAS_MAX)
 REPLICAS: Final = array(checks.replica_id, REPLICAS_MAX)
 NAME: Final = checked(checks.name)
 SLOT: Final = integer(0, DEVICE_REPORTS_MAX - 1)
+MONO_MS: Final = integer(-(2**50), 2**50)
+IGNORED_CAUSES_MAX: Final = 32
 
+APPROACH: Final = layout(
+    messages.Approach, 7,
+    gate=checked(parts.gate), text=TEXT, is_entry=BOOLEAN, id=REQUEST, began_ms=MONO_MS,
+    read_ms=MONO_MS, seen_ms=MONO_MS, passage=optional(REQUEST), rear_passage=optional(REQUEST),
+    is_assumed=BOOLEAN, key=TEXT, denial=CODE, is_recorded=BOOLEAN, closes_ms=optional(MONO_MS),
+    tries=SEQ, pause_ms_min=MONO_MS, pause_ms_max=MONO_MS,
+)  # fmt: skip
+QUALITY: Final = layout(
+    messages.Quality, 0, cars=SEQ, unreadable=SEQ, exits=SEQ, unmatched=SEQ, worse=CODE
+)
 DEVICE_STATE: Final = layout(
     messages.DeviceState, 3,
     kind=CODE, name=CODE, is_configured=BOOLEAN, heard_ms=WALL_MS, sender=PROSE,
@@ -82,6 +95,8 @@ DEVICE_STATE: Final = layout(
     clock_offset_ms=optional(integer(-checks.TIME_MAX, checks.TIME_MAX)), car_ms=WALL_MS,
     plate=PROSE, message=text(DEVICE_MESSAGE_BYTES_MAX), refused_ms=WALL_MS, cause=CODE,
     detail=PROSE, refused_sender=PROSE, has_token=BOOLEAN, is_open=BOOLEAN, needs_action=BOOLEAN,
+    ignored=table((CODE, SEQ, WALL_MS), messages.Ignored._make, IGNORED_CAUSES_MAX),
+    quality=nested(QUALITY),
 )  # fmt: skip
 
 LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
@@ -145,6 +160,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         epoch=SEQ, owner=OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
         seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
         via=array(checks.name, HOPS_MAX), passage=PASSAGE, age_ms=optional(WALL_MS), by=TEXT,
+        earlier=nested(layout(messages.Earlier, 0, key=TEXT, denial=CODE)),
     ),
     19: layout(
         messages.EnterAnswer, 10,
@@ -195,7 +211,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.Opened, 4,
         gate=checked(parts.gate),
         requests=checked(lambda it: checks.request_ids(it, OPENED_REQUESTS_MAX, "requests")),
-        wall_ms=WALL_MS, age_ms=WALL_MS, is_holding=BOOLEAN,
+        wall_ms=WALL_MS, age_ms=WALL_MS, is_holding=BOOLEAN, is_again=BOOLEAN,
     ),
     29: layout(messages.BarrierQuery, 1, gate=checked(parts.gate)),
     30: layout(messages.PastAsk, 3, nonce=NONCE, epoch=NONCE, after=SEQ),
@@ -209,6 +225,11 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     ),
     34: layout(messages.PastPush, 2, nonce=NONCE, lines=past_arrays.PUSHED),
     35: layout(messages.PastAck, 1, nonce=NONCE),
+    36: layout(
+        messages.ApproachSeen, 3,
+        car=nested(APPROACH), mono_ms=MONO_MS, wall_ms=WALL_MS, camera=CODE,
+        is_unreadable=BOOLEAN, is_unmatched=BOOLEAN,
+    ),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}

@@ -432,6 +432,18 @@ class FreezeReport(NamedTuple):
     """Every replica whose freeze or seal the sender has. It accepts no more events from them."""
 
 
+class Earlier(NamedTuple):
+    """What the earlier readings of a car at its gate have led to."""
+
+    key: str = ""
+    """The plate of its entry or exit."""
+    denial: str = ""
+    """The reason for which it was last denied."""
+
+
+NEW_CAR: Final = Earlier()
+
+
 class Passage(NamedTuple):
     """What links the messages about one car at a gate: see docs/protocol-cars.md#passages."""
 
@@ -469,6 +481,7 @@ class EnterAsk:
     """The age of the reading at ``wall_ms``. The owner may know a barrier that the sender lacks."""
     by: str = ""
     """The token or account that has sent the reading."""
+    earlier: Earlier = NEW_CAR
 
 
 @frozen
@@ -547,6 +560,25 @@ class DelegatedAnswer(NamedTuple):
     group: str = ""
 
 
+class Quality(NamedTuple):
+    """The cars of one camera in the last day: see `devices.quality`."""
+
+    cars: int = 0
+    unreadable: int = 0
+    exits: int = 0
+    unmatched: int = 0
+    worse: str = ""
+    """The fault that has become much more frequent, if any."""
+
+
+class Ignored(NamedTuple):
+    """The readings of one camera that were ignored for one cause."""
+
+    cause: str
+    readings: int
+    last_ms: int
+
+
 class DeviceState(NamedTuple):
     """What one node has observed of one device. Times are cluster time; 0: never."""
 
@@ -566,13 +598,15 @@ class DeviceState(NamedTuple):
     plate: str = ""
     message: str = ""
     refused_ms: int = 0
-    """The last refusal, which the remaining fields describe: see `devices.contacts`."""
+    """The last refusal, which the next six fields describe: see `devices.contacts`."""
     cause: str = ""
     detail: str = ""
     refused_sender: str = ""
     has_token: bool = False
     is_open: bool = False
     needs_action: bool = False
+    ignored: tuple[Ignored, ...] = ()
+    quality: Quality = Quality()
 
 
 class DeviceReport(NamedTuple):
@@ -627,6 +661,63 @@ class Opened(NamedTuple):
     """The age of the confirmation at ``wall_ms``."""
     is_holding: bool = False
     """The pulse has renewed the hold of an open gate."""
+    is_again: bool = False
+    """It has served only cars that were read before."""
+
+
+class Approach(NamedTuple):
+    """What a gate remembers of one text: see `lanes.approaches`. Times are monotonic."""
+
+    gate: int
+    text: str
+    """The key of what the camera has read, however doubtful; empty: nothing."""
+    is_entry: bool
+    id: bytes
+    """The request id of the car's first reading, under any text."""
+    began_ms: int
+    """The first reading of the passage, or the one that was admitted after a denial."""
+    read_ms: int
+    """The last reading in this direction."""
+    seen_ms: int
+    """The last reading in either direction."""
+    passage: bytes | None = None
+    rear_passage: bytes | None = None
+    """The cameras' ids of the last reading in this direction, and in the other."""
+    is_assumed: bool = False
+    """No message has stated the direction."""
+    key: str = ""
+    denial: str = ""
+    """As in `Earlier`."""
+    is_recorded: bool = False
+    """A response has confirmed ``key``."""
+    closes_ms: int | None = None
+    """From when the passage gets no pulse; None: it has had none."""
+    tries: int = 0
+    """The earlier passages that have had a pulse."""
+    pause_ms_min: int = 0
+    pause_ms_max: int = 0
+
+    def shifted(self, ms: int) -> Approach:
+        """The same by a clock that is this far ahead."""
+        return self._replace(
+            began_ms=self.began_ms + ms,
+            read_ms=self.read_ms + ms,
+            seen_ms=self.seen_ms + ms,
+            closes_ms=None if self.closes_ms is None else self.closes_ms + ms,
+        )
+
+
+class ApproachSeen(NamedTuple):
+    """The sender has decided a reading of this car, or has got its pulse. Needs level 4."""
+
+    car: Approach
+    mono_ms: int
+    wall_ms: int
+    """The sender's clocks when it sent the message."""
+    camera: str = ""
+    """The camera for which the reading counts; empty: none."""
+    is_unreadable: bool = False
+    is_unmatched: bool = False
 
 
 class BarrierQuery(NamedTuple):
@@ -715,6 +806,7 @@ Message: TypeAlias = (
     | Opening
     | Opened
     | BarrierQuery
+    | ApproachSeen
     | PastAsk
     | PastChanges
     | PastWant

@@ -20,6 +20,7 @@ from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition, families
 from parkingd.adapters.ops.tally import Histogram, Tally
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    CameraView,
     Correct,
     ImportRows,
     Leave,
@@ -33,6 +34,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
 from parkingd.protocol.effects import Effects, Level, Notice, Reply
+from parkingd.protocol.facts import DevicesConfigured
 from tests.adapters.ops_stage import OpsOnStage
 from tests.unit.scripted import Box, Stage
 
@@ -40,6 +42,9 @@ LABELS = {
     "camera_state": {"camera", "state"},
     "camera_last_heard_timestamp_seconds": {"camera"},
     "camera_clock_offset_seconds": {"camera"},
+    "camera_cars": {"camera"},
+    "camera_unreadable_ratio": {"camera"},
+    "camera_unmatched_ratio": {"camera"},
     "camera_refusals": {"camera", "cause"},
     "device_up": {"device"},
     "barrier_pulses": {"gate", "result"},
@@ -493,3 +498,15 @@ def test_any_query_string_is_parsed_or_ignored(query: str) -> None:
         reply = ops.get(f"/livez?{query}")
         assert reply.status == 200
         assert reply.body in (b"ok\n", b"[+]loop ok\nlivez check passed\n")
+
+
+def test_a_camera_has_its_shares_of_the_last_day(ops: OpsOnStage) -> None:
+    ops.box.observe(DevicesConfigured("camera", ("north", "south")))
+    ops.box.track("A1")
+    for plate in ("A1", "B2", "C3", "NO_PLATE"):
+        ops.box.submit(RecordExit(plate, 1, None, view=CameraView("north")))
+        ops.box.stage.pass_ms(6_000)
+    values = scrape(ops)
+    assert values["camera_cars"] == {("north",): 4, ("south",): 0}
+    assert values["camera_unreadable_ratio"] == {("north",): 0.25}
+    assert values["camera_unmatched_ratio"] == {("north",): 0.75}

@@ -66,3 +66,15 @@ def test_the_details_show_the_message_without_control_characters() -> None:
     assert {"last car    2m ago, KAPI314", "heartbeat   every 30s"} <= set(lines)
     assert message.startswith("message     <a>")
     assert "\x1b" not in message
+
+
+def test_both_forms_show_how_a_camera_reads_and_what_was_ignored() -> None:
+    parked = {"cause": "parked", "reason": "it stands", "readings": 7, "time": NORTH["last_car"]}
+    day = {"cars": 200, "unreadable_share": 0.015, "unmatched_share": 0.0, "ignored": [parked]}
+    shares, why = "200 cars, 1.5% unreadable, 0.0% of exits unmatched", "7, last 2m ago (parked)"
+    assert list(as_table(listed(NORTH | day), colour=False))[-2:] == [
+        f"north, last day: {shares}",
+        f"  ignored {why}: it stands",
+    ]
+    details = set(camera_details(listed(NORTH | day)))
+    assert {f"last day    {shares}", f"ignored     {why}: it stands"} <= details

@@ -168,6 +168,14 @@ groups:
         annotations:
           summary: The clock of camera {{ $labels.camera }} is wrong
           description: Set its clock, or give its time zone in its table.
+      - alert: CameraReadsBadly
+        expr: max by (namespace, job, camera) (parkingd_camera_state{state="reads_badly"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Camera {{ $labels.camera }} reads much worse than before
+          description: Check its lens, its aim and its light.
       - alert: BarrierFailed
         expr: max by (namespace, job, gate) (increase(parkingd_barrier_failures_total[10m])) > 0
         labels:

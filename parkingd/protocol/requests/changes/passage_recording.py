@@ -173,7 +173,8 @@ class PassageRecording:
             if record is not None and record[GATE] == command.gate:
                 at_ms = physical_ms(time_of(record))
                 at_ms = stay_since_ms(record) if len(record) == STAY_FIELDS else at_ms
-                if abs(read_ms - at_ms) < PASSAGE_MS:
+                is_own = command.is_entry in (None, len(record) == STAY_FIELDS)
+                if is_own and abs(read_ms - at_ms) < PASSAGE_MS:
                     return record
         return None
 

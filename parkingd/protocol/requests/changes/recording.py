@@ -149,7 +149,9 @@ class Recording:
 
     def _track(self, command: Track, now: Now) -> Outcome:
         plate, unread = self._key_of_reading(command, now)
-        effect = repeated_reading(self._shared.replica.state, command.request, VERB_TRACK, plate)
+        effect = repeated_reading(
+            self._shared.replica.state, command.request, VERB_TRACK, plate, command.earlier.key
+        )
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
@@ -224,7 +226,7 @@ class Recording:
     ) -> Entry | None:
         """If this reading duplicates an earlier entry, the response of that entry."""
         gate, request, read = command.gate, command.request, self._read_at(command, at, now)
-        stay = self._waiting_cars.entry(plate, gate, read)
+        stay = self._waiting_cars.entry(plate, gate, read, command.earlier)
         if self._may_be_later_visit(stay, at, now):
             stay = None
         is_kept = stay is not None and not self._waiting_cars.is_better(plate, stay, now)
@@ -247,7 +249,9 @@ class Recording:
 
     def _exit(self, command: RecordExit, now: Now) -> Outcome:
         plate, unread = self._key_of_reading(command, now)
-        effect = repeated_reading(self._shared.replica.state, command.request, VERB_EXIT, plate)
+        effect = repeated_reading(
+            self._shared.replica.state, command.request, VERB_EXIT, plate, command.earlier.key
+        )
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
@@ -256,7 +260,10 @@ class Recording:
         at = self._timestamp(command, plate, now)
         if isinstance(at, Failure):
             return at
-        alike = self._waiting_cars.exit(plate, command.gate, self._read_at(command, at, now))
+        read = self._read_at(command, at, now)
+        alike = self._waiting_cars.exit(plate, command.gate, read, command.earlier)
+        if alike is not None and unread:  # It must not end the stay of another unreadable car.
+            plate = unreadable_key(command.request or dot_cause(dot_of(alike)))
         if (again := self._duplicate_exit(plate, alike, command, at, now)) is not None:
             return again
         physical_ms = self._shared.event_time_ms(now)
@@ -277,8 +284,8 @@ class Recording:
         self._late_readings.order(event, doubtful, now)
         self._note_time_source(command, (event.origin, event.seq), at, now)
         warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
-        if alike is not None and alike[MATCHED] == MATCHED_NONE:  # The first reading was wrong.
-            self._waiting_cars.withdraw(alike, now)
+        if alike is not None and (alike[MATCHED] == MATCHED_NONE or is_unreadable(alike[PLATE])):
+            self._waiting_cars.withdraw(alike, now)  # The first reading was wrong.
             warnings += (WARNING_CORRECTED, same_car(alike[PLATE]))
         if body.matched == MATCHED_NONE:
             warnings.append(WARNING_UNMATCHED)
@@ -325,7 +332,7 @@ class Recording:
             dot = dot_of(latest)
         else:
             return None
-        merged = (same_car(latest[PLATE]),) if latest is alike else ()
+        merged = (same_car(latest[PLATE]),) if latest is alike and latest[PLATE] != plate else ()
         return replace(exit_of_mark(latest, dot, (WARNING_READ_AGAIN, *merged)), plate=plate)
 
     # --- shared by entries and exits -------------------------------------------------------
@@ -378,7 +385,8 @@ class Recording:
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
             return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)
         metadata = replica.state.metadata
-        if command.time_ms is None and metadata.reread_ms and metadata.is_likely:
+        is_plain = command.time_ms is None and command.view is None
+        if is_plain and metadata.reread_ms and metadata.is_likely:
             again = self._rereads.recent_unreadable(command.gate, now, came=came)
             if again is not None:
                 return again, (WARNING_UNREADABLE,)

@@ -43,6 +43,7 @@ def track_batch(
             is_now
             and request is not None
             and command.passage is None
+            and command.view is None
             and (plate := new.key_of(text, gate, request)) is not None
             and not (has_list and may_be_named(state, plate))
             and rereads.note_if_distinct(plate, gate, now)

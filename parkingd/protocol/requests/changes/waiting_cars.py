@@ -4,6 +4,8 @@
 directly follows that car at its gate, and the plates differ in look-alike characters alone: fleet
 plates and numbered test plates differ in real characters. A car waits for the answer to `enter`, so
 there either reading, or both, may be unreadable. Where cars need not stop, such a reading is a car.
+
+At a gate with a camera, `lanes.approaches` recognises more, and names the record in `Earlier`.
 """
 
 from __future__ import annotations
@@ -22,6 +24,7 @@ from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_RE
 from parkingd.protocol.car_events import hand_counts, legs, passages
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.rereads import Rereads
+from parkingd.protocol.wire.messages import Earlier
 
 UNREADABLE_MS: Final = 5_000
 """Upper limit of the window in which an unreadable reading is the waiting car. If halved, a
@@ -40,9 +43,15 @@ class WaitingCars:
         self._shared = shared
         self._rereads = rereads
 
-    def entry(self, plate: str, gate: int, read: Now, *, waits: bool = False) -> Stay | None:
+    def entry(
+        self, plate: str, gate: int, read: Now, earlier: Earlier, *, waits: bool = False
+    ) -> Stay | None:
         """The stay of which this is a second reading. ``waits``: it was read at a barrier."""
         stays, rereads = self._shared.replica.state.stays, self._rereads
+        for named in stays.visible(earlier.key) if earlier.key else ():
+            is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
+            if named[GATE] == gate and (plate == earlier.key or not is_other):
+                return named
         within_ms = None
         if not (inside := stays.visible(plate)):
             other = rereads.last_cars.before(gate, read.mono_ms, came=True)
@@ -88,8 +97,11 @@ class WaitingCars:
         self._rereads.record_request_id(plate, request, now, came=True)
         return self.correct(stay, plate, text, now), (*warnings, WARNING_CORRECTED)
 
-    def exit(self, plate: str, gate: int, read: Now) -> Mark | None:
-        """The exit under a look-alike plate that the gate has just recorded."""
+    def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Mark | None:
+        """The earlier exit of this car, or one that the gate has just recorded for a look-alike."""
+        named = earlier.key and legs.latest_record(self._shared.replica.state.stays, earlier.key)
+        if named and len(named) != STAY_FIELDS and named[GATE] == gate:
+            return named
         other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
         if other is None or other == plate or folded(other) != folded(plate):
             return None

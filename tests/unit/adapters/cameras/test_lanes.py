@@ -9,7 +9,7 @@ from parkingd.adapters.cameras.readings import Car, PassedOver
 from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.core.lot.device_tables import devices_of
 from tests.unit.adapters.cameras.lane import Lane, one_way
-from tests.unit.adapters.cameras.samples import NOW_S
+from tests.unit.adapters.cameras.samples import NOW_S, frigate_event
 
 BARRIER = {"kind": "shelly", "host": "relay", "input": "open-only"}
 TIMED = {"plate": "plate", "id": "id", "time": "at"}
@@ -66,3 +66,27 @@ def test_a_clock_that_is_set_back_costs_one_reading() -> None:
     lane = node(TIMED, "in", barrier=BARRIER)
     found = [car(lane, 1, 0), car(lane, 2, 40), car(lane, 2, 40, after_s=5), car(lane, 3, 40)]
     assert list(map(type, found)) == [Car, PassedOver, Car, Car]
+
+
+@pytest.mark.parametrize(
+    ("path", "zones", "is_met"),
+    [
+        ("zones", ["street", "Gate"], True),
+        ("zones", [None, ["gate"]], True),
+        ("zones.name", [{"id": 1}, {"name": "gate"}], True),
+        ("zones.1", ["street", "gate"], True),
+        ("zones.0", ["street", "gate"], False),
+        ("zones", ["street"], False),
+        ("zones", [], False),
+    ],
+)
+def test_a_condition_on_a_list_is_met_by_any_item(path: str, zones: object, is_met: bool) -> None:
+    lane = Lane(one_way("frigate") + f'only = {{ "after.{path}" = "gate" }}')
+    found = lane.read(frigate_event("update", "KAPI314", zones=zones))
+    assert isinstance(found, Car) if is_met else found.cause == "filtered"
+
+
+def test_a_message_of_another_camera_or_without_a_plate_is_no_ignored_reading() -> None:
+    lane = Lane(one_way("frigate") + 'camera = "lane"')
+    assert lane.read(frigate_event("update", "KAPI314", camera="yard")).cause == ""
+    assert lane.read(frigate_event("update", None)).cause == ""

@@ -103,7 +103,7 @@ def test_form_fields_are_parsed_as_values() -> None:
         multipart(("plate", "", b"KA PI 314"), ("picture", "", PICTURE)),
     ):
         found = seen(own, message)
-        assert (found.verb, found.args) == ("exit", {"plate": "KA PI 314", "gate": 1})
+        assert (found.verb, found.args["plate"], found.args["gate"]) == ("exit", "KA PI 314", 1)
 
 
 def test_a_car_without_a_readable_plate_is_counted() -> None:

@@ -58,8 +58,8 @@ export function deviceHealth({ reports }) {
   if (fault && states.includes("ok"))
     return { symbol: "warning", tone: "warn", text: t("device.state.partly") };
   if (fault) return { symbol: "cross", tone: "bad", text: text(fault) };
-  if (states.includes("wrong_clock"))
-    return { symbol: "warning", tone: "warn", text: text("wrong_clock") };
+  const flaw = ["reads_badly", "wrong_clock"].find((state) => states.includes(state));
+  if (flaw) return { symbol: "warning", tone: "warn", text: text(flaw) };
   if (states.includes("ok")) return { symbol: "check", tone: "good", text: text("ok") };
   return { symbol: "dash", tone: "soft", text: text(states[0] ?? "unknown") };
 }

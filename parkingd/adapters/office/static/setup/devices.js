@@ -8,7 +8,7 @@ import { href } from "../app/state.js";
 import { gateName } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
 import { sentence } from "../text/problems.js";
-import { t } from "../text/translate.js";
+import { lookUp, t } from "../text/translate.js";
 import { pulse } from "../views/gate-actions.js";
 import { actionButton, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
@@ -136,6 +136,9 @@ function cameraCard(device) {
           t("device.last_car"),
           carTime && [plateLink({ plate: camera?.plate ?? "" }), ` ${ago(carTime)}`],
         ],
+        [t("device.unreadable"), share("device.of_cars", camera?.unreadable_share, camera?.cars)],
+        [t("device.unmatched"), share("device.of_exits", camera?.unmatched_share, camera?.exits)],
+        [t("device.ignored"), camera?.ignored.length ? camera.ignored.map(ignored) : undefined],
         [
           t("device.last_refusal"),
           refusal && [
@@ -149,6 +152,21 @@ function cameraCard(device) {
     ];
   });
   return card(title(device), null, details);
+}
+
+/**
+ * @param {"device.of_cars" | "device.of_exits"} key
+ * @param {number | null | undefined} part From 0 to 1.
+ * @param {number | undefined} count
+ */
+function share(key, part, count) {
+  return count ? t(key, { percent: Math.round((part ?? 0) * 1000) / 10, count }) : undefined;
+}
+
+/** @param {import("../api/documents.js").Ignored} row */
+function ignored({ cause, reason, readings, time }) {
+  const why = lookUp(`device.ignored.${cause}`) ?? reason;
+  return h("p", {}, t("device.ignored.row", { why, count: readings, time: ago(time) }));
 }
 
 /** @param {Device} device */

@@ -1,0 +1,287 @@
+"""Applies the rule of `approaches` to the requests at gates that have a camera.
+
+The node that has the client screens each reading before it is decided. It answers a rear plate
+itself. Any other reading goes on, with the record of its car (`Earlier`) and with or without the
+right to a pulse. The response completes the car's `Approach`, which the node sends to its members.
+
+All of this is in memory, and no message is repeated. A node that lacks a car takes it for a new
+one, so every loss errs towards opening. `forget` clears all cars.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, replace
+from itertools import islice
+from typing import Final, TypeAlias, TypeVar
+
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import FLAG_ADMITTED
+from parkingd.core.events.records import EFFECT_TIME, EXTRA, EXTRA_FLAGS, GATE
+from parkingd.core.lot.levels import LEVEL_OF_APPROACHES
+from parkingd.core.lot.registers import STRICT
+from parkingd.core.plates.normalization import NO_READING
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api import reading_warnings as said
+from parkingd.protocol.api.commands import AskToEnter, CameraView, LetIn, RecordExit, Track
+from parkingd.protocol.api.denials import UNDECIDED, Denial
+from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
+from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
+from parkingd.protocol.car_events.near_matches import counted_key
+from parkingd.protocol.car_events.plate_keys import readable_key
+from parkingd.protocol.devices.quality import ReadingQuality
+from parkingd.protocol.lanes import approaches
+from parkingd.protocol.lanes.pulses import LIVE_MS, OPENED, SKIPPED
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.wire.messages import Approach, ApproachSeen, Earlier, Sender
+
+OPEN_MS_MAX: Final = 30_000
+"""A passage pulses for `reread-seconds` after its first confirmed pulse, and at most this long."""
+
+TEXTS_MAX: Final = 256
+"""The texts that one gate remembers: more than the cars that can pass it in `PARKED_MS`."""
+
+_Reading: TypeAlias = AskToEnter | RecordExit | Track
+_R = TypeVar("_R", bound=_Reading)
+
+
+@dataclass(slots=True)
+class _Screened:
+    """A reading that awaits its response."""
+
+    new: Approach
+    car: Approach | None
+    """None: the reading changes nothing that the gate remembers."""
+    before: Approach | None
+    """What the gate had under this text."""
+    camera: str
+    is_unreadable: bool
+    shut: str
+    """The warning that says why it gets no pulse; empty: it may get one."""
+    has_opened: bool
+    is_decided: bool = False
+
+
+class CameraLanes:
+    """The recent cars of each gate, at one node."""
+
+    def __init__(self, shared: NodeContext, quality: ReadingQuality) -> None:
+        self._shared = shared
+        self._quality = quality
+        self._gates: defaultdict[int, dict[str, Approach]] = defaultdict(dict)
+        self._erasure_stamp = shared.replica.state.stays.erasure_stamp
+        self.screened: dict[int, _Screened] = {}
+        """By handle; read only."""
+
+    def screen(self, handle: int, command: _R, now: Now) -> _R | None:
+        """The request as it is to be decided; None if it has been answered here."""
+        shared, state = self._shared, self._shared.replica.state
+        if (view := self._view(command)) is None:
+            return command
+        effect = command.request and state.stays.request_effect(command.request)
+        if effect and shared.event_time_ms(now) - physical_ms(effect[EFFECT_TIME]) >= LIVE_MS:
+            return command  # An old retry says nothing about the gate now.
+        plate, new = self._read(command, view, now)
+        known, reread_ms = self._gates[new.gate], state.metadata.reread_ms
+        before, is_inside = known.get(new.text), bool(state.stays.visible(new.text))
+        if before is not None and new.seen_ms < before.began_ms - reread_ms:
+            return command  # A buffered reading of an earlier visit.
+        stops, is_gone = not isinstance(command, Track), view.is_gone
+        old = approaches.predecessor(known, new, reread_ms, is_gone=is_gone, stops=stops)
+        if not reread_ms or (view.is_beside and not (new.text and old is before)):
+            old = None
+        if old is not None and not effect:
+            is_opposite = old.is_entry != new.is_entry
+            if is_opposite and approaches.is_rear(
+                old, new, reread_ms, is_gone=is_gone, is_inside=is_inside
+            ):
+                seen_ms = max(old.seen_ms, new.seen_ms)
+                self._share(old._replace(seen_ms=seen_ms, rear_passage=new.passage), now)
+                self._ignore(handle, command, plate, said.WARNING_OPPOSITE, now)
+                return None
+            if is_gone and old.denial and not is_opposite and old.passage == new.passage:
+                self._ignore(handle, command, plate, said.WARNING_GONE, now)
+                return None
+        car = self._join(old, new, now)
+        earlier = Earlier(car.key, car.denial)
+        ends_stay = bool(plate) and is_inside and not new.is_entry
+        is_over = approaches.is_standing(car) and not ends_stay
+        shut = said.WARNING_GONE if is_gone else said.WARNING_STANDING if is_over else ""
+        if not (car.key or (new.is_entry and is_inside)):
+            car = car._replace(key=plate)  # The next reading may precede the decision.
+        noted = None if effect and before else self._put(car)
+        self.screened[handle] = _Screened(
+            new, noted, before, view.camera, not plate, shut, car.closes_ms is not None
+        )
+        return replace(command, earlier=earlier)
+
+    def is_shut(self, handle: int) -> bool:
+        """Whether this request gets no pulse, however it is decided."""
+        return handle in self.screened and bool(self.screened[handle].shut)
+
+    def has_opened(self, handle: int) -> bool:
+        """Whether the passage of this request had a pulse when the request arrived."""
+        return handle in self.screened and self.screened[handle].has_opened
+
+    def on_let_in(self, command: LetIn, now: Now) -> None:
+        """Begin a new passage, so that the rear plate of this car is no exit."""
+        reading = AskToEnter(command.plate, command.gate, command.request)
+        if (view := self._view(reading)) is not None:
+            plate, new = self._read(reading, view, now)
+            self._share(new._replace(key=plate, is_recorded=True), now)
+
+    def _view(self, command: _Reading) -> CameraView | None:
+        """None if the rule does not apply to this request."""
+        metadata = self._shared.replica.state.metadata
+        if command.plate == NO_READING or not 1 <= command.gate <= metadata.gates:
+            return None
+        if command.view is not None:
+            return command.view
+        name = metadata.devices.camera_at(command.gate, is_entry=isinstance(command, AskToEnter))
+        return None if name is None else CameraView(name)
+
+    def _read(self, command: _Reading, view: CameraView, now: Now) -> tuple[str, Approach]:
+        """The key of the plate, which is empty if it is unreadable, and the reading."""
+        shared, is_entry = self._shared, not isinstance(command, RecordExit)
+        plate = readable_key(shared, command.plate) or ""
+        plate = plate and counted_key(shared, plate, None, is_entry=is_entry)
+        text = plate or readable_key(shared, command.guess or "") or ""
+        at_ms = now.mono_ms if command.asked_ms is None else command.asked_ms
+        if not isinstance(command, AskToEnter) and command.time_ms is not None:
+            at_ms = now.mono_ms - max(0, shared.event_time_ms(now) - command.time_ms)
+        id_, passage = command.request or shared.new_request_id(), command.passage
+        new = Approach(command.gate, text, is_entry, id_, at_ms, at_ms, at_ms)
+        return plate, new._replace(passage=passage and passage.id, is_assumed=view.is_assumed)
+
+    def _join(self, old: Approach | None, new: Approach, now: Now) -> Approach:
+        """The car of a reading. One that the record shows on the other side has come anew."""
+        state = self._shared.replica.state
+        visible, reread_ms = state.stays.visible, state.metadata.reread_ms
+        is_strict = state.metadata.policy == STRICT
+        if old is None and new.is_entry and reread_ms and not (is_strict or new.is_assumed):
+            since_ms = self._shared.event_time_ms(now) - approaches.SAME_STAY_MS
+            for stay in visible(new.text):  # This node may have restarted since the admission.
+                is_admitted = stay[EXTRA] is not None and stay[EXTRA][EXTRA_FLAGS] & FLAG_ADMITTED
+                if is_admitted and stay[GATE] == new.gate and stay_since_ms(stay) > since_ms:
+                    return new._replace(key=new.text, is_recorded=True)
+        if old is None or old.is_entry != new.is_entry:
+            return new
+        if old.is_recorded and bool(visible(old.key)) != old.is_entry:
+            return new
+        return approaches.continued(old, new, reread_ms, is_strict=is_strict)
+
+    def _ignore(self, handle: int, command: _Reading, plate: str, warning: str, now: Now) -> None:
+        shared, car, why = self._shared, (plate or command.plate, command.gate), (warning,)
+        outcome: Outcome
+        if isinstance(command, AskToEnter):
+            free, reason = shared.replica.state.free, Denial.PASSAGE_ENDED
+            outcome = Decision("denied", reason, *car, None, None, free, None, why)
+        elif isinstance(command, Track):
+            outcome = Entry(*car, (shared.replica_id, 0), shared.event_time_ms(now), why)
+        else:
+            barrier = SKIPPED if shared.replica.state.metadata.devices.barrier(car[1]) else None
+            outcome = Exit(*car, "none", None, (shared.replica_id, 0), why, barrier)
+        shared.outbox.reply(handle, outcome)
+
+    # --- responses -----------------------------------------------------------------------
+
+    def note_decisions(self, now: Now) -> None:
+        """Learn from the replies in the outbox, before they wait for their barrier."""
+        for handle, outcome, _ in self._shared.outbox.replies:
+            it = self.screened.get(handle)
+            if it is None or it.car is None or it.is_decided:
+                continue
+            it.is_decided, known = True, self._gates[it.car.gate]
+            if (car := self._current(it)) is None:
+                continue
+            if isinstance(outcome, Decision | Entry | Exit) and _is_about_a_car(outcome):
+                it.car = self._decided(car, it.new, outcome)
+                is_unmatched = isinstance(outcome, Exit) and outcome.matched == "none"
+                self._share(it.car, now, (it.camera, it.is_unreadable, is_unmatched))
+            elif car is it.car:
+                del known[car.text]
+                known.update({car.text: it.before} if it.before else {})
+
+    def _decided(self, car: Approach, new: Approach, outcome: Decision | Entry | Exit) -> Approach:
+        if isinstance(outcome, Decision) and outcome.decision != "admitted":
+            return car._replace(denial=outcome.reason, key=car.key if car.is_recorded else "")
+        key, warnings = outcome.plate, set(outcome.warnings)
+        if warnings.isdisjoint((said.WARNING_READ_AGAIN, said.WARNING_CORRECTED, WARNING_REPEATED)):
+            is_other = car.is_recorded and car.key != key
+            car = new if is_other else car._replace(began_ms=new.began_ms)
+        elif not (
+            said.WARNING_CORRECTED in warnings or self._shared.replica.state.stays.visible(key)
+        ):
+            key = car.key or key
+        return car._replace(key=key, is_recorded=True, denial="")
+
+    def note_pulses(self, now: Now) -> None:
+        """Learn from the final replies, and tell each why it has got no pulse."""
+        replies = self._shared.outbox.replies
+        for place, (handle, outcome, _) in enumerate(replies):
+            it = self.screened.pop(handle, None)
+            if it is None or not isinstance(outcome, Decision | Exit):
+                continue
+            if it.shut and outcome.barrier == SKIPPED:
+                explained = replace(outcome, warnings=(*outcome.warnings, it.shut))
+                replies[place] = replies[place]._replace(outcome=explained)
+            elif outcome.barrier == OPENED and (car := self._current(it)) and car.closes_ms is None:
+                open_ms = min(self._shared.replica.state.metadata.reread_ms, OPEN_MS_MAX)
+                self._share(car._replace(closes_ms=now.mono_ms + open_ms), now)
+
+    def _current(self, it: _Screened) -> Approach | None:
+        """The car of this reading as it is now, unless the gate has since dropped it."""
+        car = self._gates[it.new.gate].get(it.new.text)
+        return car if car is not None and car.is_entry == it.new.is_entry else None
+
+    # --- memory --------------------------------------------------------------------------
+
+    def _share(
+        self, car: Approach, now: Now, reading: tuple[str, bool, bool] = ("", False, False)
+    ) -> None:
+        message = ApproachSeen(self._put(car), now.mono_ms, now.wall_ms, *reading)
+        self._quality.count(message, now)
+        for member in self._shared.peers_in_lot():
+            if member.level >= LEVEL_OF_APPROACHES:
+                self._shared.outbox.send(member.link, message)
+
+    def receive(self, sender: Sender, message: ApproachSeen, now: Now) -> None:
+        """Adopt a member's car, unless this node has a later reading of it."""
+        self._quality.count(message, now)
+        sent_ms = now.mono_ms - self._shared.transit_ms(sender, message.wall_ms, now)
+        car = message.car.shifted(sent_ms - message.mono_ms)
+        own = self._gates[car.gate].get(car.text)
+        if own is not None and own.id == car.id and abs(own.began_ms - car.began_ms) < LIVE_MS:
+            closes_ms = car.closes_ms if own.closes_ms is None else own.closes_ms
+            self._put(car._replace(seen_ms=max(own.seen_ms, car.seen_ms), closes_ms=closes_ms))
+        elif own is None or own.seen_ms <= car.seen_ms:
+            self._put(car)
+
+    def _put(self, car: Approach) -> Approach:
+        known = self._gates[car.gate]
+        known.pop(car.text, None)
+        for other in list(islice(reversed(known.values()), approaches.NEIGHBOURS)):
+            if other.id == car.id and other.is_recorded and car.is_recorded:
+                known[other.text] = other._replace(key=car.key)  # It may have been corrected.
+        known[car.text] = car
+        if len(known) > TEXTS_MAX:
+            del known[next(iter(known))]
+        return car
+
+    def expire(self, now: Now) -> None:
+        """Call this once a second."""
+        if (stamp := self._shared.replica.state.stays.erasure_stamp) is not self._erasure_stamp:
+            self._erasure_stamp = stamp
+            self._gates.clear()
+        since_ms = now.mono_ms - approaches.PARKED_MS
+        for known in self._gates.values():
+            while (oldest := next(iter(known.values()), None)) and oldest.seen_ms < since_ms:
+                del known[oldest.text]
+
+
+def _is_about_a_car(outcome: Decision | Entry | Exit) -> bool:
+    """Whether the response is a decision about a car that is at the gate."""
+    no_car = (*UNDECIDED, Denial.DRAINING, Denial.PASSAGE_ENDED, Denial.INVALID_PLATE)
+    is_void = isinstance(outcome, Decision) and outcome.reason in no_car
+    return not is_void and said.NOT_AT_BARRIER.isdisjoint(outcome.warnings)
