@@ -260,3 +260,13 @@ def test_a_silent_node_turns_the_buttons_off_and_links_the_others(
     finally:
         first.process.send_signal(signal.SIGCONT)
     desk.place_of("Open: North, in")
+
+
+def test_a_camera_shows_how_well_it_reads_in_both_languages(lot: AttendedLot, desk: Desk) -> None:
+    lot.arrive("QW 7713", 4)
+    lot.arrive("NO_PLATE", 4)
+    go_to(desk, "devices=4")
+    desk.sees("50% of 2 cars in 24 hours")
+    desk.click("Account")
+    desk.click("Deutsch")
+    desk.sees("100 % von 2 Ausfahrten in 24 Stunden")
