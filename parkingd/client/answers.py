@@ -185,6 +185,7 @@ class Stay:
     conflict: bool
     text: str | None = None
     settle: str | None = None
+    probably_gone: bool | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -943,6 +944,7 @@ class FoundPlate:
     inside_since: datetime | None
     listed: ListedPlate | None
     last: GateEvent | None
+    probably_gone: bool | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -23,7 +23,7 @@ from parkingd.protocol.lines import (
     MovedLines,
     Occurrence,
 )
-from parkingd.protocol.past.values import PastQuery
+from parkingd.protocol.past.values import Census, PastQuery
 from parkingd.protocol.wire.messages import Address, Message, Route, Run
 
 
@@ -62,7 +62,7 @@ class Persist(NamedTuple):
     journal_before: int | None = None
     """Delete journal lines that are older than this time (wall milliseconds). The store may do so
     in small steps, so that no commit is long."""
-    census: tuple[int, int] | None = None
+    census: Census | None = None
     """The wall time, and the number of cars inside after this batch: the store anchors its counts
     to it. None while the node may lack lines that it can still copy, or has no reliable time."""
     pending_done: tuple[int, ...] = ()

@@ -28,6 +28,7 @@ from parkingd.core.events.kinds import (
     FLAG_ADMITTED,
     FLAG_IMPORTED,
     FLAG_MERGED,
+    FLAG_MISSED_EXIT,
     FLAG_REDATED,
     FLAG_REREAD,
     KIND_NAMES,
@@ -67,6 +68,7 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
+from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
 from parkingd.protocol.lines import (
@@ -180,6 +182,8 @@ class Journal:
         self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
         self._inside = replica.state.inside
         """The number of cars inside, according to the sum of all lines."""
+        self._peak = (0, 0)
+        """A quarter of an hour, and the greatest number of cars inside in it."""
         self._conflicts = set(replica.state.stays.conflicts)
         self._is_overbooked = self._excess() > 0
         self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
@@ -277,6 +281,7 @@ class Journal:
                     self._new.append(line)
                     self.used_seq += 1
                     more += count_change(line)
+        self.peak(wall_ms)
         self._reconcile_count(more)
         self._check_occupancy(now)
         return repeats
@@ -327,6 +332,8 @@ class Journal:
             type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
             if later and body.by:  # In the line `entered`, ``by`` has another meaning.
                 detail += (("author" if detail else "by", body.by),)
+            if flags & FLAG_MISSED_EXIT:
+                detail += (("missed_exit", True),)
         elif isinstance(body, Setting) and body[:2] == (ACTION, ""):
             self._announced[origin, seq + 1] = body.by
             return None
@@ -394,6 +401,25 @@ class Journal:
         detail = tuple(each for each in line.detail if each[0] != MORE)
         lines[place] = line._replace(detail=((MORE, right), *detail))
         self._inside = inside
+
+    def recount(self, now: Now) -> None:
+        """Advance the time of the count, and add a line if the count has changed without a car."""
+        state, wall_ms = self._replica.state, self._wall_ms(now)
+        state.count.advance(wall_ms)
+        state.count.refresh()
+        more = state.inside - self._inside
+        if more and state.metadata.is_likely and not self._replica.has_minted:
+            self.peak(wall_ms)
+            self.note("recounted", now, detail=((MORE, more),))
+            self._inside += more
+            self._check_occupancy(now)
+
+    def peak(self, wall_ms: int) -> int:
+        """The greatest number of cars inside so far in the quarter of an hour of this time."""
+        quarter, peak = self._peak
+        peak = max(self._inside, peak if quarter == wall_ms // QUARTER_MS else 0)
+        self._peak = wall_ms // QUARTER_MS, peak
+        return peak
 
     def joined(self, member: Member, now: Now) -> None:
         """Add the line for a snapshot from this member that was joined into the state."""

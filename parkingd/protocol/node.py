@@ -23,6 +23,7 @@ from typing import Final, assert_never
 
 from parkingd.core.lot.access import Access
 from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -145,6 +146,7 @@ class Node:
         that were set explicitly; the node warns if the lot differs from them."""
         self.settings = settings
         replica = Replica(settings, stored)
+        replica.state.count.advance(max(now.wall_ms, physical_ms(replica.state.clock.last)))
         self._shared = shared = NodeContext(
             settings, replica, stored.incarnation, Random(seed), stored.journal_seq
         )
@@ -161,7 +163,7 @@ class Node:
         self._own_id, self._decommissioning = parts.own_id, parts.decommissioning
         self._exit_marks, self._restamping = parts.exit_marks, parts.restamping
         self._own_level, self._own_goodbye = parts.own_level, parts.own_goodbye
-        self._derived_registers = parts.derived_registers
+        self._derived_events = parts.derived_events
         self._pausing, self._leaving, self._heartbeat_sender = (
             parts.pausing,
             parts.leaving,
@@ -770,6 +772,7 @@ class Node:
 
     def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:
+            self._shared.journal.recount(now)
             self._restamping.tick(now)
             self._future_exits.tick(now)
             self._late_readings.tick(now)
@@ -791,7 +794,7 @@ class Node:
             self._own_goodbye.tick(now)
             self._access.housekeep(now)
             self._intake.late_exits.tick(now)
-            self._derived_registers.tick(now)
+            self._derived_events.tick(now)
             self._snapshots.server.size.tick()
             self._signs.tick(now)
             self._device_contacts.tick(now)
@@ -809,6 +812,8 @@ class Node:
         self._now = now
         if gap_ms > self.settings.pause_guard_ms:
             self._pausing.on_pause(gap_ms, now)
+            if self.state.metadata.is_likely:
+                self._shared.journal.recount(now)
             self._founding.on_pause(gap_ms)
             self._delegation.on_pause(now)
             self._past.copying.on_pause(gap_ms)

@@ -38,7 +38,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests.changes.derived_registers import DerivedRegisters
+from parkingd.protocol.requests.changes.derived_events import DerivedEvents
 from parkingd.protocol.requests.changes.disputed_passages import DisputedPassages
 from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
@@ -100,7 +100,7 @@ class Parts:
     warning_monitor: WarningMonitor
     intake: Intake
     delegation: Delegation
-    derived_registers: DerivedRegisters
+    derived_events: DerivedEvents
     rereads: Rereads
     waiting_cars: WaitingCars
     recording: Recording

@@ -46,7 +46,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests.changes.derived_registers import DerivedRegisters
+from parkingd.protocol.requests.changes.derived_events import DerivedEvents
 from parkingd.protocol.requests.changes.disputed_passages import DisputedPassages
 from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
@@ -138,9 +138,7 @@ def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
 
 def _wire_recording(parts: Parts, readiness: Readiness) -> None:
     shared = parts.shared
-    parts.derived_registers = DerivedRegisters(
-        shared, parts.consensus, readiness.may_mint_unprompted
-    )
+    parts.derived_events = DerivedEvents(shared, parts.consensus, readiness.may_mint_unprompted)
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )

@@ -8,6 +8,8 @@ from typing import Final
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 
 EXAMPLES: Final[dict[str, Value]] = {
+    "change": "stay-hours 96",
+    "hours": 24,
     "address": "10.0.0.2:7744",
     "addresses": "10.0.0.2:7744 and 10.0.0.2:7745",
     "are": "is",

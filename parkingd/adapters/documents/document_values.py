@@ -197,6 +197,7 @@ _ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
 
 SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "texts": lambda text: {"text": text},
+    "gone": lambda: {"probably_gone": True},
     "terms": _term_fields,
 }
 """Keys of a page that hold a row index with values, and the fields that the item gets for them."""

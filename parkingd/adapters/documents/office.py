@@ -113,7 +113,7 @@ def search_item(queries: OfficeQueries, plate: str, match: str, last: Document |
         "inside_since": _time(facts.since_ms),
         "listed": next(iter(to_document(facts.listed)[1]["items"]), None),
         "last": last,
-    }
+    } | ({"probably_gone": True} if facts.is_gone else {})
 
 
 def _time(wall_ms: int | None) -> str | None:

@@ -107,12 +107,12 @@ def counted(
     for quarter, more, rise in sorted(quarters.lot, reverse=True):
         if quarter < first:
             break
-        before = max(0, level - more)
+        before = level - more  # If a partition has made it negative, an earlier anchor undoes that.
         begins, ends = _time(quarter), _time(quarter + 1)
         if begins < until:
             _fill(periods, by, ends, newer, level)
             own = periods[_begin(begins, by)]
-            own.peak = max(own.peak, before + rise)
+            own.peak = max(own.peak, max(0, before) + rise)
             newer = begins
         level = before
     _fill(periods, by, since, newer, level)

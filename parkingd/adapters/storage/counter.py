@@ -22,7 +22,7 @@ from parkingd.protocol.lines import MOVED
 from parkingd.protocol.past import anchors, verdicts
 from parkingd.protocol.past.counting import Tally
 from parkingd.protocol.past.merging import Erasures, merged_anchor
-from parkingd.protocol.past.values import QuarterCounts
+from parkingd.protocol.past.values import Census, QuarterCounts
 from parkingd.protocol.past.verdicts import NO_BASIS, TWIN_MS, Line, Twins, Verdict
 
 _T = TypeVar("_T")
@@ -49,7 +49,7 @@ class Counter:
         self.oldest_ms = 0
         """Lines from before this wall time have expired."""
         self.erased = Erasures()
-        self.census: tuple[int, int] | None = None
+        self.census: Census | None = None
         """`Persist.census` of the last batch."""
         self.new_copies: list[Line] = []
         """Copies as they were just stored, so that a quarter which has no other line is counted
@@ -57,6 +57,7 @@ class Counter:
         self.must_commit = False
         """See `History.must_commit`."""
         self._is_anchor_due = self._are_twins_due = True
+        self._anchored_inside = 0
         self._oldest_new: int | None = None
         """The oldest quarter of an own line that was counted since the last anchor."""
         self._work = 0
@@ -233,12 +234,16 @@ class Counter:
 
     def _anchor(self) -> None:
         """Compare the counts with the record, if they include every line of the last batch."""
-        if self.census is None or not self._is_anchor_due or self.has_backlog:
+        if self.census is None:
+            return
+        at_ms, inside, peak = self.census
+        self._is_anchor_due |= peak is not None and inside != self._anchored_inside
+        if not self._is_anchor_due or self.has_backlog:
             return
         (last,) = self._connection.execute("SELECT max(seq) FROM journal").fetchone()
         if counted_seq(self._connection) < (last or 0) or self._quarters.next_dirty() is not None:
             return
-        at_ms, inside = self.census
+        self._anchored_inside = inside
         quarter = at_ms // QUARTER_MS
         # An import of older cars changes the record, but not the sum.
         is_baseline = self._oldest_new is not None and self._oldest_new < anchors.sum_start(quarter)
@@ -247,23 +252,34 @@ class Counter:
         if not inside and all(it is None for it in changes):
             return  # An empty node may yet join a lot that has another drift.
         drifts = anchors.drifts_of(inside, [it or 0 for it in changes])
-        self._put_anchor(quarter, at_ms, drifts, is_baseline=is_baseline)
+        counts = self._quarters.get(quarter).counts
+        excess = () if peak is None else (peak - inside - (counts.rise - counts.more),)
+        self._put_anchor(quarter, at_ms, drifts, excess, is_baseline=is_baseline)
         # An anchor that a fast clock has put into the future would undo the correction.
         for last, _ in self._quarters.anchors(quarter + 1, anchors.horizon(quarter))[-1:]:
             if last > quarter:
                 drifts = drifts[anchors.epochs_between(quarter, last) :]
-                self._put_anchor(last, at_ms, drifts, is_baseline=is_baseline)
+                self._put_anchor(last, at_ms, drifts, (), is_baseline=is_baseline)
 
     def _put_anchor(
-        self, quarter: int, at_ms: int, drifts: tuple[int, ...], *, is_baseline: bool
+        self,
+        quarter: int,
+        at_ms: int,
+        drifts: tuple[int, ...],
+        excess: tuple[int, ...],
+        *,
+        is_baseline: bool,
     ) -> None:
-        """Store these drifts, unless the latest anchor of the epoch up to this quarter has them."""
+        """Store these drifts, unless the latest anchor of the epoch up to this quarter has them.
+        ``excess``: the last number of the anchor, if it has one."""
         for latest, anchor in self._quarters.anchors(quarter + 1, quarter):
             held = anchors.drifts_in(anchor)[: len(drifts)]
-            if held == drifts and not anchors.epochs_between(latest, quarter):
+            has_excess = not excess or latest < quarter or anchor[-1:] == excess
+            if held == drifts and has_excess and not anchors.epochs_between(latest, quarter):
                 return
             at_ms = max(at_ms, anchor[0] + 1)
-        old, found = self._quarters.get(quarter), (at_ms, drifts[0], int(is_baseline), *drifts[1:])
+        old = self._quarters.get(quarter)
+        found = (at_ms, drifts[0], int(is_baseline), *drifts[1:], *excess)
         counts = old.counts._replace(anchor=merged_anchor(old.counts.anchor, found))
         self._quarters.put(quarter, old, old._replace(counts=counts))
         self.must_commit = True

@@ -292,9 +292,11 @@ class Quarters:
         ends = begins + READ_MS_MAX // QUARTER_MS
         gates, lot = (json.loads(execute(sql, (begins, ends)).fetchone()[0]) for sql in _READ)
         changes = {quarter: (more, rise) for quarter, more, rise in lot if more or rise}
-        for quarter, correction in anchors.corrections(self.anchors(begins, ends - 1)).items():
+        found = dict(self.anchors(begins, ends - 1))
+        for quarter, correction in anchors.corrections(found.items()).items():
             more, rise = changes.get(quarter, (0, 0))
-            changes[quarter] = more + correction, max(rise, more + correction)
+            rise += anchors.before_peak(found[quarter], correction)
+            changes[quarter] = more + correction, max(0, rise, more + correction)
         lot = [[quarter, *change] for quarter, change in sorted(changes.items())]
         return Counts(self._known_ms(), ends * QUARTER_MS if ends <= newest else None, gates, lot)
 

@@ -126,7 +126,7 @@ COMMANDS: Final = {
     ),
     "vehicles": CommandHelp(
         "",
-        "List every car inside.",
+        "List every car inside, and those that are probably gone.",
         (
             "vehicles",
             "vehicles --older-than 3d",
@@ -292,6 +292,7 @@ COMMANDS: Final = {
             "set reread-seconds 20",
             "set policy strict",
             "set count likely",
+            "set stay-hours 168",
             "set spaces 120 --if-current 100 --json",
         ),
         arguments.add_set,

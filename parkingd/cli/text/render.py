@@ -60,6 +60,7 @@ _TIMES: Final = frozenset(
 
 _TABLE_COLUMNS: Final[Mapping[str, str]] = {
     **_COLUMNS,
+    **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle")},
     "GateList": "gate owner epoch state note",
     "PlateList": "plate access group permit valid_from until days hours zone reason by time",
     "CameraList": "camera state node heard car plate clock",
@@ -68,7 +69,7 @@ _TABLE_COLUMNS: Final[Mapping[str, str]] = {
 }
 """The columns of tables, which differ from those of TSV for a few kinds."""
 
-_RARE_COLUMNS: Final = frozenset({"permit", "valid_from", "days", "hours", "zone"})
+_RARE_COLUMNS: Final = frozenset({"permit", "valid_from", "days", "hours", "zone", "probably_gone"})
 """A table has these columns only if some row has a value."""
 
 _LINE_KINDS: Final[Mapping[str, str]] = {

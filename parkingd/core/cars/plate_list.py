@@ -139,7 +139,7 @@ class PlateList:
         self.returned: dict[Dot, Listed] = {}
         """The entries that were added again after their removal; read only."""
         self._unsaved = unsaved
-        self.on_change: Callable[[str], None] | None = None
+        self.watchers: set[Callable[[str], None]] = set()
         """Called with the bare key of each entry that is added or dropped."""
 
     # --- changes -------------------------------------------------------------------------
@@ -182,8 +182,8 @@ class PlateList:
         entries = self._by_plate.get(text, ())
         self._similar.put(text, is_member=bool(entries))
         self._similar_denied.put(text, is_member=any(map(is_denied, entries)))
-        if self.on_change is not None:
-            self.on_change(text)
+        for watcher in self.watchers:
+            watcher(text)
 
     def cover(self, plate: str, dot: Dot) -> None:
         """Drop an entry that a change of this plate replaces or removes. If two machines have used

@@ -207,8 +207,10 @@ class Stays(StayTable):
         """No stay outside the cache began before this time."""
         self.visible_count = 0
         self.stays_sum = 0
-        self.on_change: Callable[[str], None] | None = None
-        """Called with the key of each slot whose visible stays may change."""
+        self.exit_count = self.unmatched_count = 0
+        """The marks of exits, and of those that matched no stay."""
+        self.watchers: set[Callable[[str], None]] = set()
+        """Called with the key of each slot whose marks or visible stays may change."""
 
     # --- what is inside ------------------------------------------------------------------
 
@@ -477,8 +479,8 @@ class Stays(StayTable):
             entries[plate] = stay
             self._by_cause[cause] = stay
             self._unpacked.append(plate)
-            if self.on_change is not None:
-                self.on_change(plate)
+            for watcher in self.watchers:
+                watcher(plate)
             self.visible_count += 1
             self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
             return
@@ -496,7 +498,7 @@ class Stays(StayTable):
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []
         put = self._packed.put
-        erased, on_change = self.erased, self.on_change
+        erased, watchers = self.erased, self.watchers
         digests: list[bytes] = []
         for stay in stays:
             seq, origin, time, plate, gate, cause, _ = stay
@@ -516,8 +518,8 @@ class Stays(StayTable):
                 continue
             entries[plate] = packed
             unsaved.append(stay)
-            if on_change is not None:
-                on_change(plate)
+            for watcher in watchers:
+                watcher(plate)
             digest = _new_hash()
             digest.update(_pack_identity(origin, seq, time, gate) + text)
             digests.append(digest.digest())
@@ -592,7 +594,7 @@ class Stays(StayTable):
         if plates:
             self._count(plates)
             self._note_ambiguity(mark, self.stays_of(key))
-        self.mark_count += 1
+        self._count_mark(key, mark, 1)
         order = self.mark_order.setdefault(origin, [])
         if order and seq <= order[-1][SEQ]:
             insort(order, (seq, plate))
@@ -615,7 +617,7 @@ class Stays(StayTable):
             self._forget_spelling(plate)
         self._reopen(mark)
         self._count(plates)
-        self.mark_count -= 1
+        self._count_mark(key, mark, -1)
         self.unsaved.dropped[mark[ORIGIN], mark[SEQ]] = None
         self._note_stale_order_entry()
 
@@ -665,6 +667,14 @@ class Stays(StayTable):
 
     # --- incremental counters ------------------------------------------------------------
 
+    def _count_mark(self, key: str, mark: Mark, change: int) -> None:
+        self.mark_count += change
+        if not is_of_removal(mark):
+            self.exit_count += change
+            self.unmatched_count += 0 if mark[MATCHED] else change
+        for watcher in self.watchers:
+            watcher(key)
+
     def _plates_sharing_cause(self, stay: Stay) -> list[str]:
         plates = {self.slot_key(stay[PLATE]): None}
         for peer in self.stays_of_cause(stay_cause(stay)):
@@ -680,8 +690,8 @@ class Stays(StayTable):
 
     def _uncount(self, plates: list[str]) -> None:
         for plate in plates:
-            if self.on_change is not None:
-                self.on_change(plate)
+            for watcher in self.watchers:
+                watcher(plate)
             visible = self.visible(plate)
             self.visible_count -= len(visible)
             for stay in visible:
@@ -691,8 +701,8 @@ class Stays(StayTable):
 
     def _count(self, plates: list[str]) -> None:
         for plate in plates:
-            if self.on_change is not None:
-                self.on_change(plate)
+            for watcher in self.watchers:
+                watcher(plate)
             visible = self.visible(plate)
             self.visible_count += len(visible)
             for stay in visible:

@@ -26,6 +26,8 @@ FLAG_REDATED: Final = 8
 """The event restamps an earlier entry or exit with a corrected time: see `core.cars.restamping`."""
 FLAG_REREAD: Final = 16
 """The gate read the same car again. The event replaces the stay that it covers."""
+FLAG_MISSED_EXIT: Final = 32
+"""The car was admitted while it was listed as inside. Only the journal reads this flag."""
 
 LaterFields: TypeAlias = tuple[object, ...]
 """Fields that a later version has appended to an entry. This version stores them with the stay and

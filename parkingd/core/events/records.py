@@ -103,6 +103,10 @@ LISTED_FIELDS: Final = 8
 EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
+NOTE_PREFIX: Final = b"\x00into\x00"
+"""Begins a *note*: a cause of a removal that no request has. It hides nothing, and every version
+stores it in the mark."""
+
 FLAGS_ONLY_EXTRAS: Final[dict[StayExtra | None, StayExtra]] = {
     extra: extra for extra in ((None, None, flags) for flags in range(1, 16))
 }

@@ -110,6 +110,13 @@ class Devices:
         """Whether any camera is replicated. A node may have more in its own file."""
         return bool(self.cameras)
 
+    @property
+    def sees_exits(self) -> bool:
+        """False if there are cameras, and all cameras and lanes lead in."""
+        directions = [it.get("direction") for it in self.cameras.values()]
+        directions += [it.direction for it in self.gates.values()]
+        return not self.cameras or any(it != IN for it in directions)
+
     def barrier(self, gate: int) -> Relay | None:
         """The barrier of this gate, if it has one."""
         lane = self.gates.get(gate)

@@ -4,10 +4,12 @@ The count names no plates, so it leaves the stays alone. It is stored as its *di
 recorded cars in one last-writer-wins register, so two people who enter the same count do not
 correct twice.
 
-The difference stands for unknown cars: listed ones that have left (negative), or unlisted ones that
-are inside (positive). It shrinks as those cars become known. A second register holds what remains,
-and is valid only for the count that it names, so it never overrides a later count. Its value is
-absolute: nodes that record the same reading write the same value.
+Under `count listed` the difference stands for unknown cars: listed ones that have left (negative),
+or unlisted ones that are inside (positive). It shrinks as those cars become known. A second
+register holds what remains, and is valid only for the count that it names, so it never overrides a
+later count. Its value is absolute: nodes that record the same reading write the same value.
+
+`count likely` starts from the counted cars instead: see `core.count.view`.
 """
 
 from __future__ import annotations

@@ -328,8 +328,7 @@ class LotMetadata:
 
     @property
     def recount(self) -> int:
-        """The adjustment to the number of visible stays. It is negative if cars have left
-        unrecognised: see `unrecognised`."""
+        """What a node of version 0.2.0 or 0.3.0 adds to the number of visible stays."""
         return sum(self._recounts.values()) if self.is_likely else 0
 
     @property

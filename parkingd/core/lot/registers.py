@@ -29,6 +29,8 @@ DEFAULT_GATES: Final = 4
 SPACES_MAX: Final = 10_000_000
 GATES_MAX: Final = 1_000
 PERCENT_MAX: Final = 100
+STAY_HOURS_MAX: Final = 30 * 24
+"""The count needs the exit marks of that time, and those are kept for 30 days."""
 
 KEY_LENGTH_MAX: Final = 16
 """Length of a register's key, which has ASCII letters and digits only. A request that set a
@@ -103,6 +105,7 @@ STRICT: Final = "strict"
 FORGIVING: Final = "forgiving"
 COUNT: Final = "count"
 LIKELY: Final = "likely"
+STAY_HOURS: Final = "stayhours"
 ADMIT: Final = "admit"
 KNOWN: Final = "known"
 NEAR_MATCH: Final = "nearmatch"
@@ -126,8 +129,10 @@ RULES: Final = {rule.key: rule for rule in (
          default="soft", about_value="The policy"),
     Rule(COUNT, "count", "how the cars inside are counted",
          {"listed": "all cars that are recorded as inside",
-          LIKELY: "excludes cars that probably left with a misread or unread plate"},
+          LIKELY: "an estimate, without the cars that have probably left"},
          default="listed"),
+    Rule(STAY_HOURS, "stay-hours", "how long a stay counts under `count likely`",
+         range(1, STAY_HOURS_MAX + 1), default=24, about_value="Hours"),
     Rule(ADDRESS, ADDRESS, "the address that the nodes share; `parkingd install` applies it",
          HostAddresses(), default=NO_ADDRESS, about_value="A free IPv4 address, or none"),
     Rule(ADMIT, "admit", "which cars may come in",

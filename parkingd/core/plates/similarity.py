@@ -15,9 +15,9 @@ alike (symmetric deletion: W. Garbe, SymSpell, 2012).
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from operator import ne
-from typing import Final, TypeAlias
+from typing import Final, Generic, TypeAlias, TypeVar
 
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
 
@@ -30,6 +30,8 @@ EDIT_COST: Final = 2 * PLATE_LENGTH_MAX
 _DIGITS: Final = "".join(each[0] * (len(each) - 1) for each in CLASSES)
 _LETTERS: Final = "".join(each[1:] for each in CLASSES)
 _FOLDED_BYTES: Final = bytes.maketrans(_LETTERS.encode(), _DIGITS.encode())
+
+_T = TypeVar("_T")
 
 Index: TypeAlias = dict[str, dict[str, None]]
 """Folded form, whole or with one character missing -> the plates that have this form."""
@@ -94,20 +96,6 @@ def plate_distance(one: str, other: str) -> int | None:
     return min(costs, default=None)
 
 
-def two_apart(wanted: Sequence[str], plates: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """The (wanted, plate) pairs whose folded forms differ in exactly two characters, as when a car
-    was misread at both entry and exit. Two errors leave one third of a plate unchanged."""
-    index: dict[tuple[int, int, str], list[tuple[str, str]]] = {}
-    for plate, form in zip(wanted, fold(wanted), strict=True):
-        for third in range(3):
-            index.setdefault((len(form), third, form[third::3]), []).append((plate, form))
-    for other, form in zip(plates, fold(plates), strict=True) if index else ():
-        near = {
-            it for third in range(3) for it in index.get((len(form), third, form[third::3]), ())
-        }
-        yield from ((plate, other) for plate, known in near if _differences(form, known) == 2)
-
-
 def may_be_misreadings(one: str, other: str) -> bool:
     """Whether the Levenshtein distance of the folded forms is at most a third of the longer one.
     That is evidence of one car only where no other car can be."""
@@ -168,6 +156,35 @@ class SimilarPlates:
         found = {it for key in _index_keys(plate) for it in self._plates.get(key, ())}
         costs = sorted((cost, it) for it in found if (cost := plate_distance(plate, it)))
         return {it: cost for cost, it in costs}
+
+
+class CompactIndex(Generic[_T]):
+    """Items by plate. Unlike `SimilarPlates` it has one key for a plate, and a lookup tries every
+    edit. That suits many plates that change often and are rarely searched."""
+
+    def __init__(self) -> None:
+        self._items: dict[str, tuple[tuple[str, _T], ...]] = {}
+        self._characters = {""}
+
+    def add(self, plate: str, item: _T) -> None:
+        """Add an item."""
+        form = folded(plate)
+        self._items[form] = (*self._items.get(form, ()), (plate, item))
+        self._characters.update(form)
+
+    def discard(self, plate: str, item: object) -> None:
+        """Remove an item, if it is there."""
+        form = folded(plate)
+        if rest := tuple([it for it in self._items.pop(form, ()) if it[1] != item]):
+            self._items[form] = rest
+
+    def like(self, plate: str) -> list[tuple[_T, int]]:
+        """The items of the other plates that are like this one, with their distance."""
+        form = folded(plate)
+        gaps = [(form[:at], form[at + cut :]) for at in range(len(form) + 1) for cut in (0, 1)]
+        edits = [head + it + tail for head, tail in gaps for it in self._characters]
+        found = (it for each in self._items.keys() & edits for it in self._items[each])
+        return [(item, cost) for other, item in found if (cost := plate_distance(plate, other))]
 
 
 def _index_keys(plate: str) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ that share a permit, only the one that came first counts for its group.
 The view exists only while a group has reserved spaces or an entry names a permit. It is built by a
 full count, and again if the clock is set back across the beginning or end of an entry.
 
-Invariant: `current` equals a full count of the cars inside at the same time.
+Invariant: `current` equals a full count of the counted stays at the same time.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.cars.plate_list import NEVER_MS, PlateList, is_over, permit_of, phase_of
 from parkingd.core.cars.stays import Stays
+from parkingd.core.count.view import CountView
 from parkingd.core.events.records import GROUP, PLATE, TIME
 from parkingd.core.events.terms import Phase
 from parkingd.core.lot.groups import GroupSpaces, group_key
@@ -41,7 +42,10 @@ class _User(NamedTuple):
 class GroupCounts:
     """The use of the reserved spaces of one lot."""
 
-    def __init__(self, stays: Stays, plates: PlateList, metadata: LotMetadata) -> None:
+    def __init__(
+        self, stays: Stays, plates: PlateList, metadata: LotMetadata, view: CountView
+    ) -> None:
+        self._view = view
         self._stays = stays
         self._plates = plates
         self._metadata = metadata
@@ -71,10 +75,11 @@ class GroupCounts:
             self._groups_changed = metadata.groups_changed
             self._spaces = GroupSpaces(metadata.groups, self._spaces.inside)
         is_needed = self._is_needed
-        if is_needed != (self._stays.on_change is not None):
+        if is_needed != (self._mark_slot in self._stays.watchers):
             self._reset()
         if not is_needed:
             return self._spaces
+        self._view.refresh()
         is_bloated = len(self._expiries) > 2 * len(self._plates.entries) + STALE_EXPIRIES_MAX
         if is_bloated or now_ms < self._valid_from_ms:
             self._reset()
@@ -105,10 +110,12 @@ class GroupCounts:
         self._spaces = GroupSpaces(self._metadata.groups, {})
         self._counted, self._permits, self._users, self._marked = {}, {}, {}, set()
         self._expiries, self._scheduled, self._valid_from_ms = [], set(), 0
+        change = set.add if self._is_needed else set.discard
+        change(self._stays.watchers, self._mark_slot)
+        change(self._view.watchers, self._mark_slot)
+        change(self._plates.watchers, self._mark_text)
         if not self._is_needed:
-            self._stays.on_change = self._plates.on_change = None
             return
-        self._stays.on_change, self._plates.on_change = self._mark_slot, self._mark_text
         self._has_list_changed = True
         for text in self._plates.texts:
             self._mark_text(text)
@@ -130,8 +137,8 @@ class GroupCounts:
             permit = self._permits.pop(slot)
             del self._users[permit][slot]
             self._count_first(permit)
-        count = len(stays.seen(slot)) if stays.slot_key(slot) == slot else 0
-        if not count:
+        counted = self._view.counted(slot) if stays.slot_key(slot) == slot else ()
+        if not counted:
             return
         plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
         unexpired = None
@@ -141,12 +148,12 @@ class GroupCounts:
         entry = plates.find(plate, now_ms)
         group = None if entry is None else entry[GROUP]
         if (known := entry or unexpired) and (permit := permit_of(known)):
-            came = min(stay[TIME] for stay in stays.visible(slot))
+            came = min(stay[TIME] for stay in counted)
             self._permits[slot] = permit
             self._users.setdefault(permit, {})[slot] = _User(came, plate, group)
             self._count_first(permit)
         else:
-            self._count(slot, group, count)
+            self._count(slot, group, len(counted))
 
     def _count_first(self, permit: str) -> None:
         users = self._users[permit]

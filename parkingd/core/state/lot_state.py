@@ -21,6 +21,7 @@ from parkingd.core.cars.stays import (
     VERB_SET,
     Stays,
 )
+from parkingd.core.count.view import CountView
 from parkingd.core.events.erased import (
     erased_by,
     erased_key,
@@ -107,7 +108,8 @@ class LotState:
         self.plate_list = PlateList(self.stays.unsaved)
         self.unknown = UnknownEvents(self.stays.unsaved)
         self.roster = Roster()
-        self._group_counts = GroupCounts(self.stays, self.plate_list, self.metadata)
+        self.count = CountView(self.stays, self.plate_list, self.metadata)
+        self._group_counts = GroupCounts(self.stays, self.plate_list, self.metadata, self.count)
         self._capped_erasures: dict[str, Event] = {}
         """Erased key -> its register, if that was later than the local clock."""
         self._awaited_erasures: set[str] = set()
@@ -117,14 +119,11 @@ class LotState:
         """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
 
     @property
-    def recorded(self) -> int:
-        """The visible stays, adjusted for cars that came or left unrecognised."""
-        return max(0, self.stays.visible_count + self.metadata.recount)
-
-    @property
     def inside(self) -> int:
-        """The number of cars inside: `recorded`, corrected by the last count by hand."""
-        return max(0, self.recorded + self.metadata.hand_count.difference)
+        """The number of cars inside, by the setting ``count`` and the last count by hand."""
+        if self.metadata.is_likely:
+            return self.count.cars()
+        return max(0, self.stays.visible_count + self.metadata.hand_count.difference)
 
     @property
     def free(self) -> int:
@@ -338,17 +337,21 @@ class LotState:
         groups.free = self.free
         return groups
 
+    @property
+    def is_fullness_polled(self) -> bool:
+        """Whether the lot can fill or empty without an event. Its registers then follow a poll."""
+        return self.metadata.has_groups or self.metadata.is_likely
+
     def fullness(self) -> tuple[bool, bool]:
-        """(almost full, full). If groups have reserved spaces, these are the values last written to
-        the registers: see `open_fullness`."""
+        """(almost full, full); the values of the registers if `is_fullness_polled`."""
         return (
-            self.metadata.held if self.metadata.has_groups else self.metadata.fullness(self.inside)
+            self.metadata.held if self.is_fullness_polled else self.metadata.fullness(self.inside)
         )
 
     def entries_to_threshold(self) -> int:
         """How many cars can enter before `fullness` may change."""
         return (
-            SPACES_MAX if self.metadata.has_groups else self.metadata.cars_to_threshold(self.inside)
+            SPACES_MAX if self.is_fullness_polled else self.metadata.cars_to_threshold(self.inside)
         )
 
     def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:

@@ -23,7 +23,7 @@ from functools import partial
 from typing import Final
 
 from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
-from parkingd.core.events.kinds import FLAG_ADMITTED, Claim
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_MISSED_EXIT, Claim
 from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
 from parkingd.core.lot.gates import FencingToken, fence_of
 from parkingd.core.plates.normalization import unreadable_key
@@ -38,7 +38,11 @@ from parkingd.protocol.admission.rules import look_up, refusal_of
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import WARNING_UNKNOWN_MODE, Denial
 from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
-from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_READ_AGAIN,
+)
 from parkingd.protocol.car_events.entries import mint_entry
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated_reading
 from parkingd.protocol.car_events.near_matches import (
@@ -369,7 +373,8 @@ class Entering:
         if verdict is Verdict.WAIT:
             return self._expire(car, Denial.NOT_READY, now)
         earlier = end_earlier_stay(self._shared, car, now)
-        mode.admitted(self._record(car, now))
+        flags = FLAG_ADMITTED | (FLAG_MISSED_EXIT if WARNING_MISSED_EXIT in earlier else 0)
+        mode.admitted(self._record(car, flags, now))
         warnings = self._list_warnings(car, now, is_new=True) + arrivals.admitted(car, now)
         warnings += earlier
         self._admit(car, state.metadata.claim(car.gate), warnings)
@@ -432,7 +437,7 @@ class Entering:
         """The admission mode of the lot; None if this version does not know it."""
         return self._modes.get(self._shared.replica.state.metadata.admission)
 
-    def _record(self, car: PendingEnter, now: Now) -> int:
+    def _record(self, car: PendingEnter, flags: int, now: Now) -> int:
         """Record that the car is inside; returns the seq of the event."""
         shared = self._shared
         with shared.reading(car.by):
@@ -443,7 +448,7 @@ class Entering:
                 car.gate,
                 car.entry_id,
                 physical_ms=shared.event_time_ms(now),
-                flags=FLAG_ADMITTED,
+                flags=flags,
             )
         return event.seq
 

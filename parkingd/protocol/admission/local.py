@@ -78,7 +78,7 @@ class LocalAdmission:
         if self._is_blocked:
             self._await_acks(car, others, now)
             return Verdict.WAIT
-        if state.stays.visible(car.key):
+        if state.count.spaces_of(car.key):
             self.fair_shares.on_readmission()
         return Verdict.ADMIT
 

@@ -24,7 +24,7 @@ from parkingd.protocol.api import other_plates
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.protocol.car_events import hand_counts
-from parkingd.protocol.car_events.entries import open_dots, requests_of
+from parkingd.protocol.car_events.entries import ended_without_exit, open_dots
 from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
 
@@ -35,10 +35,10 @@ ticket can be handed back sooner. If doubled, more short visits with a missed ex
 
 def is_inside(state: LotState, plate: str) -> bool:
     """Whether this car is listed, and the policy accepts no evidence that it has left."""
-    inside = state.stays.visible(plate)
-    if not inside:
-        return False
-    return state.metadata.policy == STRICT or likely_exit(state.stays.requests, inside) is None
+    if state.metadata.policy == STRICT:
+        return bool(state.stays.visible(plate))
+    inside = state.count.counted(plate)
+    return bool(inside) and likely_exit(state.stays.requests, inside) is None
 
 
 def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
@@ -47,13 +47,13 @@ def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
         return is_inside(state, car.key)
     return any(
         stay[GATE] != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
-        for stay in state.stays.visible(car.key)
+        for stay in state.count.counted(car.key)
     )
 
 
 def freed_spaces(state: LotState, plate: str) -> int:
     """The spaces that become free if this car's entry replaces its earlier stay."""
-    return len(state.stays.visible(plate)) if state.metadata.policy == FORGIVING else 0
+    return state.count.spaces_of(plate) if state.metadata.policy == FORGIVING else 0
 
 
 def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[str, ...]:
@@ -67,7 +67,7 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
         return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
     request, _ = found
     known = stays.stays_of(car.key)
-    causes = merged_into(car.entry_id, requests_of(stays, known))
+    causes = merged_into(car.entry_id, ended_without_exit(state, known))
     body = Removal(car.key, settling_request(request), open_dots(known), causes)
     # Within one millisecond, the shared past would replay the removal after the new entry.
     shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))

@@ -1006,7 +1006,10 @@ LIST_RULES_LEVEL: Final = Level(
 def required_level(command: Write) -> Level | None:
     """The level that the verb needs, or that these arguments of it need."""
     match command:
-        case SetRule(key=registers.POLICY, value=registers.FORGIVING):
+        case (
+            SetRule(key=registers.POLICY, value=registers.FORGIVING)
+            | SetRule(key=registers.STAY_HOURS)
+        ):
             return Level(LEVEL_OF_EXPIRY, "a member of version 0.3.0 or older would ignore this")
         case SetRule(key=key, value=value):
             rule = registers.RULES[key]

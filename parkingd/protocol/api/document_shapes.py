@@ -29,6 +29,8 @@ class Stay:
     """The plate as it was typed, if its letters differ from those of ``plate``."""
     settle: Omitted[str] = None
     """The command that removes this stay, if the stay may be wrong."""
+    probably_gone: Omitted[bool] = None
+    """True if the stay no longer counts under ``count likely``."""
 
 
 @frozen
@@ -452,6 +454,8 @@ class FoundPlate:
     inside_since: WallMs | None
     listed: ListedPlate | None
     last: GateEvent | None
+    probably_gone: Omitted[bool] = None
+    """True if the stay no longer counts under ``count likely``."""
 
 
 @frozen

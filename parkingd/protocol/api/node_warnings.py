@@ -30,6 +30,23 @@ class WarningKind(Enum):
         "If fewer cars are in the car park than are recorded, `parkingd-ctl unmatched` helps to "
         "find the missed exits. If the lot has more spaces, correct their number with `set`.",
         "The cars inside fit the spaces.")
+    COUNT_DRIFTING = (_WARNING,
+        "cars that have left seem to count as inside: run `parkingd-ctl set count likely` and "
+        "`parkingd-ctl set policy forgiving`",
+        "With these settings, [misread and missed exits](howto-count.md) do no lasting harm. If "
+        "the count is right, `parkingd-ctl set count listed` confirms the exact count.",
+        "An operator sets `count`, or the stays are removed.")
+    LONG_STAYS = (_WARNING,
+        "many cars stay longer than the {hours} hours for which they count: run `parkingd-ctl set "
+        "{change}`",
+        "Until `stay-hours` covers most stays, the signs may show too many free spaces.",
+        "In the last week, such cars had less than a tenth of the spaces and of the exits.")
+    NO_EXITS = (_WARNING,
+        "the lot counts as full, and no exit was recorded, so each car counts for {hours} hours: "
+        "`parkingd-ctl set stay-hours HOURS` changes that",
+        "If no camera watches the exit, set the length of a usual stay. Otherwise check that "
+        "camera.",
+        "An exit is recorded, a space is free, or an operator sets `stay-hours`.")
     PLATE_CONFLICT = (_WARNING,
         "{count} {plates_are} inside more than once: see `conflicts`",
         "Remove the wrong stay with the command that `parkingd-ctl conflicts` prints.",

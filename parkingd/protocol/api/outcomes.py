@@ -148,6 +148,9 @@ PlateText: TypeAlias = tuple[int, str]
 PlateTexts: TypeAlias = Annotated[tuple[PlateText, ...], Form.ROWS, Key("texts", omit_empty=True)]
 """One for each row whose plate was typed with other letters than its key has."""
 
+GoneRows: TypeAlias = Annotated[tuple[tuple[int], ...], Form.ROWS, Key("gone", omit_empty=True)]
+"""The index of each row whose stay no longer counts."""
+
 
 @frozen
 class VehicleList:
@@ -156,6 +159,7 @@ class VehicleList:
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
     texts: PlateTexts = ()
+    gone: GoneRows = ()
 
 
 @frozen
@@ -167,6 +171,7 @@ class Vehicle:
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
     texts: PlateTexts = ()
+    gone: GoneRows = ()
 
 
 @frozen

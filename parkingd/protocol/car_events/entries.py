@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
+from parkingd.core.count.visits import kept_marks, since_note
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -27,6 +28,7 @@ from parkingd.core.events.records import (
     time_of,
 )
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
 from parkingd.protocol.car_events.plate_keys import other_keys
@@ -77,7 +79,7 @@ def mint_entry(
     requests: tuple[bytes, ...] = ()
     if known:  # Rare: the car is already inside.
         known = tuple([s for s in known if is_before(s, at, latest) and s not in spared])
-        requests = tuple([each for each in requests_of(stays, known) if each != request])
+        requests = tuple([it for it in ended_without_exit(replica.state, known) if it != request])
     raw = text if text != plate else None
     body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
     event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
@@ -180,6 +182,9 @@ def mint_exit(
     causes = dict.fromkeys(stays.causes_of(known))
     for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
         causes.update(dict.fromkeys(known_causes))
+    if replica.state.metadata.is_likely:
+        kept = kept_marks(stays, plate, hybrid.latest_of(physical_ms))
+        marks = [it for it in marks if it not in kept]
     for other in other_keys(stays, plate):
         twins = filter(is_ended, stays.visible(other))
         causes.update(dict.fromkeys(map(stay_cause, twins)))
@@ -205,6 +210,12 @@ def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     """The ids of the requests that created these stays, for a removal. Another node may have
     recorded one of these requests too."""
     return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
+
+
+def ended_without_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
+    """`requests_of` for the stays of a car whose exit was missed: see `core.count.visits`."""
+    notes = (since_note(known),) if known and state.metadata.is_likely else ()
+    return (*notes, *requests_of(state.stays, known))[:CAUSES_MAX]
 
 
 def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:

@@ -53,7 +53,7 @@ from parkingd.core.events.records import (
 from parkingd.core.hashes import blake2b
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
-from parkingd.protocol.car_events.entries import open_dots, requests_of
+from parkingd.protocol.car_events.entries import ended_without_exit, open_dots
 from parkingd.protocol.limits import COVERS_MAX
 from parkingd.protocol.node_context import NodeContext
 
@@ -176,6 +176,8 @@ def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
     if not record[CAUSES]:  # Otherwise the mark must go on hiding what it has closed.
         marks = [dot_of(it) for it in stays.marks_of(plate) if id_of(it) == request]
         body = body._replace(covers=tuple(marks[:COVERS_MAX]))
+    elif replica.state.metadata.is_likely:  # The count ignores a mark whose dot is closed.
+        body = body._replace(causes=(request, dot_cause(dot_of(record))))
     event = replica.mint_at(body._replace(withdrawn=WITHDRAWN_EXIT, since=record[SINCE]), time)
     if record[MATCHED] == MATCHED_NONE:
         replica.mint(Removal(plate, settling_request(request)), shared.event_time_ms(now))
@@ -219,7 +221,9 @@ def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now:
     stays = shared.replica.state.stays
     replaced = _replaced_by(stays, stay)
     earlier = tuple(it for it in stays.visible(plate) if stay_cause(it) != stay_cause(stay))
-    closing = Removal(plate, None, open_dots(earlier), requests_of(stays, earlier))
+    closing = Removal(
+        plate, None, open_dots(earlier), ended_without_exit(shared.replica.state, earlier)
+    )
     event = mint_correction(shared, stay, plate, text, None, now)
     if earlier:
         shared.replica.mint(closing, shared.event_time_ms(now))

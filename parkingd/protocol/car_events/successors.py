@@ -5,18 +5,17 @@ entry that replaces a stay. It closes the request with a removal. The other requ
 *successor*, whose stay represents the car from then on. Nodes that lack each other's events may
 choose opposite successors. Then every request is closed, although the car has not left.
 
-So the removal of a merge names its successor. The name is one more cause, which no request has.
-Every version stores such a cause in the mark and sends it in snapshots, and it hides nothing.
+So the removal of a merge names its successor, in a note: see `records.NOTE_PREFIX`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
 
 from parkingd.core.cars.stays import Stays, is_corrected
 from parkingd.core.events.records import (
     CAUSES,
+    NOTE_PREFIX,
     ORIGIN,
     PLATE,
     SEQ,
@@ -28,8 +27,6 @@ from parkingd.core.events.records import (
 from parkingd.core.hashes import blake2b
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.protocol.limits import CAUSES_MAX
-
-_PREFIX: Final = b"\x00into\x00"
 
 
 def merged_into(successor: bytes | None, requests: Sequence[bytes]) -> tuple[bytes, ...]:
@@ -58,7 +55,9 @@ def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
 
 
 def _name(successor: bytes) -> bytes:
-    return _PREFIX + blake2b(successor, digest_size=REQUEST_ID_BYTES - len(_PREFIX)).digest()
+    return (
+        NOTE_PREFIX + blake2b(successor, digest_size=REQUEST_ID_BYTES - len(NOTE_PREFIX)).digest()
+    )
 
 
 def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
@@ -68,7 +67,7 @@ def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
     plates = [stays.slot_key(plate)]
     for each in plates:
         for mark in filter(is_of_removal, stays.marks_of(each)):
-            for request in (it for it in mark[CAUSES] if not it.startswith(_PREFIX)):
+            for request in (it for it in mark[CAUSES] if not it.startswith(NOTE_PREFIX)):
                 closers.setdefault(request, []).append(mark)
                 others = (stays.slot_key(it[PLATE]) for it in stays.stays_of_cause(request))
                 plates.extend(it for it in others if it not in plates)
@@ -89,7 +88,7 @@ def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, by
     for request, marks in closers.items():
         effect = stays.requests.get(request)
         for mark in marks:
-            if mark[CAUSES][-1].startswith(_PREFIX):
+            if mark[CAUSES][-1].startswith(NOTE_PREFIX):
                 successor = names.get(mark[CAUSES][-1])
             else:
                 successor = entries.get((mark[ORIGIN], mark[SEQ] - 1))

@@ -9,6 +9,9 @@ the current quarter. A reader adds the change between two anchors to the quarter
 An anchor is an absolute value. So two nodes that find the same error correct it once, and the next
 anchor undoes a wrong one.
 
+Under `count likely` the drift changes all day, because stays stop counting without a line. The
+anchor then also says how much of the change came before the peak of its quarter.
+
 Counts expire, so the start of the sum moves once in an epoch, and that changes the drift. An anchor
 therefore has one drift for each of the next epochs as well. A later anchor is compared with the
 drift that has the same start as its own.
@@ -46,7 +49,14 @@ def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
 
 def drifts_in(anchor: Anchor) -> tuple[int, ...]:
     """The drifts that this anchor has stored, beginning with that of its own epoch."""
-    return anchor[1], *anchor[3:]
+    return anchor[1], *anchor[3 : 3 + EPOCHS_SUMMED]
+
+
+def before_peak(anchor: Anchor, correction: int) -> int:
+    """The part of this anchor's correction that applies to the peak of its quarter. It is clamped,
+    because a node that has just started or caught up has not seen the true peak."""
+    excess = anchor[3 + EPOCHS_SUMMED :]
+    return sorted((0, correction + excess[0], correction))[1] if excess else 0
 
 
 def horizon(quarter: int) -> int:

@@ -32,7 +32,17 @@ Summary: TypeAlias = tuple[int, int]
 
 Anchor: TypeAlias = tuple[int, ...]
 """The wall time of a comparison with the record, the drift that it found, 1 for a baseline, which
-corrects nothing, and the drifts for later epochs: see `anchors`."""
+corrects nothing, and the drifts for later epochs. Under `count likely` a last number says by how
+much the drift was greater at the peak of the quarter. See `anchors`."""
+
+
+class Census(NamedTuple):
+    """The number of cars inside at a wall time."""
+
+    at_ms: int
+    inside: int
+    peak: int | None = None
+    """Under `count likely`, the greatest number so far in that quarter."""
 
 
 class QuarterCounts(NamedTuple):

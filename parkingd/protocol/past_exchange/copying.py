@@ -26,6 +26,7 @@ from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.past.values import (
     PAGE_PARTS_MAX,
     SUMMARIES_MAX,
+    Census,
     Compare,
     Part,
     PastAnswer,
@@ -155,11 +156,13 @@ class Copying:
             return PastState(True, "no other node has a disk")
         return PastState(False, "no other node with a disk can be reached")
 
-    def census(self, now: Now) -> tuple[int, int] | None:
+    def census(self, now: Now) -> Census | None:
         """See `Persist.census`."""
         shared = self._shared
         if self._is_census_due and self._access.is_usable(now):
-            return shared.clock.cluster_time_ms(now), shared.replica.state.inside
+            state, at_ms = shared.replica.state, shared.clock.cluster_time_ms(now)
+            peak = shared.journal.peak(at_ms) if state.metadata.is_likely else None
+            return Census(at_ms, state.inside, peak)
         return None
 
     # --- rounds --------------------------------------------------------------------------

@@ -613,11 +613,12 @@ class Replica:
 
     def wipe(self) -> None:
         """Drop everything but the local events, after a streamed snapshot was interrupted."""
-        clock = self.state.clock
+        clock, now = self.state.clock, self.state.count.now
         joined = [e for e in self.state.metadata.events.values() if e.origin == self.id]
         self.state = LotState(self.settings.ambiguous_ms)
         self._thinned = self._dropped = 0
         self.state.clock = clock
+        self.state.count.advance(physical_ms(now))
         self.state.context.add_span(self.id, 1, self.own_seq)
         for event in joined:
             self.state.metadata.absorb(event)

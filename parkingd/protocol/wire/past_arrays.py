@@ -95,7 +95,7 @@ _WANT: Final = layout(
     values.Want, 3,
     quarter=integer(*_QUARTER), groups=optional(array(_group, GROUPS_MAX)), after=_POSITION,
 )  # fmt: skip
-_ANCHOR: Final = _integers(_WALL_MS, _COUNT, (0, 1), *[_COUNT] * EPOCHS_SUMMED, required=3)
+_ANCHOR: Final = _integers(_WALL_MS, _COUNT, (0, 1), *[_COUNT] * (EPOCHS_SUMMED + 1), required=3)
 _COUNTS: Final = layout(
     values.QuarterCounts, 6,
     lines=integer(*_COUNT), more=integer(*_COUNT), rise=integer(*_COUNT),

@@ -21,6 +21,7 @@ from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_start
 from parkingd.protocol.past.values import (
+    Census,
     Part,
     QuarterCounts,
     ReadPage,
@@ -644,7 +645,7 @@ def test_a_quarter_that_changes_while_it_is_copied_is_counted_as_it_is_stored(
 
 
 def census(history: History, quarter: int, inside: int, *lines: Occurrence) -> list[list[int]]:
-    write(history, *lines, census=(MONDAY_MS + quarter * QUARTER_MS, inside))
+    write(history, *lines, census=Census(MONDAY_MS + quarter * QUARTER_MS, inside))
     return all_counts(history).lot
 
 
@@ -726,7 +727,7 @@ def test_an_idle_node_writes_nothing() -> None:
     history = History.in_memory()
     census(history, 0, 1, line(0, "entered", "A"))
     changes = history.connection.total_changes
-    write(history, journal_before=MONDAY_MS - DAY_MS, census=(MONDAY_MS + DAY_MS, 1))
+    write(history, journal_before=MONDAY_MS - DAY_MS, census=Census(MONDAY_MS + DAY_MS, 1))
     pull(History.in_memory(), history)
     assert history.connection.total_changes == changes
 

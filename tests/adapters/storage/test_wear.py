@@ -21,7 +21,7 @@ from parkingd.adapters.storage.wal_file import PAGE_SIZES, committed_frames, hid
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past.values import ListChanges, ReadLatest, ReadPage, TakePage, Want
+from parkingd.protocol.past.values import Census, ListChanges, ReadLatest, ReadPage, TakePage, Want
 from tests.adapters.storage.histories import DAY_MS, MONDAY_MS, NOTHING_ERASED
 
 PATIENCE_S = 20.0
@@ -122,7 +122,7 @@ def test_a_copy_and_an_anchor_are_committed_at_once(writer: Writer) -> None:
     copy = part._replace(lines=(entry(2)._replace(seq=0),))
     assert writer.ask(TakePage((copy,), 0, NOTHING_ERASED)).lines == 1
     assert writer.new_commits() == 1
-    writer.submit(Persist(journal=(entry(3),), census=(MONDAY_MS + 9, 50)))
+    writer.submit(Persist(journal=(entry(3),), census=Census(MONDAY_MS + 9, 50)))
     writer.ask(ListChanges(0))
     assert writer.new_commits() == 2
 

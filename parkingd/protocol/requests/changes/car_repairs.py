@@ -13,6 +13,7 @@ from parkingd.core.cars.stays import (
     stay_since_ms,
 )
 from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
+from parkingd.core.count.visits import since_note
 from parkingd.core.events.kinds import (
     MATCHED_NONE,
     Removal,
@@ -54,6 +55,7 @@ from parkingd.protocol.api.reading_warnings import (
 )
 from parkingd.protocol.car_events import hand_counts
 from parkingd.protocol.car_events.entries import (
+    ended_without_exit,
     mint_exit,
     open_dots,
     requests_of,
@@ -166,7 +168,7 @@ class CarRepairs:
         dots = open_dots(known)
         if not stays.visible(plate) or not dots:
             return not_inside(plate, command.dot if stays.visible(plate) else None)
-        requests = requests_of(stays, known)
+        requests = ended_without_exit(self._shared.replica.state, known)
         body = Removal(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
             hand_counts.note_already_left(self._shared, stays.visible(plate), now)
@@ -201,6 +203,9 @@ class CarRepairs:
         dots = open_dots(known)
         body = Removal(plate, settling, dots, requests_of(stays, known), reason)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
+        if self._shared.replica.state.metadata.is_likely:  # The note gives the exit its stay.
+            closing = Removal(left_as, None, (), (since_note(known),))
+            self._shared.replica.mint(closing, self._shared.event_time_ms(now))
         hand_counts.note_settled(self._shared, request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 

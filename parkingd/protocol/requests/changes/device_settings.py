@@ -15,6 +15,7 @@ from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.device_tables import (
     PASSWORD,
     PASSWORDS,
+    devices_in,
     devices_of,
     login_table,
     tables_in,
@@ -22,7 +23,7 @@ from parkingd.core.lot.device_tables import (
 )
 from parkingd.core.lot.devices import Devices, Endpoint
 from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
-from parkingd.core.lot.registers import CAMERA_DEFAULTS
+from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
 from parkingd.core.time.ids import Now
@@ -53,8 +54,9 @@ def apply_devices(
     names = (name for name in new | old if old.get(name) != new.get(name))
     changes = tuple(_change(name, old.get(name), new.get(name)) for name in names)
     warnings = content.warnings
-    if not has_cameras and any(devices_of(*it).has_cameras for it in new.items()):
-        warnings += _set_camera_defaults(shared, now, dry_run=command.dry_run)
+    devices = devices_in({name: text_of(table) for name, table in new.items()})
+    if devices.has_cameras and not has_cameras:
+        warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
     if not command.dry_run:
         for name, sealed in content.passwords.items():
             _write(shared, name, sealed, "", now)
@@ -66,7 +68,9 @@ def apply_devices(
     return DeviceChangeList(changes, command.dry_run, warnings)
 
 
-def _set_camera_defaults(shared: NodeContext, now: Now, *, dry_run: bool) -> tuple[str, ...]:
+def _set_camera_defaults(
+    shared: NodeContext, devices: Devices, now: Now, *, dry_run: bool
+) -> tuple[str, ...]:
     """Write the `CAMERA_DEFAULTS` that nobody has set. Returns what the operator is told."""
     metadata = shared.replica.state.metadata
     unset = [it for it in CAMERA_DEFAULTS.items() if metadata.setting_event(it[0]) is None]
@@ -78,7 +82,13 @@ def _set_camera_defaults(shared: NodeContext, now: Now, *, dry_run: bool) -> tup
     for key, value in () if dry_run else unset:
         body = Setting(key, value, None, "the first camera", metadata.rule(key))
         shared.replica.mint(body, shared.event_time_ms(now))
-    return (f"the first camera sets {names}, so that misread and missed cars do no lasting harm",)
+    said = [f"the first camera sets {names}, so that misread and missed cars do no lasting harm"]
+    if not devices.sees_exits and COUNT in dict(unset):
+        said.append(
+            f"without a camera at the exit, each car counts for {metadata.rule(STAY_HOURS)} hours: "
+            "`parkingd-ctl set stay-hours HOURS` sets the length of a usual stay"
+        )
+    return tuple(said)
 
 
 def _erase_unused_passwords(shared: NodeContext, now: Now) -> None:

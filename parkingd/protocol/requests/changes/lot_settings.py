@@ -16,6 +16,7 @@ from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.hand_count import COUNTED, HandCount
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
@@ -140,11 +141,15 @@ class LotSettings:
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
         time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))
-        difference = command.inside - state.recorded
-        value = HandCount(command.inside, time, difference, difference).value
+        recorded = max(0, state.stays.visible_count + state.metadata.recount)
+        first = difference = command.inside - recorded
+        if state.metadata.is_likely and self._shared.common_level() >= LEVEL_OF_EXPIRY:
+            first, difference = command.inside - len([*state.count.oldest_plates()]), 0
+        value = HandCount(command.inside, time, first, difference).value
         change = SettingChange(INSIDE, state.inside, command.inside)
         outcome = self._set(command, ((COUNTED, value),), command.current, now, (change,))
-        if isinstance(outcome, Change) and outcome.settings and self._may_lack_events():
+        is_apart = self._may_lack_events() and not state.metadata.is_likely
+        if isinstance(outcome, Change) and outcome.settings and is_apart:
             return replace(outcome, warnings=(WARNING_COUNTED_APART,))
         return outcome
 

@@ -63,6 +63,8 @@ class PlateFacts(NamedTuple):
     text: str | None
     listed: PlateList
     """Its entry, if it has one."""
+    is_gone: bool
+    """It has a stay, but none that counts."""
 
 
 class OfficeQueries:
@@ -136,7 +138,8 @@ class OfficeQueries:
         texts = (extra[EXTRA_RAW] for *_, extra in stays if extra is not None)
         text = next((it for it in texts if it and differs_from_key(it, key)), None)
         since_ms = max(map(stay_since_ms, stays), default=None)
-        return PlateFacts(since_ms, text, self._known.entry(key))
+        is_gone = bool(stays) and not self._shared.replica.state.count.counted(key)
+        return PlateFacts(since_ms, text, self._known.entry(key), is_gone)
 
 
 def _matches(search: PlateSearch, keys: Iterable[str]) -> dict[str, str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from itertools import islice
 from typing import Final, Protocol
 
 from parkingd.core.cars.mark_collection import oldest_marks
@@ -12,7 +13,7 @@ from parkingd.core.events.kinds import (
     Event,
     Setting,
 )
-from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
+from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE, dot_of
 from parkingd.core.lot.levels import LEVEL_OF_LIST_RULES
 from parkingd.core.lot.registers import ADMIT, CLOSED, OPEN, Thresholds
 from parkingd.core.plates.normalization import (
@@ -38,6 +39,7 @@ from parkingd.protocol.api.outcomes import (
     Failure,
     GateList,
     GateRow,
+    GoneRows,
     LogPage,
     Lot,
     Majority,
@@ -63,6 +65,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import STORAGE_WARNING
 from parkingd.protocol.replication.exit_marks import MARKS_MS
 from parkingd.protocol.requests.changes.car_repairs import invalid_plate
+from parkingd.protocol.requests.queries.count_warnings import CountWarnings
 from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
 from parkingd.protocol.requests.queries.gate_rows import CONTESTED, UNOWNED, GateRows
 from parkingd.protocol.requests.queries.log_rows import log_row
@@ -114,6 +117,7 @@ class Reports:
         self._devices = devices
         self._may_be_catching_up = may_be_catching_up
         self._majority = majority
+        self._count_warnings = CountWarnings()
         self._dropped = DroppedSettings(shared)
         self._started_ms = now.mono_ms
 
@@ -221,14 +225,18 @@ class Reports:
         warnings = self._read_warnings()
         for start in range(0, max(1, len(plates)), PAGE_ROWS):
             rows, texts = self._rows_and_texts(plates[start : start + PAGE_ROWS])
-            yield VehicleList(rows, warnings, texts)
+            yield VehicleList(rows, warnings, texts, self._gone(rows))
 
     def longest_stays(self, count: int) -> Iterator[VehicleList]:
-        """The ``count`` oldest stays on one page, oldest first. All stays of a plate that is inside
-        more than once are listed together."""
-        oldest = self._shared.replica.state.stays.oldest(count)
-        rows, texts = self._rows_and_texts(list(dict.fromkeys(stay[PLATE] for stay in oldest)))
-        yield VehicleList(rows, self._read_warnings(), texts)
+        """The ``count`` oldest counted stays on one page, oldest first. All stays of a plate that
+        is inside more than once are listed together."""
+        state = self._shared.replica.state
+        if state.metadata.is_likely:
+            plates = list(islice(state.count.oldest_plates(), count))
+        else:
+            plates = [stay[PLATE] for stay in state.stays.oldest(count)]
+        rows, texts = self._rows_and_texts(list(dict.fromkeys(plates)))
+        yield VehicleList(rows, self._read_warnings(), texts, self._gone(rows))
 
     def vehicle(self, text: str) -> Vehicle | Failure:
         """The stays of one plate."""
@@ -239,7 +247,17 @@ class Reports:
         asked = normalise_plate(text) or plate
         keys = dict.fromkeys((plate, without_region(plate), *others))
         rows, texts = self._rows_and_texts([key for key in keys if may_be_same_car(key, asked)])
-        return Vehicle(plate, bool(rows), rows, self._read_warnings(), texts)
+        return Vehicle(plate, bool(rows), rows, self._read_warnings(), texts, self._gone(rows))
+
+    def _gone(self, rows: Sequence[VehicleRow]) -> GoneRows:
+        state = self._shared.replica.state
+        return tuple(
+            (place,)
+            for place, (plate, *_, origin, seq, _) in enumerate(
+                rows if state.metadata.is_likely else ()
+            )
+            if (origin, seq) not in map(dot_of, state.count.counted(plate))
+        )
 
     def rows(self, plates: Sequence[str]) -> tuple[VehicleRow, ...]:
         """The visible stays of these plates."""
@@ -383,6 +401,7 @@ class Reports:
         state, record = shared.replica.state, shared.replica.state.metadata
         if state.free < 0:
             yield WarningKind.OVERBOOKED.of(cars=-state.free)
+        yield from self._count_warnings.current(state, now, has_cameras=self._devices.has_cameras())
         yield from self._fair_shares.warnings(now.mono_ms - self._started_ms)
         if count := len(state.stays.conflicts):
             words = "plate is" if count == 1 else "plates are"

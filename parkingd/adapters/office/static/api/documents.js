@@ -29,6 +29,7 @@
  * @property {string} [group]
  * @property {string} [barrier]
  * @property {string} [inside_since]
+ * @property {boolean} [missed_exit]
  * @property {number} [stay_s]
  * @property {number} [inside]
  * @property {string} [key]
@@ -67,13 +68,14 @@
  */
 
 /**
- * @typedef {{plate: string, text?: string | null, since: string, gate: number, dot: Dot}} Stay
+ * @typedef {{plate: string, text?: string | null, since: string, gate: number, dot: Dot,
+ *   probably_gone?: boolean}} Stay
  * @typedef {{plate: string, time: string, gate: number, dot: Dot, alike: Stay[]}} UnmatchedExit
  * @typedef {{plate: string, access: string, group: string, reason: string, until: string | null,
  *   valid_from: string | null, days: string, hours: string, zone: string,
  *   permit: string}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
- *   listed: ListedPlate | null, last: JournalEvent | null}} Found
+ *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number, reason: string}} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
  * @typedef {{reason: string, answers: Answer[]}} Question

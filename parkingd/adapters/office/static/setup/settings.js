@@ -29,8 +29,9 @@ const SETTINGS = /** @type {const} */ ([
   ["full", "percent"],
   ["admit", "admit", "all", "known"],
   ["near-match", "near_match", "off", "look-alikes", "on"],
-  ["policy", "policy", "soft", "strict"],
+  ["policy", "policy", "soft", "strict", "forgiving"],
   ["count", "count", "listed", "likely"],
+  ["stay-hours", "stay_hours"],
   ["reread-seconds", "reread_seconds"],
   ["apart", "apart", "admit", "share"],
 ]);

@@ -44,6 +44,7 @@ function decision(event) {
       const detail = [
         event.group && t("event.in_group", { group: event.group }),
         event.read_as && t("event.read_as", { plate: event.read_as }),
+        event.missed_exit && t("event.missed_exit"),
         event.author && t("event.by", { name: event.author }),
       ];
       return {

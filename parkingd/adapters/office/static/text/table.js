@@ -146,6 +146,7 @@ export const TEXTS = {
   "event.stayed": { en: "It stayed {stay}.", de: "Parkdauer: {stay}" },
   "event.stayed.brief": { en: "Left after {stay}", de: "Nach {stay}" },
   "event.in_group": { en: "It is in the group {group}.", de: "Gehört zur Gruppe {group}." },
+  "event.missed_exit": { en: "Its last exit was not seen.", de: "Die letzte Ausfahrt fehlt." },
   "event.read_as": { en: "The camera read {plate}.", de: "Die Kamera las {plate}." },
   "event.by": { en: "Recorded by {name}.", de: "Erfasst von {name}." },
   "event.no_entry": {
@@ -288,6 +289,10 @@ export const TEXTS = {
   "inside.since": { en: "Since", de: "Seit" },
   "inside.gate": { en: "Gate", de: "Schranke" },
   "inside.stay": { en: "Stay", de: "Parkdauer" },
+  "inside.gone": {
+    en: "One car is probably gone and is not shown. The search finds it.|{count} cars are probably gone and are not shown. The search finds them.",
+    de: "Ein Fahrzeug ist wohl ausgefahren und fehlt hier. Die Suche findet es.|{count} Fahrzeuge sind wohl ausgefahren und fehlen hier. Die Suche findet sie.",
+  },
   "inside.cut": {
     en: "These are the {count} longest stays. The search finds the others.",
     de: "Dies sind die {count} längsten Aufenthalte. Die Suche findet die übrigen.",
@@ -314,6 +319,11 @@ export const TEXTS = {
   "car.back": { en: "Back to the gates", de: "Zurück zu den Schranken" },
   "car.no_plate": { en: "No plate", de: "Ohne Kennzeichen" },
   "car.inside_since": { en: "Inside since {since}", de: "Anwesend seit {since}" },
+  "car.gone_since": {
+    en: "Probably gone; came in {since}",
+    de: "Wohl ausgefahren; Einfahrt {since}",
+  },
+  "car.not_counted": { en: "no longer counted", de: "zählt nicht mehr" },
   "car.not_inside": { en: "Not inside", de: "Nicht anwesend" },
   "car.not_listed": { en: "not a known plate", de: "nicht in der Kennzeichenliste" },
   "car.conflict": { en: "recorded {count} times", de: "{count}-mal erfasst" },
@@ -807,6 +817,18 @@ export const TEXTS = {
     de: "Einlassen, wenn ein ähnliches ausfuhr",
   },
   "choice.policy.strict": { en: "Always deny it", de: "Immer abweisen" },
+  "choice.policy.forgiving": {
+    en: "Let it in, unless it has just used another gate",
+    de: "Einlassen, außer es kam gerade durch eine andere Schranke",
+  },
+  "setting.stay-hours": {
+    en: "Longest usual stay (hours)",
+    de: "Längste übliche Parkdauer (Stunden)",
+  },
+  "setting.stay-hours.hint": {
+    en: "After this time a visitor is probably gone. It has no effect if all recorded cars count.",
+    de: "Danach gilt ein Besucher als wohl ausgefahren. Ohne Wirkung, wenn alle erfassten Fahrzeuge zählen.",
+  },
   "setting.count": { en: "Counting", de: "Zählweise" },
   "setting.count.hint": {
     en: "Whether cars that have probably left unrecognised are counted.",
@@ -919,6 +941,18 @@ export const TEXTS = {
   },
 
   // The codes of warnings
+  "warning.count_drifting": {
+    en: "Cars that have left still seem to count. Change the settings “Counting” and “Missed exits”.",
+    de: "Ausgefahrene Fahrzeuge zählen wohl noch. Ändern Sie die Einstellungen „Zählweise“ und „Fehlende Ausfahrten“.",
+  },
+  "warning.long_stays": {
+    en: "Many cars stay longer than {hours} hours. Raise the setting “Longest usual stay”.",
+    de: "Viele Fahrzeuge parken länger als {hours} Stunden. Erhöhen Sie die Einstellung „Längste übliche Parkdauer“.",
+  },
+  "warning.no_exits": {
+    en: "The car park counts as full, and no exit was recorded. Check the exit camera, or the setting “Longest usual stay”.",
+    de: "Alle Plätze gelten als belegt, und keine Ausfahrt wurde erfasst. Prüfen Sie die Kamera oder die Einstellung „Längste übliche Parkdauer“.",
+  },
   "warning.overbooked": {
     en: "More cars are counted than there are spaces. Check the count.",
     de: "Es sind mehr Fahrzeuge gezählt, als es Plätze gibt. Prüfen Sie den Zähler.",

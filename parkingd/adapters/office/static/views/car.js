@@ -43,9 +43,9 @@ export function carView(text) {
     alike.some((stay) => stay.plate === plate),
   );
   const similar = matches.filter((car) => car.match === "similar");
-  const [stay] = stays;
+  const stay = stays.find((each) => !each.probably_gone) ?? stays[0];
   const standing = [
-    stay && duration(secondsSince(stay.since)),
+    stay && (stay.probably_gone ? t("car.not_counted") : duration(secondsSince(stay.since))),
     stays.length > 1 && t("car.conflict", { count: stays.length }),
     found.value && (listed ? listingText(listed) : t("car.not_listed")),
   ];
@@ -62,7 +62,11 @@ export function carView(text) {
         h(
           "b",
           {},
-          stay ? t("car.inside_since", { since: moment(stay.since) }) : t("car.not_inside"),
+          stay
+            ? t(stay.probably_gone ? "car.gone_since" : "car.inside_since", {
+                since: moment(stay.since),
+              })
+            : t("car.not_inside"),
         ),
         h("p.soft", {}, standing.filter(Boolean).join(" · ")),
       ),

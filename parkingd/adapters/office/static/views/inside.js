@@ -1,4 +1,4 @@
-/** The cars that have been inside for the longest time: a missed exit shows up here. */
+/** The cars that count as inside, the longest stay first. */
 
 import { nowMs, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
@@ -14,8 +14,11 @@ const ROWS_MAX = 200;
 export function insideView() {
   // With a time, the node sorts the cars by the length of their stay.
   const nextHour = new Date(new Date(nowMs()).setMinutes(60, 0, 0)).toISOString();
-  const list = loaded(query("vehicles", { older_than: nextHour }, 30_000), ({ items }) => {
-    if (items.length === 0) return empty("gate", t("inside.none"));
+  const list = loaded(query("vehicles", { older_than: nextHour }, 30_000), (found) => {
+    const items = found.items.filter((stay) => !stay.probably_gone);
+    const count = found.items.length - items.length;
+    const gone = count > 0 && h("p.soft.small", {}, t("inside.gone", { count }));
+    if (items.length === 0) return [empty("gate", t("inside.none")), gone];
     const stays = table(
       [
         { title: t("plates.plate"), cell: (stay) => plateLink(stay) },
@@ -31,7 +34,7 @@ export function insideView() {
       (stay) => stay.dot.join(),
     );
     const isCut = items.length > ROWS_MAX;
-    return [stays, isCut && h("p.soft.small", {}, t("inside.cut", { count: ROWS_MAX }))];
+    return [stays, isCut && h("p.soft.small", {}, t("inside.cut", { count: ROWS_MAX })), gone];
   });
   return [heading(t("inside.title"), backLink()), h("div.card.stack", {}, list)];
 }

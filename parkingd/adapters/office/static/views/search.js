@@ -117,10 +117,10 @@ function results(text) {
 }
 
 /** @param {Found} car */
-function result({ plate, text, last, listed, inside_since: since }) {
+function result({ plate, text, last, listed, inside_since: since, probably_gone: isGone }) {
   const seen = last && passage(last);
   const standing = since
-    ? t("car.inside_since", { since: moment(since) })
+    ? t(isGone ? "car.gone_since" : "car.inside_since", { since: moment(since) })
     : listed && listingText(listed);
   return h(
     "a.result",

@@ -1,0 +1,118 @@
+"""The visits of a public car park, and what its cameras report of them.
+
+The traffic is invented: commuters on weekdays, residents who stay for up to two weeks, a fleet with
+consecutive plates, and visitors who fill the lot on Saturdays. Times are seconds since a Monday,
+00:00. Nothing here depends on the product.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from random import Random
+from string import ascii_uppercase, digits
+from typing import NamedTuple
+
+HOUR, DAY = 3_600, 86_400
+HEADWAY_S = 7
+"""The least time between two cars at one barrier."""
+
+_CONFUSED = dict(zip("0O1I2Z5S8B6GD", "O0I1Z2S5B8G60", strict=True))
+_VISITORS_PER_SPACE = (2.1, 2.1, 2.1, 2.2, 2.4, 3.6, 1.2)
+
+
+class Cameras(NamedTuple):
+    """The share of passages with each error."""
+
+    misread: float
+    unreadable: float
+    unseen: float
+    twice: float
+
+
+CAMERAS = {
+    "good": Cameras(0.014, 0.004, 0.002, 0.01),
+    "usual": Cameras(0.035, 0.01, 0.005, 0.02),
+    "poor": Cameras(0.07, 0.02, 0.01, 0.04),
+}
+
+
+class Passage(NamedTuple):
+    """A car at a gate. Odd gates lead in."""
+
+    time: float
+    visit: int
+    gate: int
+    readings: tuple[str, ...]
+    """Empty if the car passes unseen, as behind another car."""
+
+
+def gates_for(spaces: int) -> int:
+    return 2 * max(2, spaces // 150)
+
+
+def passages(seed: int, spaces: int, days: int, cameras: Cameras) -> list[Passage]:
+    """All arrivals and departures, in time order."""
+    rng = Random(seed)
+    wishes = sorted(
+        (time, visit, is_exit, plate)
+        for visit, (plate, *times) in enumerate(_visits(rng, spaces, days))
+        for is_exit, time in enumerate(times)
+    )
+    found, last = [], {}
+    for time, visit, is_exit, plate in wishes:
+        gate = rng.randrange(1, gates_for(spaces), 2) + is_exit
+        last[gate] = max(time, last.get(gate, 0) + HEADWAY_S)
+        count = 0 if rng.random() < cameras.unseen else 1 + (rng.random() < cameras.twice)
+        readings = tuple(_reading(rng, plate, cameras) for _ in range(count))
+        found.append(Passage(last[gate], visit, gate, readings))
+    return sorted(it for it in found if it.time < days * DAY)
+
+
+def _visits(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
+    numbers = iter(rng.sample(range(26 * 26 * 3_000), spaces * (10 + 4 * days)))
+
+    def new_plate() -> str:
+        number, letters = divmod(next(numbers), 26 * 26)
+        district = rng.choice(("QA", "QA", "QA", "WN", "YK"))
+        return district + "".join(ascii_uppercase[it] for it in divmod(letters, 26)) + str(number)
+
+    def at(day: int, first: float, last: float) -> float:
+        return day * DAY + rng.triangular(first, last) * HOUR
+
+    for _ in range(spaces // 10):
+        plate, day = new_plate(), 0
+        while day < days:
+            nights = min(14, int(rng.paretovariate(1.3)))
+            yield plate, at(day, 16, 23), at(day + nights, 6, 11)
+            day += nights + 3 * (rng.random() < 0.08)
+    commuters = [new_plate() for _ in range(spaces // 2)]
+    customers = [new_plate() for _ in range(spaces * 7)]
+    for day in range(days):
+        if day % 7 < 5:
+            for plate in rng.sample(commuters, len(commuters) * 4 // 5):
+                yield plate, at(day, 6, 10), at(day, 15, 19)
+            for van in range(spaces // 15):
+                yield f"VAN{400 + van}", at(day, 16, 17), at(day + 1 + 2 * (day % 7 == 4), 7, 7.02)
+        count = int(spaces * _VISITORS_PER_SPACE[day % 7] * rng.uniform(0.9, 1.1))
+        for customer in rng.sample(customers, count):
+            plate, comes = customer if rng.random() < 0.4 else new_plate(), at(day, 6, 20)
+            hours = 0.2 + rng.gammavariate(3, 0.55 if day % 7 == 5 else 0.4)
+            if plate != customer and rng.random() < 0.003:
+                hours = rng.uniform(24, 120)
+            yield plate, comes, comes + hours * HOUR
+
+
+def _reading(rng: Random, plate: str, cameras: Cameras) -> str:
+    """A plate has a typical misreading. A quarter of all misreadings have two errors."""
+    chance = rng.random()
+    if chance < cameras.unreadable:
+        return "NO_PLATE"
+    if chance > cameras.unreadable + cameras.misread:
+        return plate
+    rng = Random(plate) if rng.random() < 0.7 else rng
+    text = list(plate)
+    for place in rng.sample(range(len(text)), 1 + (rng.random() < 0.25)):
+        right = text[place]
+        other = rng.choice((ascii_uppercase + digits).replace(right, ""))
+        text[place] = rng.choice((*[_CONFUSED.get(right, other)] * 4, "", right + other))
+    return "".join(text)

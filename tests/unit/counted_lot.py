@@ -1,0 +1,68 @@
+"""Two scripted nodes that live through days. Cars come in at the first, and leave at the second."""
+
+from __future__ import annotations
+
+from parkingd.adapters.devices.file import read_file
+from parkingd.adapters.documents.documents import to_document
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import ApplyDevices, ReadLot
+from parkingd.protocol.api.outcomes import DeviceChangeList, Failure, Lot
+
+ENTRANCE = '[gates.1]\ndirection = "in"\nplates = { format = "hikvision" }\n'
+BOTH_WAYS = ENTRANCE + '[gates.2]\ndirection = "out"\nplates = { format = "hikvision" }\n'
+
+
+class CountedLot:
+    def __init__(self, stage, **settings):
+        self.stage = stage
+        self.a, self.b = stage.found("a", "b", **settings)
+
+    def do(self, verb, **arguments):
+        handle = self.a.submit(parse_command(verb, arguments))
+        while (outcome := self.a.answer(handle)) is None:
+            self.stage.pass_ms(100)
+        assert not isinstance(outcome, Failure), outcome
+        return outcome
+
+    def apply(self, file, **options):
+        """The warnings of `devices apply`, as one text."""
+        command = ApplyDevices(read_file(file, None), **options)
+        return " ".join(self.a.ask(command, DeviceChangeList).warnings)
+
+    def enter(self, plate, gate=1):
+        return self.do("enter", plate=plate, gate=gate)
+
+    def come(self, *plates):
+        for plate in plates:
+            self.a.track(plate)
+            self._leap(20_000)
+
+    def leave(self, *plates):
+        dots = []
+        for plate in plates:
+            dots.append(self.b.exit(plate, gate=2))
+            self._leap(20_000)
+        return dots
+
+    def after(self, *, days=0, hours=0):
+        """The number of cars after this time, on which all nodes must agree."""
+        self._leap(int((24 * days + hours) * 3_600_000))
+        (cars,) = {box.ask(ReadLot(), Lot).inside for box in self.stage.boxes.values()}
+        return cars
+
+    def live(self, *, days):
+        """Let days pass in leaps that the nodes trust for the expiry of data."""
+        for _ in range(days // 2):
+            self.after(days=2)
+
+    def gone(self):
+        items = to_document(self.do("vehicles"))[1]["items"]
+        return sorted(it["plate"] for it in items if it.get("probably_gone"))
+
+    def warnings(self):
+        status = self.do("status")
+        return dict(zip(status.warning_codes, status.warnings, strict=True))
+
+    def _leap(self, ms):
+        self.stage.mono_ms += ms
+        self.stage.pass_ms(1_500)
