@@ -53,7 +53,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, Stay, effect_dot
 from parkingd.core.lot.groups import shown_setting
-from parkingd.core.lot.hand_count import COUNTED, REMAINING, HandCount
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
 from parkingd.core.lot.registers import (
     ACTION,
@@ -646,6 +646,8 @@ def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - o
             return "recounted", None, None, request, ((MORE, cars - old), ("inside", cars))
         case Setting(key=key, value=value, old=int(old)) if key == REMAINING:
             return "recounted", None, None, None, ((MORE, HandCount.of(value).difference - old),)
+        case Setting(key=key) if key == ESTIMATING:
+            return "recounted", None, None, None, ((MORE, 0),)
         case Setting(key=key, request=request) if (pulsed := pulsed_gate_of(key)) is not None:
             return "gate_pulsed", None, pulsed, request, ()
         case Setting(key=key, value=str(value)) if key == ACTION:

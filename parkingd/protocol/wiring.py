@@ -138,7 +138,9 @@ def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
 
 def _wire_recording(parts: Parts, readiness: Readiness) -> None:
     shared = parts.shared
-    parts.derived_events = DerivedEvents(shared, parts.consensus, readiness.may_mint_unprompted)
+    parts.derived_events = DerivedEvents(
+        shared, parts.consensus, readiness.may_mint_unprompted, readiness.may_lack_events
+    )
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )

@@ -405,7 +405,7 @@ def test_every_post_gets_a_response_that_the_openapi_document_describes(cluster:
 def post_anything(api: Api, data: st.DataObject) -> None:
     names = [each.name for each in VERBS.values() if each.changes and each.name not in AIMED]
     verb = VERBS[data.draw(st.sampled_from(names))]
-    keys = st.sampled_from([each.name for each in parameters_of(verb)])
+    keys = st.sampled_from([each.name for each in parameters_of(verb)] or ["unknown"])
     body = data.draw(st.dictionaries(keys, JSON_VALUES, max_size=5))
     status, document = api.ask("POST", f"/v1/{verb.name}", body)
     if status == 200:

@@ -251,7 +251,7 @@ def _object_table(document: Document, colour: bool) -> Iterator[str]:
     fields = [
         (field, _formatted(field, value))
         for field, value in _flat(document, whole=("thresholds", "gate_names", "kept"))
-        if _is_shown(field, value)
+        if _is_shown(field, value) and (field, value) != ("listed", document.get("inside"))
     ]
     if verdict := document.get("verdict"):
         word = printable(verdict["state"])
@@ -466,8 +466,6 @@ def _flat(
     for field, value in document.items():
         if not prefix and field in ENVELOPE:
             continue
-        if field == "listed" and value == document.get("inside"):
-            continue  # As many cars are inside as `vehicles` lists.
         if isinstance(value, dict) and field not in whole:
             yield from _flat(value, f"{prefix}{field}.", whole)
         else:

@@ -220,7 +220,8 @@ class CountView:
         self._settings_changed = metadata.settings_changed
         if metadata.is_likely:
             stay = int(metadata.rule(STAY_HOURS)) * HOUR
-            count = metadata.hand_count._replace(difference=0)
+            counts = metadata.hand_count._replace(difference=0), metadata.first_estimate
+            count = max(counts, key=lambda it: it.time)
             limits = Limits(stay, metadata.devices.sees_exits, count)
         if limits != self._limits:
             self._limits, self._corrections, self._cars = limits, None, None

@@ -22,7 +22,10 @@ from parkingd.core.time.ids import HybridTime
 
 COUNTED: Final = "counted"
 REMAINING: Final = "countedleft"
-HAND_COUNT_KEYS: Final = (COUNTED, REMAINING)
+ESTIMATING: Final = "estimating"
+"""Written once, when the lot has `count likely` and every node has the view. Until then the lot
+counts as version 0.3.0 does. The value is the count that the view takes over, if any."""
+HAND_COUNT_KEYS: Final = (COUNTED, REMAINING, ESTIMATING)
 
 LEVEL_OF_HAND_COUNTS: Final = 3
 
@@ -30,7 +33,7 @@ _VALUE: Final = re.compile(r"([0-9]{1,8})/([0-9]{1,20})/(-?[0-9]{1,8})/(-?[0-9]{
 
 
 class HandCount(NamedTuple):
-    """The value of both registers."""
+    """The value of each register."""
 
     cars: int = 0
     time: HybridTime = 0

@@ -29,7 +29,7 @@ from parkingd.core.lot.device_tables import devices_in, shown_table
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.lot.groups import group_key, group_of
-from parkingd.core.lot.hand_count import HAND_COUNT_KEYS, HandCount
+from parkingd.core.lot.hand_count import ESTIMATING, HAND_COUNT_KEYS, HandCount
 from parkingd.core.lot.registers import (
     ACTION,
     ADMIT,
@@ -133,6 +133,7 @@ class LotMetadata:
         """Counts how often one of them was written."""
         self._devices = (self.texts.whole(), NO_DEVICES)
         """A cache: the texts, and the devices in them."""
+        self.first_estimate = HandCount()
         self.is_likely = False
         """The number of cars inside follows `registers.LIKELY`."""
         self.spaces = 0
@@ -267,8 +268,10 @@ class LotMetadata:
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         self.policy = str(self.rule(POLICY))
-        self.is_likely = self.rule(COUNT) == LIKELY
-        counted, remaining = (HandCount.of(registers.get(key)) for key in HAND_COUNT_KEYS)
+        self.is_likely = self.rule(COUNT) == LIKELY and ESTIMATING in registers
+        counted, remaining, self.first_estimate = (
+            HandCount.of(registers.get(key)) for key in HAND_COUNT_KEYS
+        )
         self.hand_count = counted.updated_by(remaining)
         self.thresholds = Thresholds.of(registers)
         self.bands = self.thresholds.bands(self.spaces)
@@ -329,7 +332,7 @@ class LotMetadata:
     @property
     def recount(self) -> int:
         """What a node of version 0.2.0 or 0.3.0 adds to the number of visible stays."""
-        return sum(self._recounts.values()) if self.is_likely else 0
+        return sum(self._recounts.values()) if self._recounts and self.rule(COUNT) == LIKELY else 0
 
     @property
     def has_groups(self) -> bool:

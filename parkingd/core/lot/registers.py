@@ -93,7 +93,8 @@ class Rule(NamedTuple):
     @property
     def is_always_listed(self) -> bool:
         """Whether `settings` has a row for it even if it was never set."""
-        return isinstance(self.values, range | dict) and not self.decides_admission
+        is_optional = self.decides_admission or self.key == STAY_HOURS
+        return isinstance(self.values, range | dict) and not is_optional
 
 
 # The keys and words that other modules refer to.

@@ -119,11 +119,16 @@ class LotState:
         """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
 
     @property
+    def recorded(self) -> int:
+        """The visible stays, with the corrections that an older version has stored."""
+        return max(0, self.stays.visible_count + self.metadata.recount)
+
+    @property
     def inside(self) -> int:
         """The number of cars inside, by the setting ``count`` and the last count by hand."""
         if self.metadata.is_likely:
             return self.count.cars()
-        return max(0, self.stays.visible_count + self.metadata.hand_count.difference)
+        return max(0, self.recorded + self.metadata.hand_count.difference)
 
     @property
     def free(self) -> int:

@@ -43,7 +43,7 @@ class WarningKind(Enum):
         "In the last week, such cars had less than a tenth of the spaces and of the exits.")
     NO_EXITS = (_WARNING,
         "the lot counts as full, and no exit was recorded, so each car counts for {hours} hours: "
-        "`parkingd-ctl set stay-hours HOURS` changes that",
+        "set the length of a usual stay, such as `parkingd-ctl set stay-hours 9`",
         "If no camera watches the exit, set the length of a usual stay. Otherwise check that "
         "camera.",
         "An exit is recorded, a space is free, or an operator sets `stay-hours`.")

@@ -42,7 +42,7 @@ def note_change(shared: NodeContext, now: Now) -> None:
     """Note that a request may have changed the number of cars."""
     state = shared.replica.state
     if state.metadata.hand_count.difference < 0:
-        _write(shared, state.metadata.hand_count.floor(state.stays.visible_count), now)
+        _write(shared, state.metadata.hand_count.floor(state.recorded), now)
 
 
 def _counted_id(request: bytes) -> bytes:

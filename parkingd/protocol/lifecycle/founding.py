@@ -24,6 +24,7 @@ from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.car_events import estimating
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.facts import DiscoveryReady
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
@@ -204,6 +205,7 @@ class Founding:
         self._write_configured(physical)
         if settings.has_cameras and not shared.is_strong:
             for key, value in CAMERA_DEFAULTS.items():
+                estimating.before_setting(shared, key, value, now)
                 shared.replica.mint(Setting(key, value, None, CONFIGURED_REASON), physical)
             shared.outbox.notice(Level.INFO, "camera_defaults_set", **CAMERA_DEFAULTS)
 

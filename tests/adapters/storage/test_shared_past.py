@@ -660,6 +660,16 @@ def test_a_change_that_the_lines_lack_is_corrected_once_in_its_own_quarter() -> 
     assert census(new, 9, 45) == census(one, 9, 45) == [[FIRST, 1, 1], [FIRST + 4, 4, 4]]
 
 
+@pytest.mark.parametrize(("peak", "rise"), [(44, 3), (42, 1), (99, 3)])
+def test_stays_that_expired_before_the_peak_of_a_quarter_lower_it(peak: int, rise: int) -> None:
+    """Three cars come, and two stays expire after or before them. The last peak is impossible."""
+    history = History.in_memory()
+    census(history, 0, 41, line(0, "entered", "A"))
+    lines = [line(QUARTER_MS + it, "entered", f"B{it}") for it in range(3)]
+    write(history, *lines, census=Census(MONDAY_MS + QUARTER_MS + 9, 42, peak))
+    assert all_counts(history).lot[-1] == [FIRST + 1, 1, rise]
+
+
 @pytest.mark.parametrize("age_ms", [DAY_MS, 300 * DAY_MS, 390 * DAY_MS])
 def test_an_imported_car_is_no_drift(age_ms: int) -> None:
     history = History.in_memory()

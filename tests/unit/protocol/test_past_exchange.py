@@ -113,7 +113,7 @@ def test_a_new_node_copies_the_past_and_publishes_none_of_it() -> None:
     assert isinstance(answer := b.answer(waiting), Wait)
     assert answer.met
     b.track("EF3")
-    assert b.batches[-1].census == (b.now.wall_ms, 1)
+    assert b.batches[-1].census == (b.now.wall_ms, 1, None)
 
 
 def test_a_node_that_is_still_copying_takes_a_census_only_while_it_is_alone_for_long() -> None:

@@ -13,11 +13,13 @@ from typing import Final
 
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import dot_of
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, level_key, registered_level
+from parkingd.core.lot.hand_count import ESTIMATING
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.metadata import LotMetadata
-from parkingd.core.lot.registers import COUNT, HELD_KEYS, STAY_HOURS
+from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
-from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
+from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.car_events import estimating
 from parkingd.protocol.car_events.entries import ended_without_exit
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
@@ -34,18 +36,25 @@ class DerivedEvents:
     """Writes the derived events."""
 
     def __init__(
-        self, shared: NodeContext, consensus: Consensus, may_mint: Callable[[Now], bool]
+        self,
+        shared: NodeContext,
+        consensus: Consensus,
+        may_mint: Callable[[Now], bool],
+        may_lack_events: Callable[[], bool],
     ) -> None:
         self._shared = shared
         self._consensus = consensus
         self._may_mint = may_mint
+        self._may_lack_events = may_lack_events
 
     def tick(self, now: Now) -> None:
         """Write the events that are due. Call this once a second."""
         shared = self._shared
         state = shared.replica.state
         if not shared.has_lot or not (
-            state.is_fullness_polled or state.metadata.hand_count.difference
+            state.is_fullness_polled
+            or state.metadata.rule(COUNT) == LIKELY
+            or state.metadata.hand_count.difference
         ):
             return
         own = shared.replica_id
@@ -62,7 +71,7 @@ class DerivedEvents:
 
     def _changes(self, now: Now) -> list[Setting | Removal]:
         state = self._shared.replica.state
-        floor = state.metadata.hand_count.floor(state.stays.visible_count)
+        floor = state.metadata.hand_count.floor(state.recorded)
         changes: list[Setting | Removal] = [] if floor is None else [floor]
         if state.metadata.has_groups:
             groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
@@ -72,6 +81,8 @@ class DerivedEvents:
             writes = state.fullness_writes(state.metadata.held)
             changes += [Setting(key, int(holds), None) for key, holds in writes]
             changes += self._removals(now)
+        elif not self._may_lack_events():
+            changes += estimating.after_upgrade(self._shared, now)
         return changes
 
     def _removals(self, now: Now) -> Iterator[Removal]:
@@ -96,11 +107,5 @@ class DerivedEvents:
 def _counting_since(metadata: LotMetadata) -> HybridTime:
     """Since when stays stop counting as they do now. So neither an upgrade nor a change of the
     settings removes a stay at once."""
-    settings = filter(None, map(metadata.setting_event, (COUNT, STAY_HOURS)))
-    upgraded = (
-        event.time
-        for replica in metadata.names
-        if (event := metadata.setting_event(level_key(replica)))
-        and (registered_level(metadata, replica) or 0) >= LEVEL_OF_EXPIRY
-    )
-    return max(min(upgraded, default=HYBRID_MAX), *(it.time for it in settings))
+    events = filter(None, map(metadata.setting_event, (COUNT, STAY_HOURS, ESTIMATING)))
+    return max(it.time for it in events)

@@ -30,6 +30,7 @@ from parkingd.core.time.ids import Now
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChange, DeviceChangeList, ErrorCode, Failure
+from parkingd.protocol.car_events import estimating
 from parkingd.protocol.devices.export import toml_value
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.layout import shortened
@@ -80,13 +81,14 @@ def _set_camera_defaults(
     if shared.common_level() < LEVEL_OF_EXPIRY:
         return (f"cameras misread and miss cars: set {names} when every member is upgraded",)
     for key, value in () if dry_run else unset:
+        estimating.before_setting(shared, key, value, now)
         body = Setting(key, value, None, "the first camera", metadata.rule(key))
         shared.replica.mint(body, shared.event_time_ms(now))
     said = [f"the first camera sets {names}, so that misread and missed cars do no lasting harm"]
     if not devices.sees_exits and COUNT in dict(unset):
         said.append(
             f"without a camera at the exit, each car counts for {metadata.rule(STAY_HOURS)} hours: "
-            "`parkingd-ctl set stay-hours HOURS` sets the length of a usual stay"
+            "set the length of a usual stay, such as `parkingd-ctl set stay-hours 9`"
         )
     return tuple(said)
 

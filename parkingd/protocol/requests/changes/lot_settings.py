@@ -15,7 +15,7 @@ from typing import Final
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.groups import group_register, group_value, shown_group
-from parkingd.core.lot.hand_count import COUNTED, HandCount
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
 from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
@@ -23,6 +23,7 @@ from parkingd.core.lot.registers import (
     APART_KEY,
     LEVEL_3_RULES,
     RULES,
+    STAY_HOURS,
     THRESHOLD_KEYS,
     Thresholds,
     gate_key,
@@ -55,6 +56,7 @@ from parkingd.protocol.api.outcomes import (
     SettingRow,
     no_barrier,
 )
+from parkingd.protocol.car_events import estimating
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.limits import GROUPS_MAX
 from parkingd.protocol.node_context import NodeContext
@@ -141,8 +143,7 @@ class LotSettings:
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
         time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))
-        recorded = max(0, state.stays.visible_count + state.metadata.recount)
-        first = difference = command.inside - recorded
+        first = difference = command.inside - state.recorded
         if state.metadata.is_likely and self._shared.common_level() >= LEVEL_OF_EXPIRY:
             first, difference = command.inside - len([*state.count.oldest_plates()]), 0
         value = HandCount(command.inside, time, first, difference).value
@@ -202,6 +203,7 @@ class LotSettings:
             )
         created: list[Dot] = []
         for (key, new), change in zip(values, changes, strict=True):
+            estimating.before_setting(shared, key, new, now)
             # Only the first event carries the request id: one request has one effect.
             body = Setting(
                 key, new, None if created else command.request, command.reason, change.old
@@ -253,11 +255,7 @@ class LotSettings:
         gates = range(1, self._record.gates + 1)
         keys = (key(gate) for key in (gate_key, gate_name_key) for gate in gates)
         touched = [key for key in keys if self._record.setting_event(key)]
-        rules = (
-            key
-            for key, rule in RULES.items()
-            if rule.is_always_listed or self._record.setting_event(key)
-        )
+        rules = (key for key, rule in RULES.items() if rule.is_always_listed or self._source(key))
         ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *rules)
         groups = (self._group_row(group) for group, _ in self._record.group_spaces)
         rows = (*(self._row(key) for key in (*ordinary, *touched)), *groups)
@@ -272,11 +270,16 @@ class LotSettings:
         assert event is not None
         return self._written_row(shown_group(group), record.spaces_of(group), event)
 
-    def _row(self, key: str) -> SettingRow:
+    def _source(self, key: str) -> Event | None:
+        """The event since which this setting has its value."""
         record = self._record
         event = record.setting_event(key)
-        if event is None and key in FOUNDING_KEYS:
-            event = record.founding_event()
+        if key == STAY_HOURS:
+            return event or record.setting_event(ESTIMATING)
+        return event or (record.founding_event() if key in FOUNDING_KEYS else None)
+
+    def _row(self, key: str) -> SettingRow:
+        event = self._source(key)
         if event is None:
             return SettingRow(shown(key), self._value(key), None, None, None, "")
         return self._written_row(shown(key), self._value(key), event)

@@ -29,7 +29,7 @@ def test_the_first_camera_sets_both_and_says_so(stage):
 
 
 def test_a_site_without_an_exit_camera_is_told_how_long_cars_count(stage):
-    assert "counts for 24 hours: `parkingd-ctl set stay-hours" in CountedLot(stage).apply(ENTRANCE)
+    assert "counts for 24 hours: set the length" in CountedLot(stage).apply(ENTRANCE)
 
 
 def test_a_choice_stands_even_if_it_is_the_default(stage):

@@ -42,7 +42,7 @@ def test_the_count_changes_the_free_spaces_and_not_the_list(stage, pair):
     a, b = pair
     assert a.ask(SetInside(1, None, reason="closing time"), Change).what == "inside: 4 -> 1"
     assert counts(stage, *pair) == (1, 4)
-    (line,) = b.lines("recounted")
+    *_, line = b.lines("recounted")
     assert (line.reason, dict(line.detail)) == ("closing time", {"more": -3, "inside": 1})
     row = b.ask(ReadSettings(), SettingList).items[-1]
     assert (row.key, row.value, row.old, row.reason) == ("counted-by-hand", 1, 4, "closing time")
@@ -66,8 +66,8 @@ def test_two_people_do_not_correct_twice(stage, pair):
     stage.partition(a.name)
     stage.pass_ms(10_000)
     for box in pair:
-        (warning,) = box.ask(SetInside(2, None), Change).warnings
-        assert "unreachable" in warning
+        warnings = box.ask(SetInside(2, None), Change).warnings
+        assert ("counted twice" in str(warnings)) != box.node.state.metadata.is_likely
     stage.heal()
     stage.pass_ms(10_000)
     assert counts(stage, a, b) == (2, 4)

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.kinds import Setting
-from parkingd.core.lot.levels import LEVEL, level_key
 from parkingd.protocol.journal import count_change
+from parkingd.protocol.node_context import NodeContext
 from tests.unit.counted_lot import ENTRANCE, CountedLot
 
 UNREAD = "NO_PLATE"
@@ -87,9 +86,7 @@ def test_an_unmatched_exit_counts_once_when_the_stay_of_its_car_ends(lot, readin
         assert "missed_exit" in lot.do(end, plate="KAPI314", gate=1).warnings
         assert lot.after() == 2
     else:
-        lot.do(
-            "remove", plate="KAPI314", exit=[f"{dot[0]:016x}", dot[1]] if end == "settle" else None
-        )
+        lot.do("remove", plate="KAPI314", exit=dot if end == "settle" else None)
         assert lot.after() == 1
 
 
@@ -229,16 +226,30 @@ def test_a_stay_is_removed_when_it_has_not_counted_for_as_long_as_the_journal_is
     ]
 
 
-@pytest.mark.parametrize("change", ["setting", "upgrade"])
-def test_old_stays_are_kept_after_the_count_has_changed(lot, change):
-    if change == "setting":
-        lot.do("set_count", count="listed")
+def test_an_upgrade_keeps_the_count_for_a_day_and_the_stays_for_a_month(stage, monkeypatch):
+    lot = CountedLot(stage)
+    with monkeypatch.context() as older:
+        older.setattr(NodeContext, "common_level", lambda _: 3)
+        lot.do("set_count", count="likely")
+        lot.come(*PLATES[:5])
+        lot.do("set_inside", inside=4)
+        lot.live(days=40)
+        assert (lot.after(), lot.gone()) == (4, [])
+    stage.pass_ms(20_000)
+    lot.leave(PLATES[0])
+    assert lot.after(hours=23) == 3
+    assert lot.after(hours=2) == 0
+    lot.live(days=28)
+    assert len(lot.gone()) == 4
+    lot.live(days=2)
+    assert lot.gone() == []
+
+
+def test_old_stays_are_kept_after_the_count_has_changed(lot):
+    lot.do("set_count", count="listed")
     lot.come("KAPI314")
     lot.live(days=20)
-    if change == "setting":
-        lot.do("set_count", count="likely")
-    for box in (lot.a, lot.b) if change == "upgrade" else ():
-        box.node._shared.replica.mint(Setting(level_key(box.replica), LEVEL, None), box.now.wall_ms)
+    lot.do("set_count", count="likely")
     lot.live(days=28)
     assert lot.gone() == ["KAPI314"]
     lot.live(days=4)

@@ -44,7 +44,9 @@ export function settingsView() {
 function sections({ gates, lot }) {
   const general = loaded(query("settings"), ({ items }) =>
     list(
-      SETTINGS.map(([key, argument, ...names]) => {
+      SETTINGS.filter(
+        ([key]) => key !== "stay-hours" || items.some((item) => item.key === key),
+      ).map(([key, argument, ...names]) => {
         const value = items.find((item) => item.key === key)?.value ?? names[0] ?? "";
         const choices = names.map(
           (name) =>

@@ -96,6 +96,7 @@ export function actor(event) {
  * @param {JournalEvent} event
  */
 export function changeText(event) {
+  if (event.type === "recounted" && event.inside === undefined) return t("change.estimate");
   const values = {
     plate: event.text ?? event.plate ?? t("car.no_plate"),
     gate: gateName(event.gate ?? Number(event.name?.match(/^gate (\d+)$/)?.[1])),

@@ -210,6 +210,7 @@ export const TEXTS = {
   "change.listed": { en: "saved {plate} as a known plate", de: "speicherte {plate} als bekannt" },
   "change.blocked": { en: "blocked {plate}", de: "sperrte {plate}" },
   "change.unlisted": { en: "took {plate} off the known plates", de: "nahm {plate} von der Liste" },
+  "change.estimate": { en: "updated the count", de: "aktualisierte den Zähler" },
   "change.recounted": { en: "set the count to {inside}", de: "setzte den Zähler auf {inside}" },
   "change.gate_pulsed": { en: "opened {gate}", de: "öffnete {gate}" },
   "change.setting": { en: "set {key} to “{value}”", de: "setzte {key} auf „{value}“" },
