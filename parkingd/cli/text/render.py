@@ -60,7 +60,7 @@ _TIMES: Final = frozenset(
 
 _TABLE_COLUMNS: Final[Mapping[str, str]] = {
     **_COLUMNS,
-    **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle")},
+    **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle", "SearchResult")},
     "GateList": "gate owner epoch state note",
     "PlateList": "plate access group permit valid_from until days hours zone reason by time",
     "CameraList": "camera state node heard car plate clock",

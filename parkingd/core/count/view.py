@@ -148,7 +148,7 @@ class CountView:
 
     def _hand_count(self) -> HandCount | None:
         assert self._limits is not None
-        stay, _, count = self._limits
+        stay, count = self._limits.stay, self._limits.hand_count
         return count if count.time and -AHEAD_MAX < self.now - count.time < stay else None
 
     def _current_corrections(self) -> tuple[list[HybridTime], int]:
@@ -222,7 +222,9 @@ class CountView:
             stay = int(metadata.rule(STAY_HOURS)) * HOUR
             counts = metadata.hand_count._replace(difference=0), metadata.first_estimate
             count = max(counts, key=lambda it: it.time)
-            limits = Limits(stay, metadata.devices.sees_exits, count)
+            limits = Limits(
+                stay, metadata.devices.sees_exits, count, from_ms(max(1_000, metadata.reread_ms))
+            )
         if limits != self._limits:
             self._limits, self._corrections, self._cars = limits, None, None
             change = set.discard if limits is None else set.add

@@ -14,6 +14,7 @@ from parkingd.core.cars.plate_list import NEVER_MS, PlateList, is_denied
 from parkingd.core.cars.stays import Stays, stay_since_ms
 from parkingd.core.events.records import (
     CAUSES,
+    GATE,
     NOTE_PREFIX,
     PLATE,
     SINCE,
@@ -42,9 +43,6 @@ REGULAR_STAY: Final = 14 * DAY
 """How long a stay counts if its car had left in the day before. If halved, residents who stay for
 long are missing. If doubled, the missed exits of visitors who came twice add up."""
 
-SAME_EXIT: Final = 5 * MINUTE
-"""An unmatched exit this close to another exit of its plate is a second record of that exit."""
-
 MARKS_KEPT: Final = 8
 """The earlier exit marks that a plate keeps: those of a week, for a car that leaves daily."""
 
@@ -57,6 +55,7 @@ class Limits(NamedTuple):
     stay: HybridTime
     sees_exits: bool
     hand_count: HandCount
+    reread: HybridTime
 
 
 class Visit(NamedTuple):
@@ -114,8 +113,7 @@ def evidence_of(
         late_entry = max((it for it in starts if previous < it <= time), default=None)
         start = late_entry if since_ms is None else from_ms(since_ms)
         if start is None:
-            is_matched_soon = any(it[SINCE] and 0 <= it[TIME] - time < SAME_EXIT for it in exits)
-            if time - previous >= SAME_EXIT and not is_matched_soon:
+            if not _is_second_record(mark, exits, limits.reread):
                 found.append(UnmatchedExit(time, dot_of(mark), mark[PLATE]))
         elif start != previous_start:
             if time - start > limits.stay or start <= limits.hand_count.time < time:
@@ -128,6 +126,15 @@ def evidence_of(
         if physical_ms(start) not in restored and not any(start < it < end for it in left):
             found.append(visit(mark, start, end))
     return found + [visit(stay, _start(stay)) for stay in inside]
+
+
+def _is_second_record(mark: Mark, exits: Sequence[Mark], reread: HybridTime) -> bool:
+    """Whether another node has recorded this unmatched exit too: earlier, or with its stay."""
+    return any(
+        it[GATE] == mark[GATE] and abs(it[TIME] - mark[TIME]) <= reread
+        for place, it in enumerate(exits)
+        if it[SINCE] or place < exits.index(mark)
+    )
 
 
 def _exits_and_removals(marks: Sequence[Mark]) -> tuple[list[Mark], dict[HybridTime, Mark]]:
@@ -153,7 +160,7 @@ def _until(
 ) -> HybridTime:
     """When a stay stops counting. A car that returns may count for longer, because its next entry
     repairs a missed exit. ``left``: the times of the car's matched exits."""
-    length, _, count = limits
+    length, count = limits.stay, limits.hand_count
     if length >= DAY:
         if any(0 <= start - it < DAY for it in left):
             length = max(length, REGULAR_STAY)

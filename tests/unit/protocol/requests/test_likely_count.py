@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.protocol.journal import count_change
 from parkingd.protocol.node_context import NodeContext
-from tests.unit.counted_lot import ENTRANCE, CountedLot
+from tests.unit.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
 
 UNREAD = "NO_PLATE"
 PLATES = ("KAPI314", "OLXY77", "ULAB99", "HHVW20", "MZT4711", "BNE808")
@@ -116,6 +116,7 @@ def test_a_surplus_car_without_a_plate_expires_while_others_come_and_go(lot):
 
 
 def test_a_car_that_waits_at_the_exit_leaves_once(lot):
+    lot.apply(BOTH_WAYS)
     lot.come(*PLATES)
     lot.leave(*["KAPI314"] * 3, *["ZZZ999"] * 3)
     assert lot.after() == 4
@@ -254,6 +255,25 @@ def test_old_stays_are_kept_after_the_count_has_changed(lot):
     assert lot.gone() == ["KAPI314"]
     lot.live(days=4)
     assert lot.gone() == []
+
+
+def test_a_car_that_returns_at_once_and_is_misread_leaves_twice(lot):
+    for entry in ("KAPI314", "KAPI3I4"):
+        lot.come(entry)
+        lot.leave("KAPI314")
+    assert lot.after() == 0
+
+
+@pytest.mark.parametrize("reading", ["KAPI314", "ZZZ999"])
+def test_an_exit_that_both_sides_of_a_partition_record_counts_once(stage, lot, reading):
+    lot.come(*PLATES[1:])
+    stage.partition("a")
+    lot.come("KAPI314")
+    for box in (lot.b, lot.a):
+        box.exit(reading, gate=2)
+    stage.heal()
+    stage.pass_ms(30_000)
+    assert lot.after() == 5
 
 
 def test_a_forgotten_plate_leaves_the_view_and_its_exit_still_counts(lot):
