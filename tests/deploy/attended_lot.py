@@ -104,6 +104,7 @@ def attended_lot(root: Path) -> Iterator[AttendedLot]:
         last.read("devices", "apply", str(devices))
         last.read("set", "reread-seconds", 0)
         last.read("set", "policy", "soft")  # The attendant lets in a car whose exit was missed.
+        last.read("set", "stay-hours", 240)
         last.read("set", "title", "Market Street")
         for gate, name in GATES.items():
             last.read("set", "gate-name", gate, name)
