@@ -16,6 +16,7 @@ from tests.bench.figures import Figure
 from tests.daemon.harness import Cluster
 from tests.month.drivers import Result, device_file, drive
 from tests.month.traffic import CAMERAS, gates_for, passages
+from tests.year.clock import WITH_TIMERS
 from tests.year.site import Site
 
 SPACES = 300
@@ -25,7 +26,7 @@ ERRORS_MAX = {"good": 8, "usual": 13, "poor": 15}
 class _Daemon:
     def __init__(self, site: Site, spaces: int) -> None:
         self._site = site
-        site.start("month", "--ephemeral")
+        site.start("month", "--ephemeral", boot_id=WITH_TIMERS)
         site.settle()
         site.ask("month", "set_spaces", spaces=spaces)
         site.ask("month", "set_gates", gates=gates_for(spaces))
@@ -34,10 +35,10 @@ class _Daemon:
         self.enters_ms: list[float] = []
 
     def advance(self, time_s: float) -> None:
-        """A node that has just woken serves only after a second, so the last leap is short."""
-        for wall_s in (self._zero + time_s - 1.2, self._zero + time_s):
-            if wall_s > time.time() + 0.5:
-                self._site.clock.leap_to(int(wall_s * 1_000))
+        """After a pause of half a second a node waits a second, so the last leaps are shorter."""
+        for wall_s in (self._zero + time_s - it for it in (1.2, 0.8, 0.4, 0)):
+            if wall_s > time.time() + 0.05:
+                self._site.clock.leap_to(int(wall_s * 1_000), may_be_late=True)
                 self.inside()
 
     def read(self, plate: str, gate: int) -> str:

@@ -2,7 +2,8 @@
 
 A file holds an offset, which every process adds to its wall clock and to the clock since boot. The
 two must leap together, because a node distrusts a wall clock that moves alone. To a daemon, a leap
-is a suspension of all machines. The timers of its adapters keep the real monotonic clock.
+is a suspension of all machines. The timers of its adapters keep the real monotonic clock, unless
+the boot id is `WITH_TIMERS`.
 
     python -m tests.year.clock FILE BOOT_ID ARGUMENT...
 """
@@ -16,6 +17,8 @@ from pathlib import Path
 
 from parkingd.adapters.system import clock
 from parkingd.core.time.ids import Now
+
+WITH_TIMERS = "with-timers"
 
 
 class LeapingClock:
@@ -38,11 +41,11 @@ class LeapingClock:
         time.clock_gettime_ns = lambda id_: gettime_ns(id_) + offset_ns[0]
         clock.read_now = read_now
 
-    def leap_to(self, wall_ms: int) -> None:
+    def leap_to(self, wall_ms: int, *, may_be_late: bool = False) -> None:
         """Move the clocks of all processes forward to this wall time."""
         ahead_ns = wall_ms * 10**6 - time.time_ns()
-        assert ahead_ns > 0, "the real time has overtaken the schedule"
-        self._offset_ns[0] += ahead_ns
+        assert ahead_ns > 0 or may_be_late, "the real time has overtaken the schedule"
+        self._offset_ns[0] += max(0, ahead_ns)
 
     def command(self, boot_id: str) -> tuple[str, ...]:
         """The command of a daemon that runs on these clocks."""
@@ -52,6 +55,8 @@ class LeapingClock:
 if __name__ == "__main__":
     LeapingClock(Path(sys.argv[1]))
     clock.boot_id = lambda: sys.argv[2]
+    if sys.argv[2] == WITH_TIMERS:
+        time.monotonic = lambda: time.clock_gettime_ns(time.CLOCK_MONOTONIC) / 10**9
     from parkingd.cli.parkingd import main
 
     sys.exit(main(sys.argv[3:]))

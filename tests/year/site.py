@@ -64,13 +64,13 @@ class Site:
         self.clock = LeapingClock(cluster.root / "clock")
         self.daemons: dict[str, Daemon] = {}
 
-    def start(self, name: str, *flags: str) -> float:
+    def start(self, name: str, *flags: str, boot_id: str = "") -> float:
         """Start a daemon. Returns its processor time until it responded, in seconds."""
         daemon = self.daemons[name] = self._cluster.start(
             name,
             *("--spaces", 100_000, "--gates", GATES, *flags),
             answers=False,
-            command=self.clock.command(f"boot-{self._boots.get(name, 0)}"),
+            command=self.clock.command(boot_id or f"boot-{self._boots.get(name, 0)}"),
             environment={"PYTHONPATH": str(ROOT)},
         )
         until(daemon.answers, f"{name} responds", TIMEOUT_S)
