@@ -57,6 +57,9 @@ class CountView:
         self._limits: Limits | None = None
         self._settings_changed, self._erasure_stamp = 0, stays.erasure_stamp
         self._marked: set[str] = set()
+        self._clear()
+
+    def _clear(self) -> None:
         self._evidence: dict[str, list[Visit | UnmatchedExit]] = {}
         self._pairing = Pairing()
         self._open: list[Visit] = []
@@ -226,7 +229,10 @@ class CountView:
                 stay, metadata.devices.sees_exits, count, from_ms(max(1_000, metadata.reread_ms))
             )
         if limits != self._limits:
-            self._limits, self._corrections, self._cars = limits, None, None
+            for visit in (*self._open, *self._pairing.exit_of):
+                self._notify(visit)
+            self._clear()  # That is faster than to remove each visit.
+            self._limits = limits
             change = set.discard if limits is None else set.add
             change(stays.watchers, self._marked.add)
             change(self._plates.watchers, self._mark_text)
