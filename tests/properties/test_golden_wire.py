@@ -132,6 +132,7 @@ BODIES: tuple[ev.Body, ...] = (
 )
 
 LATER: dict[str, msg.Message] = {
+    "message/Opened/again": msg.Opened(2, (CAUSE,), WALL_MS, 7, True, is_again=True),
     "message/Heartbeat/contested": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), contested=((2, "hoek"), (3, "larry"))
     ),
