@@ -9,11 +9,10 @@ See docs/protocol-versions.md#driving-a-node."""
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 from enum import Enum
 from typing import NamedTuple, TypeAlias
 
-from parkingd.core.frozen import frozen
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
@@ -86,7 +85,7 @@ class Persist(NamedTuple):
     """Echoed in `facts.Persisted`: counts the batches of this node from 1."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StoredState:
     """The state that a node starts from: the result of all committed `Persist` batches."""
 
@@ -129,7 +128,7 @@ class Send(NamedTuple):
     message: Message
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Subscribe:
     """Subscribe to the PUB socket of the node at this host. This effect is idempotent."""
 
@@ -137,7 +136,7 @@ class Subscribe:
     pub_port: int
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Disconnect:
     """Close the DEALER to ``address`` and the subscription, if they exist."""
 
@@ -145,7 +144,7 @@ class Disconnect:
     pub_port: int | None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Probe:
     """Try one TCP connection to ``address``: a refusal comes back as `facts.ConnectionFailed`."""
 
@@ -173,7 +172,7 @@ class Level(Enum):
     ERROR = 40
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Notice:
     """A structured log entry: an event name and its values. The logger masks plates."""
 
@@ -184,7 +183,7 @@ class Notice:
     """The logger limits the rate of the entries that have the same event and key."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Stop:
     """The daemon must exit: it has left, or it may not run (``error``, exit status 2)."""
 

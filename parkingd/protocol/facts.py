@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from enum import Enum, auto
 from typing import NamedTuple, TypeAlias
 
-from parkingd.core.frozen import frozen
 from parkingd.protocol.api.device_refusals import BarrierFault, Cause
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.past.values import PastAnswer
@@ -19,26 +19,26 @@ class Persisted(NamedTuple):
     own_seq: int
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StorageFailed:
     """A commit failed. The store keeps the batch and retries it every second."""
 
     reason: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StorageRecovered:
     """The commit that failed has succeeded; `Persisted` follows."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StorageDamaged:
     """The database is damaged. Nothing commits until a batch holds the whole state."""
 
     reason: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StorageRebuilt:
     """A new database has replaced the damaged one, which is now at ``file``."""
 
@@ -46,7 +46,7 @@ class StorageRebuilt:
     file: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class StorageSlow:
     """Commits have become slow, or have become fast again."""
 
@@ -73,7 +73,7 @@ class LinkFailure(Enum):
     OTHER_ADMISSION = "other_admission"
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ConnectionFailed:
     """A connection to this address failed. `discover` shows it, and the failure detector uses
     it."""
@@ -82,7 +82,7 @@ class ConnectionFailed:
     failure: LinkFailure
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Candidate:
     """A discovery source reports that a node may listen at this address. Untrusted."""
 
@@ -98,7 +98,7 @@ class Candidate:
     """The source's query and its response, for `discover`. Untrusted."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class LookUp:
     """A lookup by a discovery source returned no addresses. `discover` shows it."""
 
@@ -117,7 +117,7 @@ Finding: TypeAlias = Candidate | LookUp
 """What a discovery source reports."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DiscoveryReady:
     """Sockets are bound and every source has finished its first round: the founding timer
     starts."""
@@ -126,7 +126,7 @@ class DiscoveryReady:
     """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class MachineWarnings:
     """The driver's current warnings of some kinds, about things that only the driver can see."""
 
@@ -134,7 +134,7 @@ class MachineWarnings:
     warnings: tuple[NodeWarning, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class OwnAddressChanged:
     """The advertised address of this node has changed."""
 
@@ -142,7 +142,7 @@ class OwnAddressChanged:
     """``host:port``, for display."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DevicesConfigured:
     """This node serves the devices of this kind and these names."""
 
@@ -186,7 +186,7 @@ class DeviceContact(NamedTuple):
     """The key of `device_refusals.IGNORED`, if the message has a car that was ignored."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class LocalBarriers:
     """The gates whose relay is attached to this machine. It replaces a replicated barrier here."""
 

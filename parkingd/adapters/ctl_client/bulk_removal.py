@@ -7,11 +7,12 @@ meanwhile is not removed. Request ids are derived from one id, so a retry is saf
 
 from __future__ import annotations
 
+from hashlib import blake2b
+
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.asking import Ask
 from parkingd.adapters.documents.document_values import Document, envelope, rfc3339
 from parkingd.adapters.system.clock import wall_ms
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.protocol.api.outcomes import ErrorCode
 

@@ -13,10 +13,10 @@ import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from hashlib import sha256
 from typing import Final
 
 from parkingd.adapters.discovery.addresses import dialable, is_ip_address, valid_name
-from parkingd.core.hashes import sha256
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.wire.messages import Address, host_and_port
 

@@ -8,12 +8,12 @@ cookie can compute it. Only its fingerprint may be shown.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from hashlib import blake2b
 from typing import Final
 
 import zmq
 from zmq.utils import z85
 
-from parkingd.core.hashes import blake2b
 from parkingd.errors import ConfigError
 
 SECRET_BYTES: Final = 32

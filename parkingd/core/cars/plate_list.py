@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Mapping, Set
+from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
@@ -36,7 +37,6 @@ from parkingd.core.events.records import (
     dot_of,
 )
 from parkingd.core.events.terms import NO_TERMS, Phase, Terms, weekly_phase
-from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import (
     REGION_MARK,
     may_be_same_car,

@@ -32,6 +32,7 @@ import struct
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from hashlib import blake2b
 from heapq import nsmallest
 from itertools import islice
 from typing import Final, cast
@@ -79,7 +80,6 @@ from parkingd.core.events.records import (
     stay_cause,
     thinned,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId

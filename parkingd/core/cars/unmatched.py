@@ -10,6 +10,7 @@ second removal for the same exit counts as a retry.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.cars.stays import VERB_EXIT, stay_since_ms
@@ -26,7 +27,6 @@ from parkingd.core.events.records import (
     Stay,
     effect_dot,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms

@@ -15,6 +15,7 @@ from __future__ import annotations
 from base64 import b32decode
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
+from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.events.kinds import ACCESS_NONE, Correction, Enter, Event, Exit, Listing, Removal
@@ -31,7 +32,6 @@ from parkingd.core.events.records import (
     UnknownRecord,
     marked_at,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import misread_key
 from parkingd.core.time.ids import HybridTime
 

@@ -21,12 +21,11 @@ from __future__ import annotations
 import re
 from base64 import b32encode
 from collections.abc import Iterable, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
+from hashlib import sha256
 from typing import Final
 
 from parkingd.core.events.kinds import Event, Setting
-from parkingd.core.frozen import frozen
-from parkingd.core.hashes import sha256
 from parkingd.core.time.hybrid import physical_ms
 
 READ: Final = "read"
@@ -56,7 +55,7 @@ _KEY: Final = re.compile(r"[tupsr][A-Z2-7]{13}")
 _NAME: Final = re.compile(rf"\w[\w.@-]{{0,{NAME_LENGTH_MAX - 1}}}")
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Grant:
     """A token or an account."""
 

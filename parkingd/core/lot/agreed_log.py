@@ -9,9 +9,9 @@ their erased form (see `core.events.erased`), so erasing a plate changes no head
 from __future__ import annotations
 
 from collections.abc import Sequence
+from hashlib import blake2b
 from typing import Final, NamedTuple
 
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.ids import ReplicaId
 
 AGREED: Final[ReplicaId] = int.from_bytes(b"\0agreed\0", "big")

@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeVar
 
-from parkingd.core.frozen import frozen
 from parkingd.core.lot.table_keys import Table
 
 IN: Final = "in"
@@ -83,7 +82,7 @@ class Broker(Endpoint):
     """Home Assistant's discovery prefix; empty: no discovery."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Lane:
     """The devices of one gate."""
 
@@ -94,7 +93,7 @@ class Lane:
 _E = TypeVar("_E", bound=Endpoint)
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Devices:
     """All devices of a lot."""
 

@@ -17,10 +17,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from functools import lru_cache
+from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.events.kinds import Claim
-from parkingd.core.hashes import blake2b
 
 PHASE_OWNED = 0
 PHASE_RELEASED = 1

@@ -13,9 +13,9 @@ from __future__ import annotations
 from base64 import b32encode
 from collections.abc import Mapping
 from functools import lru_cache
+from hashlib import blake2b
 from typing import Final, NamedTuple
 
-from parkingd.core.hashes import blake2b
 from parkingd.core.lot.device_tables import shown_table
 from parkingd.core.lot.registers import SPACES_MAX
 

@@ -8,6 +8,7 @@ So the metadata is a set of events, and is stored, sent in snapshots and hashed 
 
 from __future__ import annotations
 
+from hashlib import blake2b
 from typing import Final, TypeAlias
 
 from parkingd.core.events.kinds import (
@@ -22,7 +23,6 @@ from parkingd.core.events.kinds import (
     Setting,
     Transfer,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.lot.access import is_access_key
 from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
 from parkingd.core.lot.device_tables import devices_in, shown_table

@@ -13,9 +13,9 @@ from __future__ import annotations
 
 import re
 from base64 import b32encode
+from hashlib import blake2b
 from typing import Final, NamedTuple
 
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.ids import ReplicaId
 
 PIECE_LENGTH: Final = 200

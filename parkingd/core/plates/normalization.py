@@ -188,8 +188,7 @@ def misread_key(text: str, plate: str) -> str | None:
 def _hash_letters(seed: bytes, count: int) -> str:
     # Imported late, because parkingd-ctl loads this module for every command.
     from base64 import b32encode
-
-    from parkingd.core.hashes import blake2b
+    from hashlib import blake2b
 
     return b32encode(blake2b(seed, digest_size=5).digest()).decode()[:count]
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence, Set
 from enum import Enum
+from hashlib import blake2b
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.cars.plate_list import PlateList, listed_by
@@ -60,7 +61,6 @@ from parkingd.core.events.records import (
     dot_of,
     stay_cause,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.lot.groups import GroupSpaces
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.metadata import LotMetadata

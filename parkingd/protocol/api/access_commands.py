@@ -6,14 +6,13 @@ tokens of its file.
 
 from __future__ import annotations
 
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import TypeAlias
 
-from parkingd.core.frozen import frozen
 from parkingd.core.lot.access import Grant
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Attributed:
     """A change whose author the journal shows."""
 
@@ -21,14 +20,14 @@ class Attributed:
     """The name of the token or account, or `access.TERMINAL`; empty if a node asks."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadTokens:
     """Read the replicated tokens, and those of this node's file."""
 
     in_file: tuple[Grant, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class AddToken(Attributed):
     """Create a token."""
 
@@ -38,7 +37,7 @@ class AddToken(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class AdoptTokens(Attributed):
     """Replicate the tokens of a token file. The daemon turns ``file`` into ``tokens``."""
 
@@ -46,7 +45,7 @@ class AdoptTokens(Attributed):
     tokens: tuple[Grant, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RemoveToken(Attributed):
     """Remove every token of this name."""
 
@@ -54,12 +53,12 @@ class RemoveToken(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadUsers:
     """Read the accounts."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class AddUser(Attributed):
     """Create an account without a password."""
 
@@ -71,19 +70,19 @@ class AddUser(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class LinkUser(AddUser):
     """The same, in place of every account of this name. Without a role it keeps the old one."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RemoveUser(Attributed):
     """Remove every account of this name."""
 
     name: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetPassword(Attributed):
     """Store the hash of an account's first password."""
 
@@ -91,14 +90,14 @@ class SetPassword(Attributed):
     hash: str = field(repr=False)
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SignOut(Attributed):
     """End all sessions of an account."""
 
     id: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ConfirmAccess(Attributed):
     """Accept the tokens and accounts of a restored backup."""
 

@@ -12,11 +12,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
+from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.frozen import frozen
-from parkingd.core.hashes import blake2b
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE
@@ -93,7 +92,7 @@ class Track:
     """`CameraLanes.screen` sets it."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RecordExit:
     """Record that a car left."""
 
@@ -111,7 +110,7 @@ class RecordExit:
     earlier: Earlier = NEW_CAR
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class AskToEnter:
     """Ask the owner of the gate to admit a car."""
 
@@ -132,7 +131,7 @@ class AskToEnter:
     earlier: Earlier = NEW_CAR
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class BackOut:
     """Record that a car turned back at a gate, so that it has not entered, or has not left."""
 
@@ -149,17 +148,17 @@ class BackOut:
     """The direction of the camera, whose records alone are withdrawn; None: either."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadGates:
     """Read every gate and its owner."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadLot:
     """Read the spaces, the number of cars and the state of the lot."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadVehicles:
     """Read every stay."""
 
@@ -167,53 +166,53 @@ class ReadVehicles:
     """Return only the plates of this many stays, longest first; None: all."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Where:
     """Read the stays of one plate."""
 
     plate: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadConflicts:
     """Read the plates that are inside more than once."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadUnmatched:
     """Read the exits that matched no car: all that are not settled, or the one with this dot."""
 
     dot: tuple[int, int] | None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadMembers:
     """Read the members that this node knows."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadStatus:
     """Read the status of this node and its cluster."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadDigest:
     """Ask every member for its root (state checksum)."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadCameras:
     """Read what all nodes have heard from their cameras."""
 
     name: str | None = None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadCandidates:
     """Read the addresses that discovery found, and the state of each."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetSpaces(Attributed):
     """Change the number of spaces."""
 
@@ -224,7 +223,7 @@ class SetSpaces(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetGroupSpaces(Attributed):
     """Change the number of spaces that are reserved for a group of known plates."""
 
@@ -237,7 +236,7 @@ class SetGroupSpaces(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetInside(Attributed):
     """Correct the number of cars inside by a count that names no plates."""
 
@@ -248,7 +247,7 @@ class SetInside(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetGates(Attributed):
     """Change the number of gates."""
 
@@ -259,7 +258,7 @@ class SetGates(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetThreshold(Attributed):
     """Change the percentages at which the state *almost full* or *full* starts and ends."""
 
@@ -274,7 +273,7 @@ class SetThreshold(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetRule(Attributed):
     """Change a setting that is a row of `registers.RULES`."""
 
@@ -286,7 +285,7 @@ class SetRule(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SetMode(Attributed):
     """Hold a gate open or closed, or return it to the normal rules."""
 
@@ -299,7 +298,7 @@ class SetMode(Attributed):
     """As `SetSpaces.current`."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class NameGate(Attributed):
     """Set the display name of a gate."""
 
@@ -310,7 +309,7 @@ class NameGate(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PulseGate(Attributed):
     """Open the barrier of a gate once."""
 
@@ -319,14 +318,14 @@ class PulseGate(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CheckDevice:
     """Let every node read the barrier of a gate without switching it."""
 
     gate: int
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadSettings:
     """Read every setting of the lot, with its last change."""
 
@@ -341,7 +340,7 @@ class DeviceTables(NamedTuple):
     warnings: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ApplyDevices(Attributed):
     """Replace the devices of the lot. The daemon turns ``file`` into ``content``, so the node never
     sees a password."""
@@ -352,17 +351,17 @@ class ApplyDevices(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadDevices:
     """Read each device, with its state at every node."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ExportDevices:
     """Read the devices as a file, without passwords."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Correct(Attributed):
     """Repair a misread plate."""
 
@@ -371,7 +370,7 @@ class Correct(Attributed):
     request: bytes | None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class LetIn(Attributed):
     """Record that a car enters whatever the rules say, and open the barrier if there is one."""
 
@@ -381,7 +380,7 @@ class LetIn(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CorrectToExit(Attributed):
     """Turn a car's last entry into an exit at the same gate and time."""
 
@@ -389,7 +388,7 @@ class CorrectToExit(Attributed):
     request: bytes | None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Remove(Attributed):
     """Remove a car that is not there: all stays of the plate that this node knows, or the stay with
     one dot, or the stays that began before an unmatched exit. That settles the exit."""
@@ -402,28 +401,28 @@ class Remove(Attributed):
     reason: str = ""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListPlate(Attributed):
     """Add a plate to the list of known plates, or update its entry. Idempotent."""
 
     row: ListRow
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListPlates(Attributed):
     """The same for at most `limits.IMPORT_ROWS_MAX` plates."""
 
     rows: tuple[ListRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class UnlistPlate(Attributed):
     """Take a plate off the list of known plates."""
 
     plate: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadList:
     """Read the list of known plates."""
 
@@ -431,40 +430,40 @@ class ReadList:
     """Only plates of this group; empty: all."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ForgetPlate(Attributed):
     """Erase a plate from the history. Idempotent."""
 
     plate: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ForgetMember(Attributed):
     """Decommission a dead member."""
 
     name: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class WaitFor:
     """Answer when all conditions hold, or at the deadline."""
 
     conditions: tuple[Condition, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ImportRows(Attributed):
     """At most `limits.IMPORT_ROWS_MAX` rows."""
 
     rows: tuple[ImportRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReadLog:
     """The events still in the log, oldest first."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Leave(Attributed):
     """Hand over the gates and stop the daemon."""
 
@@ -475,7 +474,7 @@ class Backup(NamedTuple):
     path: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Invite(Attributed):
     """Create an invitation: the settings that a new machine needs, including the cookie."""
 
@@ -483,7 +482,7 @@ class Invite(Attributed):
     """The lifetime of the invitation, in seconds."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Join(Attributed):
     """Add this address to the candidates of discovery."""
 

@@ -7,14 +7,14 @@ itself; and the results of procedures. No code creates instances of these classe
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Annotated, Final
 
-from parkingd.core.frozen import frozen
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Stay:
     """A car that is inside."""
 
@@ -33,7 +33,7 @@ class Stay:
     """True if the stay no longer counts under ``count likely``."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ConflictStay:
     """One of the stays of a plate that is inside more than once."""
 
@@ -45,7 +45,7 @@ class ConflictStay:
     """The command that removes this stay."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Conflict:
     """A plate that is inside more than once."""
 
@@ -53,7 +53,7 @@ class Conflict:
     stays: tuple[ConflictStay, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class UnmatchedExit:
     """An exit that matched no car, and the cars inside with similar plates."""
 
@@ -65,7 +65,7 @@ class UnmatchedExit:
     alike: tuple[Stay, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListedPlate:
     """An entry of the list of known plates."""
 
@@ -98,14 +98,14 @@ ITEMS: Final[dict[type, type]] = {
 """The ``items`` that the rows of an outcome become."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Join:
     """The answer of `join`."""
 
     address: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Version:
     """The answer of `version`."""
 
@@ -114,7 +114,7 @@ class Version:
     """The version of the protocol between nodes."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Machine:
     """What `doctor` reads about the machine of a node."""
 
@@ -130,7 +130,7 @@ class Machine:
     """The times of the daily backups, in the order in which they were made."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Finding:
     """One result of a check."""
 
@@ -146,7 +146,7 @@ class Finding:
     """What to do. Empty if the state is ``ok``."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Checkup:
     """The answer of `doctor`."""
 
@@ -155,7 +155,7 @@ class Checkup:
     items: tuple[Finding, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Invitation:
     """The answer of `invite`. It contains the cluster's secret cookie."""
 
@@ -166,7 +166,7 @@ class Invitation:
     until: WallMs
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Period:
     """The traffic of one hour or day."""
 
@@ -183,7 +183,7 @@ class Period:
     """Only in a report for each gate."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ReportTotal:
     """The traffic of all periods of a report."""
 
@@ -195,7 +195,7 @@ class ReportTotal:
     """The highest occupancy; None in a report for each gate."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Report:
     """The traffic of each hour or day."""
 
@@ -207,7 +207,7 @@ class Report:
     total: ReportTotal
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class TrialReading:
     """What a camera's message says of one car, or that it reports none."""
 
@@ -223,7 +223,7 @@ class TrialReading:
     hint: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CameraTrial:
     """What a camera's message would record."""
 
@@ -231,7 +231,7 @@ class CameraTrial:
     items: tuple[TrialReading, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Note:
     """No action was needed, and there was no error."""
 
@@ -240,7 +240,7 @@ class Note:
     hint: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PastEvent:
     """An event of the shared past. It has the fields of its ``type``, as in the journal."""
 
@@ -298,7 +298,7 @@ class PastEvent:
     count: Omitted[int]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Event(PastEvent):
     """An event of the journal. Its ``type`` determines the fields: see docs/reference-events.md."""
 
@@ -306,7 +306,7 @@ class Event(PastEvent):
     """The position in the journal of the responding node."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PreviewedPlate:
     """A row for `list_rows`."""
 
@@ -322,7 +322,7 @@ class PreviewedPlate:
     permit: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListAnswer:
     """A possible answer: a line for the argument `columns` or `words`."""
 
@@ -334,7 +334,7 @@ class ListAnswer:
     """A cell of a column that has only a number."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListQuestion:
     """What the reader will not guess about a file."""
 
@@ -342,7 +342,7 @@ class ListQuestion:
     answers: tuple[ListAnswer, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ListPreview:
     """What a file of known plates holds."""
 
@@ -358,7 +358,7 @@ class ListPreview:
     """If there is one, nothing was read."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PastList:
     """One page of the shared past."""
 
@@ -367,7 +367,7 @@ class PastList:
     """The ``after`` of the next request; None: this is the last page."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class GateEvent(PastEvent):
     """A car at a gate: it was admitted, tracked or denied, or it left."""
 
@@ -377,7 +377,7 @@ class GateEvent(PastEvent):
     """``failed`` if the barrier has not opened."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class OfficeGate:
     """One gate: its fields in `gates`, its devices and its latest cars."""
 
@@ -402,7 +402,7 @@ class OfficeGate:
     """The latest four, from all nodes, newest first."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class OfficeWarning:
     """One warning of `status`."""
 
@@ -413,7 +413,7 @@ class OfficeWarning:
     """The values in the text, for a translation."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class OfficeMember:
     """One node."""
 
@@ -423,7 +423,7 @@ class OfficeMember:
     """The URL of its office; None: it has none, or this node has not heard it."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Office:
     """Everything that the first view of the office shows."""
 
@@ -442,7 +442,7 @@ class Office:
     """False: the node has no working disk, so cars, counts and changes are missing."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class FoundPlate:
     """One plate that a search has found."""
 
@@ -458,7 +458,7 @@ class FoundPlate:
     """True if the stay no longer counts under ``count likely``."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SearchResult:
     """The plates by their match, and then the most recently seen first."""
 
@@ -469,7 +469,7 @@ class SearchResult:
     """False: the node has no working disk, so cars that have left were not searched."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class EventList:
     """One page of the journal."""
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.frozen import frozen
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
@@ -68,7 +68,7 @@ TERM_ARGUMENTS: Final = (
 """The fields of `Terms`, in their order."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Condition:
     """``key`` is one of `CONDITION_KEYS`; ``at_least`` for KEY>=N."""
 

@@ -11,7 +11,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Annotated, Final, NamedTuple, TypeAlias
 
-from parkingd.core.frozen import frozen
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
@@ -30,7 +29,7 @@ class Entry:
     warnings: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Decision:
     """The decision of a gate's owner about a car, or the reason why no owner decided."""
 
@@ -83,14 +82,14 @@ class GateRow(NamedTuple):
     """The name that an operator gave the gate."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class GateList:
     """All gates, by number."""
 
     items: tuple[GateRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Exit:
     """A car was recorded as gone."""
 
@@ -152,7 +151,7 @@ GoneRows: TypeAlias = Annotated[tuple[tuple[int], ...], Form.ROWS, Key("gone", o
 """The index of each row whose stay no longer counts."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class VehicleList:
     """All cars that are inside, one item per stay."""
 
@@ -162,7 +161,7 @@ class VehicleList:
     gone: GoneRows = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Vehicle:
     """The stays of one plate."""
 
@@ -174,7 +173,7 @@ class Vehicle:
     gone: GoneRows = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ConflictList:
     """The plates that are inside more than once, each with its stays."""
 
@@ -185,7 +184,7 @@ UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[Vehicl
 """plate, time (wall ms), gate, node, replica, seq, and the most similar stays, best first."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class UnmatchedList:
     """Exits that matched no car and are not settled."""
 
@@ -200,7 +199,7 @@ TermsRow: TypeAlias = tuple[int, int | None, str, str, str, str]
 """The index of a row, and the fields of its `Terms`."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PlateList:
     """The list of known plates."""
 
@@ -209,7 +208,7 @@ class PlateList:
     """One for each row that has terms."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class MemberRow:
     """One member as this node sees it."""
 
@@ -233,14 +232,14 @@ class MemberRow:
     is the node itself."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class MemberList:
     """The node itself first, then the other members by name."""
 
     items: tuple[MemberRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Majority:
     """The quorum of the admission mode `strong`, as this node sees it."""
 
@@ -261,7 +260,7 @@ class VersionNodes(NamedTuple):
     nodes: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class PastState:
     """Whether this node has the journal lines and the counts of the other nodes."""
 
@@ -271,7 +270,7 @@ class PastState:
     """One line for people; it says what is awaited."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Verdict:
     """Whether an operator has to act."""
 
@@ -282,7 +281,7 @@ class Verdict:
     """One line for people."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Status:
     """The state of this node and its cluster."""
 
@@ -320,7 +319,7 @@ class Status:
     """None: as for ``verdict``."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DigestGroup:
     """Nodes whose states are equal."""
 
@@ -328,7 +327,7 @@ class DigestGroup:
     nodes: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Digest:
     """The roots of all members, and the members that did not answer."""
 
@@ -336,7 +335,7 @@ class Digest:
     unreachable: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CandidateRow:
     """One address that discovery proposed."""
 
@@ -347,14 +346,14 @@ class CandidateRow:
     detail: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CandidateList:
     """The addresses that discovery found, with the state of each."""
 
     items: tuple[CandidateRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RefusalRow:
     """The last message of a device that a node has refused."""
 
@@ -369,7 +368,7 @@ class RefusalRow:
     """False: the fault is over."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class IgnoredRow:
     """The readings of a camera that were ignored for one cause."""
 
@@ -382,7 +381,7 @@ class IgnoredRow:
     """Of the last one."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CameraRow:
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
@@ -417,14 +416,14 @@ class CameraRow:
     """The latest first."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class CameraList:
     """The cameras of all nodes."""
 
     items: tuple[CameraRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DeviceRow:
     """One device, as one node sees it."""
 
@@ -443,7 +442,7 @@ class DeviceRow:
     """When the node last heard or checked it."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DeviceList:
     """All devices, with one row for each node."""
 
@@ -461,7 +460,7 @@ class DeviceChange(NamedTuple):
     """The keys that differ, in words."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DeviceChangeList:
     """The tables that differ from those of the car park."""
 
@@ -471,7 +470,7 @@ class DeviceChangeList:
     warnings: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class DeviceFile:
     """The devices as `devices apply` reads them."""
 
@@ -479,7 +478,7 @@ class DeviceFile:
     """TOML, without passwords."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class EndpointRow:
     """The last contact of one node with a barrier, a sign or the MQTT broker."""
 
@@ -492,14 +491,14 @@ class EndpointRow:
     checked: WallMs | None
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class EndpointList:
     """The state of a device at every node."""
 
     items: tuple[EndpointRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SettingChange:
     """One setting: its old and its new value."""
 
@@ -509,7 +508,7 @@ class SettingChange:
     new: int | str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SettingRow:
     """One setting of the lot, and its last change."""
 
@@ -526,14 +525,14 @@ class SettingRow:
     reason: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SettingList:
     """All settings in a fixed order, the modes and names of gates at the end."""
 
     items: tuple[SettingRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Change:
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
@@ -546,7 +545,7 @@ class Change:
     """The settings that were changed."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Token:
     """A new token. No node can show it again."""
 
@@ -567,14 +566,14 @@ class TokenRow(NamedTuple):
     """The name of its author."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class TokenList:
     """The tokens that have not been removed, by name."""
 
     items: tuple[TokenRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class UserLink:
     """An account that has no password yet."""
 
@@ -597,14 +596,14 @@ class UserRow(NamedTuple):
     """The name of its author."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class UserList:
     """The accounts that have not been removed, by name."""
 
     items: tuple[UserRow, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Revocation:
     """The removal of the tokens or the accounts of one name."""
 
@@ -616,7 +615,7 @@ class Revocation:
     warnings: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RowFailure:
     """A row that was not imported, and why."""
 
@@ -624,7 +623,7 @@ class RowFailure:
     reason: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SkippedRows:
     """Valid rows that changed nothing, and why."""
 
@@ -632,7 +631,7 @@ class SkippedRows:
     lines: tuple[int, ...]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ImportResult:
     """Counts of one import request."""
 
@@ -645,7 +644,7 @@ class ImportResult:
     """The cars that were inside, and whose later entry began a new stay."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class ConditionState:
     """One condition of a wait, and its value at the end."""
 
@@ -654,7 +653,7 @@ class ConditionState:
     value: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Wait:
     """Whether all conditions were met before the deadline."""
 
@@ -666,14 +665,14 @@ LogRow: TypeAlias = tuple[ReplicaId, int, int, str, str | None, int | None, str 
 """replica, seq, time (wall ms), type, plate, gate, detail."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class LogPage:
     """One page of the event log."""
 
     rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Left:
     """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
     no other node."""
@@ -716,7 +715,7 @@ class ErrorCode:
     INTERNAL_ERROR = "internal_error"
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Failure:
     """The command failed. After ``storage_failed`` or ``no_majority`` it may still have taken
     effect."""

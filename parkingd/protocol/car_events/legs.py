@@ -7,6 +7,7 @@ cause. Older versions apply all of these events as they are.
 
 from __future__ import annotations
 
+from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import (
@@ -50,7 +51,6 @@ from parkingd.core.events.records import (
     stay_cause,
     time_of,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.car_events.entries import ended_without_exit, open_dots

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from hashlib import blake2b
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 

@@ -11,6 +11,7 @@ So the removal of a merge names its successor, in a note: see `records.NOTE_PREF
 from __future__ import annotations
 
 from collections.abc import Sequence
+from hashlib import blake2b
 
 from parkingd.core.cars.stays import Stays, is_corrected
 from parkingd.core.events.records import (
@@ -24,7 +25,6 @@ from parkingd.core.events.records import (
     effect_dot,
     is_of_removal,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.protocol.limits import CAUSES_MAX
 

@@ -29,11 +29,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
 from parkingd.core.events.kinds import Enter, Event, Removal
-from parkingd.core.frozen import frozen
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
@@ -83,7 +83,7 @@ _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
 _LOT: Final = re.compile("[0-9a-f]{32}")
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Round:
     """One etcd transaction in flight."""
 

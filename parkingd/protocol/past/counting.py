@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from hashlib import blake2b
 from typing import Final
 
-from parkingd.core.hashes import blake2b
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS
 from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY
 from parkingd.protocol.past.values import QuarterCounts

@@ -16,6 +16,7 @@ gets its own time back.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from hashlib import blake2b
 from typing import cast
 
 from parkingd.core.cars.plate_list import terms_of
@@ -58,7 +59,6 @@ from parkingd.core.events.records import (
     stay_cause,
 )
 from parkingd.core.events.terms import NO_TERMS
-from parkingd.core.hashes import blake2b
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause

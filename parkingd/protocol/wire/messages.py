@@ -6,9 +6,9 @@ bytes unchanged."""
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.frozen import frozen
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import Part
@@ -24,7 +24,7 @@ REFUSED_NAME_TAKEN: Final = "name_taken"
 REFUSED_FENCED: Final = "fenced"
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Address:
     """The address of a ROUTER socket. An IPv6 host has no brackets."""
 
@@ -145,7 +145,7 @@ class Hello(NamedTuple):
     """The lot of which the sender has only a backup: see `access.confirmation`."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Refused:
     """The answer to a hello that cannot be accepted."""
 
@@ -179,7 +179,7 @@ class Handover(NamedTuple):
     """The sender's uptime, if it found all of ``records`` on its disk at its start."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class HandoverAck:
     """The sender's disk has the content of this handover."""
 
@@ -249,7 +249,7 @@ class Heartbeat(NamedTuple):
     """The sender's cluster time minus ``wall_ms``, in whole seconds."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class Goodbye:
     """The sender has left."""
 
@@ -333,7 +333,7 @@ class Want(NamedTuple):
     """(origin, first seq, last seq), both included."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotRequest:
     """A request for the whole state."""
 
@@ -343,7 +343,7 @@ class SnapshotRequest:
     """The seq of the requester's `Join`."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotHeader:
     """The start of a snapshot: the frozen causal context and the metadata of the lot."""
 
@@ -362,7 +362,7 @@ class SnapshotHeader:
     records. Needs level 3."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotChunk:
     """Lot metadata, records (stays and marks) or remembered requests, packed by `codec`."""
 
@@ -373,7 +373,7 @@ class SnapshotChunk:
     """Empty in the reply to a repeated request: the chunk with this index was the last one sent."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotAck:
     """Acknowledges the chunks up to ``index``, so that the source of the snapshot may send more."""
 
@@ -381,7 +381,7 @@ class SnapshotAck:
     index: int
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotTrailer:
     """The end of a snapshot: the numbers that the receiver must have counted, and the root of the
     frozen state."""
@@ -392,7 +392,7 @@ class SnapshotTrailer:
     root: bytes
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class SnapshotAbort:
     """Aborts the snapshot with this nonce. The receiver of the snapshot discards what it has
     staged."""
@@ -401,14 +401,14 @@ class SnapshotAbort:
     reason: str
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RootQuery:
     """A request for the root (the state checksum) of a node."""
 
     nonce: int
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class RootAnswer:
     """The answer to a `RootQuery`."""
 
@@ -452,7 +452,7 @@ class Passage(NamedTuple):
     """Orders the messages. None: their order of arrival counts."""
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class EnterAsk:
     """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter.
 
@@ -484,7 +484,7 @@ class EnterAsk:
     earlier: Earlier = NEW_CAR
 
 
-@frozen
+@dataclass(frozen=True, slots=True)
 class EnterAnswer:
     """What the owner of a gate decided, or which node owns the gate as far as the sender knows."""
 

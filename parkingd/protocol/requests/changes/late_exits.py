@@ -12,11 +12,11 @@ confirm its wall clock.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.kinds import Exit as ExitEvent
-from parkingd.core.hashes import blake2b
 from parkingd.core.lot.agreed_log import AGREED
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms

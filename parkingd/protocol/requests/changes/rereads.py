@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable
+from hashlib import blake2b
 from itertools import islice
 from typing import Final
 
@@ -42,7 +43,6 @@ from parkingd.core.events.records import (
     dot_of,
     time_of,
 )
-from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid
