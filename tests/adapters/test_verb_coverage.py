@@ -19,8 +19,8 @@ import pytest
 import parkingd
 from parkingd.adapters.api.openapi import openapi
 from parkingd.cli.ctl import main
-from parkingd.cli.grammar.arguments import GATE_NAME, SETTINGS
 from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.cli.grammar.lot_arguments import GATE_NAME, SETTINGS
 from parkingd.client.car_park import Requests
 from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError

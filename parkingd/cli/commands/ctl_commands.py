@@ -21,8 +21,8 @@ from parkingd.adapters.ctl_client.conventions import (
 )
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.system.rundir import ENDED_WAIT_S, await_end
-from parkingd.cli.grammar.arguments import GATE_NAME
 from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_NO,

@@ -5,8 +5,8 @@ from __future__ import annotations
 import argparse
 from typing import Final
 
-from parkingd.cli.grammar.arguments import AddArguments, all_of, argument
 from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.shared_arguments import AddArguments, all_of, argument
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
 

@@ -10,13 +10,14 @@ import argparse
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from parkingd.cli.grammar import access_arguments, arguments
-from parkingd.cli.grammar.arguments import (
-    AddArguments,
-    add_nothing,
-    all_of,
-    argument,
-    check_nothing,
+from parkingd.cli.grammar import (
+    access_arguments,
+    car_arguments,
+    device_arguments,
+    file_arguments,
+    list_arguments,
+    lot_arguments,
+    terminal_arguments,
 )
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.grammar.journal_arguments import (
@@ -25,6 +26,13 @@ from parkingd.cli.grammar.journal_arguments import (
     add_watch_flags,
     check_log,
     check_watch,
+)
+from parkingd.cli.grammar.shared_arguments import (
+    AddArguments,
+    add_nothing,
+    all_of,
+    argument,
+    check_nothing,
 )
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section
 
@@ -72,8 +80,8 @@ COMMANDS: Final = {
             "track ABC123 1 --passage 4711",
             f"track ABC123 1 --request-id {_ID}",
         ),
-        arguments.add_reading,
-        arguments.check_gate_once,
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
         changes=True,
     ),
     "enter": CommandHelp(
@@ -86,8 +94,8 @@ COMMANDS: Final = {
             "enter --no-plate 1",
             f"enter ABC123 1 --request-id {_ID}",
         ),
-        arguments.add_enter,
-        arguments.check_gate_once,
+        car_arguments.add_enter,
+        car_arguments.check_gate_once,
         changes=True,
     ),
     "exit": CommandHelp(
@@ -100,15 +108,15 @@ COMMANDS: Final = {
             "exit --no-plate 2",
             f"exit ABC123 1 --request-id {_ID}",
         ),
-        arguments.add_reading,
-        arguments.check_gate_once,
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
         changes=True,
     ),
     "let-in": CommandHelp(
         "PLATE GATE",
         "Record a car despite the rules, and open the barrier.",
         ("let-in ABC123 1", "let-in 'KA 12 AB 3456' 2 --reason 'ticket seen'"),
-        arguments.add_let_in,
+        car_arguments.add_let_in,
         changes=True,
         verb="let_in",
         sends=("plate", "gate", "reason"),
@@ -117,8 +125,8 @@ COMMANDS: Final = {
         "PLATE GATE",
         "Withdraw the entry or exit of a car that turned back.",
         ("back-out ABC123 1", "back-out --no-plate 1 --passage 4711"),
-        arguments.add_reading,
-        arguments.check_gate_once,
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
         changes=True,
     ),
     "lot": CommandHelp(
@@ -144,13 +152,13 @@ COMMANDS: Final = {
         "PLATE",
         "Show one car; exit status 5 when it is not inside.",
         ("where ABC123", "where ABC123 --json", "where 'KA*314'"),
-        arguments.add_where,
+        car_arguments.add_where,
     ),
     "search": CommandHelp(
         "TEXT",
         "Find plates by a part, also of cars that have left.",
         ("search 'LM 48'", "search 314 --limit 20 --json"),
-        arguments.add_search,
+        car_arguments.add_search,
         verb="search",
         sends=("text", "limit"),
     ),
@@ -178,8 +186,8 @@ COMMANDS: Final = {
         "[forget NAME]",
         "List the members, or forget a dead one.",
         ("members", "members --json", "members forget joe"),
-        arguments.add_members,
-        arguments.check_members,
+        lot_arguments.add_members,
+        lot_arguments.check_members,
     ),
     "devices": CommandHelp(
         "[apply FILE | export | test GATE]",
@@ -191,15 +199,15 @@ COMMANDS: Final = {
             "devices export > devices.toml",
             "devices test 1",
         ),
-        arguments.add_devices,
-        arguments.check_devices,
+        device_arguments.add_devices,
+        device_arguments.check_devices,
     ),
     "cameras": CommandHelp(
         "[show NAME | try NAME FILE]",
         "List the cameras of all nodes, or try a message.",
         ("cameras", "cameras show north", "cameras try north message.xml", "cameras --json"),
-        arguments.add_cameras,
-        arguments.check_cameras,
+        device_arguments.add_cameras,
+        device_arguments.check_cameras,
     ),
     "status": CommandHelp(
         "", "Show this node's and the cluster's health.", ("status", "status --json"), verb="status"
@@ -295,8 +303,8 @@ COMMANDS: Final = {
             "set stay-hours 168",
             "set spaces 120 --if-current 100 --json",
         ),
-        arguments.add_set,
-        arguments.check_set,
+        lot_arguments.add_set,
+        lot_arguments.check_set,
         changes=True,
     ),
     "settings": CommandHelp(
@@ -315,16 +323,16 @@ COMMANDS: Final = {
             "gate pulse 1 --reason delivery",
             "gate auto 2 --if-current closed",
         ),
-        arguments.add_gate,
-        arguments.check_gate,
+        lot_arguments.add_gate,
+        lot_arguments.check_gate,
         changes=True,
     ),
     "correct": CommandHelp(
         "OLD NEW|--exit",
         "Correct a misread plate, or make an entry an exit.",
         ("correct ABC123 ABC128", "correct ABC123 --exit"),
-        arguments.add_correct,
-        arguments.check_correct,
+        car_arguments.add_correct,
+        car_arguments.check_correct,
         changes=True,
     ),
     "remove": CommandHelp(
@@ -337,8 +345,8 @@ COMMANDS: Final = {
             "remove --older-than 3d --reason 'counted by hand'",
             "remove --all --reason 'the barrier stood open'",
         ),
-        arguments.add_remove,
-        arguments.check_remove,
+        car_arguments.add_remove,
+        car_arguments.check_remove,
         changes=True,
     ),
     "list": CommandHelp(
@@ -355,14 +363,14 @@ COMMANDS: Final = {
             "list import season.csv --group season --dry-run",
             "list import season.csv --group season",
         ),
-        arguments.add_list,
-        arguments.check_list,
+        list_arguments.add_list,
+        list_arguments.check_list,
     ),
     "forget": CommandHelp(
         "PLATE",
         "Erase a plate from the history on every node.",
         ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
-        arguments.add_plate,
+        car_arguments.add_plate,
         verb="forget_plate",
         sends=("plate",),
     ),
@@ -396,14 +404,14 @@ COMMANDS: Final = {
             "import - < cars.jsonl",
             "import cars.csv --json",
         ),
-        arguments.add_import,
-        arguments.check_import,
+        file_arguments.add_import,
+        file_arguments.check_import,
     ),
     "export": CommandHelp(
         "",
         "Export the cars inside (for import) or the event log.",
         ("export > cars.csv", "export --format jsonl", "export --log"),
-        arguments.add_export,
+        file_arguments.add_export,
     ),
     "doctor": CommandHelp(
         "",
@@ -426,15 +434,15 @@ COMMANDS: Final = {
         "",
         "Show a live dashboard; press q to quit, ? for help.",
         ("top", "top --name gary --interval 2", "top --once", "top --svg car-park.svg"),
-        arguments.add_top,
-        arguments.check_top,
+        terminal_arguments.add_top,
+        terminal_arguments.check_top,
     ),
     "demo": CommandHelp(
         "",
         "Replay a real day on three temporary daemons, with barriers.",
         ("demo", "demo --speed 60 --minutes 10 --kill-every 60", "demo --day trier"),
-        arguments.add_demo,
-        arguments.check_demo,
+        terminal_arguments.add_demo,
+        terminal_arguments.check_demo,
     ),
     "watch": CommandHelp(
         "[-- CMD ARG...]",
@@ -476,7 +484,7 @@ COMMANDS: Final = {
         "SHELL",
         "Print a shell completion script for both commands.",
         ("completion bash", "completion zsh", "completion fish | source"),
-        arguments.add_completion,
+        terminal_arguments.add_completion,
     ),
     "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }

@@ -11,7 +11,7 @@ import pytest
 from parkingd.adapters.ctl_client.import_rows import LeftRow, Row
 from parkingd.adapters.lists.car_list import CarList, ListOptions
 from parkingd.adapters.lists.records import BadRow, SkippedRow
-from parkingd.cli.grammar.arguments import add_import, check_import
+from parkingd.cli.grammar.file_arguments import add_import, check_import
 from parkingd.errors import UsageError
 from tests.unit.cli.lists.test_car_list import local_ms
 

@@ -1,0 +1,80 @@
+"""The arguments of `cameras` and `devices`."""
+
+from __future__ import annotations
+
+import argparse
+
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.errors import UsageError
+
+
+def add_cameras(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `cameras`."""
+    parser.add_argument(
+        "action",
+        metavar="show|try",
+        nargs="?",
+        help="show a camera's last message, or try a message without recording it",
+    )
+    parser.add_argument("camera", metavar="NAME", nargs="?", help="the camera")
+    parser.add_argument(
+        "file", metavar="FILE", nargs="?", help="a saved message, or - for standard input"
+    )
+
+
+def check_cameras(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    usages = {"show": f"{PROGRAM} cameras show NAME", "try": f"{PROGRAM} cameras try NAME FILE"}
+    if given.action is None:
+        return
+    if given.action not in usages:
+        raise UsageError(
+            f"unknown action {given.action!r}: cameras takes show, try",
+            did_you_mean(given.action, usages) or usages["show"],
+        )
+    if given.camera is None:
+        raise UsageError("the name of the camera is missing", usages[given.action])
+    if (given.file is None) == (given.action == "try"):
+        what = "the file is missing" if given.file is None else "show takes no file"
+        raise UsageError(what, usages[given.action])
+
+
+def add_devices(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `devices`."""
+    parser.add_argument(
+        "action",
+        metavar="apply|export|test",
+        nargs="?",
+        help="replace all devices by those of a file, print that file, or let every node read a"
+        " gate's barrier without switching it",
+    )
+    parser.add_argument(
+        "subject",
+        metavar="FILE|GATE",
+        nargs="?",
+        help="a TOML file or - for standard input; a gate",
+    )
+    parser.add_argument("--dry-run", action="store_true", help="only say what apply would change")
+    parser.add_argument("--reason", metavar="TEXT", help="why, for the journal; default: none")
+
+
+def check_devices(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    subjects = {"apply": "FILE", "export": "", "test": "GATE"}
+    if (given.dry_run or given.reason is not None) and given.action != "apply":
+        raise UsageError("only apply takes --dry-run and --reason", f"{PROGRAM} devices apply FILE")
+    if given.action is None:
+        return
+    if given.action not in subjects:
+        raise UsageError(
+            f"unknown action {given.action!r}: devices takes {', '.join(subjects)}",
+            did_you_mean(given.action, subjects) or f"{PROGRAM} devices apply FILE",
+        )
+    subject = subjects[given.action]
+    usage = f"{PROGRAM} devices {given.action} {subject or '> FILE'}"
+    if (given.subject is None) == bool(subject):
+        what = f"the {subject.lower()} is missing" if subject else "export takes no file"
+        raise UsageError(what, usage)
+    if subject == "GATE" and not (given.subject.isdecimal() and len(given.subject) < 10):
+        raise UsageError(f"{given.subject!r} is not the number of a gate", usage)

@@ -1,0 +1,139 @@
+"""The arguments of `list`, the command for known plates."""
+
+from __future__ import annotations
+
+import argparse
+from typing import Final
+
+from parkingd.adapters.lists.choices import KNOWN_PLATES
+from parkingd.cli.grammar.file_arguments import (
+    add_file_format_flags,
+    check_file_format,
+)
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.mistakes import list_action_hint
+from parkingd.cli.grammar.shared_arguments import (
+    add_region,
+)
+from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.errors import UsageError
+
+LIST_ACTIONS: Final = ("add", "remove", "import", "export")
+"""The subcommands of `list`; without one it shows the list."""
+_TERM_FLAGS: Final = {
+    "--from": (
+        "TIME",
+        "when the entry begins: 2027-01-01 (at the start of that day), 2027-01-01T08:00 or 7d (from"
+        " now); default: at once",
+    ),
+    "--days": ("DAYS", "the weekdays on which it applies: mon-fri or sat,sun; default: every day"),
+    "--hours": (
+        "HOURS",
+        "the hours at which it applies: 08:00-18:00, 6-9,16-19, or 22-6 (until the next morning);"
+        " default: all day",
+    ),
+    "--zone": (
+        "ZONE",
+        "the time zone of the days, hours and dates, such as Europe/Berlin; default: that of this"
+        " machine",
+    ),
+    "--permit": (
+        "NAME",
+        "a permit that several plates share, of which one may be inside; default: none",
+    ),
+}
+_ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason", *_TERM_FLAGS})
+_LIST_FLAGS: Final = {
+    None: frozenset({"--group"}),
+    "export": frozenset({"--group"}),
+    "add": _ENTRY_FLAGS | {"--region"},
+    "remove": frozenset({"--region"}),
+    "import": _ENTRY_FLAGS | {"--dry-run", "--dates", "--encoding", "--column", "--word"},
+}
+"""The flags that each subcommand of `list` accepts."""
+
+
+def add_list(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `list`."""
+    parser.add_argument(
+        "action",
+        metavar="|".join(LIST_ACTIONS),
+        nargs="?",
+        help="add: add a plate to the list, or update its entry; remove: delete its entry; import:"
+        " add the plates in a file; export: write the list as CSV that import reads;"
+        " default: show the list",
+    )
+    parser.add_argument(
+        "plate",
+        metavar="PLATE|FILE",
+        nargs="?",
+        help="the licence plate; for import, a CSV, .xlsx or JSON file with columns such as plate,"
+        " group and until; - for stdin",
+    )
+    add_region(parser)
+    parser.add_argument(
+        "--group",
+        metavar="NAME",
+        help="the plate's group, such as season or staff, which enter reports and which may have"
+        " reserved spaces (see set spaces); when listing, show only this group; default: none",
+    )
+    parser.add_argument(
+        "--until",
+        metavar="TIME",
+        help="when the entry expires: 2026-12-31 (at the end of that day), 2026-12-31T18:00, 12h or"
+        " 30d (from now); default: never",
+    )
+    for flag, (metavar, about) in _TERM_FLAGS.items():
+        parser.add_argument(flag, metavar=metavar, help=about)
+    parser.add_argument(
+        "--deny",
+        action="store_true",
+        help="make enter deny this car; default: it is admitted if a space is free",
+    )
+    parser.add_argument(
+        "--reason",
+        metavar="TEXT",
+        help="a note that list shows, and that enter returns when it denies the car; default: none",
+    )
+    parser.add_argument(
+        "--dry-run",
+        action="store_true",
+        help="with import: show the detected format and the invalid rows, but change nothing",
+    )
+    add_file_format_flags(parser, KNOWN_PLATES)
+
+
+def check_list(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    if given.action is not None and given.action not in LIST_ACTIONS:
+        raise UsageError(
+            f"unknown action {given.action!r}: list takes {', '.join(LIST_ACTIONS)}",
+            list_action_hint(given.action)
+            or did_you_mean(given.action, LIST_ACTIONS)
+            or f"{PROGRAM} list add {given.action}",
+        )
+    if given.action == "export" and given.plate is not None:
+        raise UsageError("list export writes to stdout", f"{PROGRAM} list export > {given.plate}")
+    if given.action not in (None, "export") and given.plate is None:
+        what = "FILE" if given.action == "import" else "PLATE"
+        example = "season.csv" if given.action == "import" else "ABC123"
+        raise UsageError(f"{what} is missing", f"{PROGRAM} list {given.action} {example}")
+    flags = {
+        "--region": given.region is not None,
+        "--group": given.group is not None,
+        "--until": given.until is not None,
+        **{flag: getattr(given, flag[2:]) is not None for flag in _TERM_FLAGS},
+        "--deny": given.deny,
+        "--reason": given.reason is not None,
+        "--dry-run": given.dry_run,
+        "--dates": given.dates is not None,
+        "--encoding": given.encoding is not None,
+        "--column": given.column is not None,
+        "--word": given.word is not None,
+    }
+    taken = _LIST_FLAGS[given.action]
+    wrong = [flag for flag, is_given in flags.items() if is_given and flag not in taken]
+    if wrong:
+        command = " ".join(filter(None, ("list", given.action)))
+        raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")
+    check_file_format(given, KNOWN_PLATES)

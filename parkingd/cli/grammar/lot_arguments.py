@@ -1,0 +1,193 @@
+"""The arguments of `set`, `gate` and `members`, which configure a running car park."""
+
+from __future__ import annotations
+
+import argparse
+from typing import Final
+
+from parkingd.adapters.ctl_client.conventions import THRESHOLDS
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.mistakes import setting_hint
+from parkingd.cli.grammar.shared_arguments import (
+    add_reason,
+)
+from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.core.lot.registers import ADDRESS, RULES
+from parkingd.errors import UsageError
+
+GATE_NAME: Final = "gate-name"
+_ENUM_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, dict)}
+"""The settings with an enumerated value: for each, its values and their meanings."""
+_NUMERIC_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
+_NAME_SETTINGS: Final = tuple(r.name for r in RULES.values() if r.values is None)
+SETTINGS: Final = (
+    "spaces",
+    "inside",
+    "gates",
+    *THRESHOLDS,
+    *_NUMERIC_SETTINGS,
+    ADDRESS,
+    GATE_NAME,
+    *_ENUM_SETTINGS,
+    *_NAME_SETTINGS,
+)
+"""The settings that `set` can change."""
+MODES: Final = ("open", "close", "auto", "pulse")
+"""The modes that `gate` can set."""
+
+
+def add_set(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `set`."""
+    subjects = ". ".join(f"{rule.name}: {rule.about}" for rule in RULES.values())
+    values = [
+        f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMERIC_SETTINGS.items()
+    ]
+    values.append(f"{ADDRESS}: a free IPv4 address of the cameras' network, or none")
+    for name, words in _ENUM_SETTINGS.items():
+        values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
+    values += [f"{name}: any name; '' removes it" for name in _NAME_SETTINGS]
+    parser.add_argument(
+        "what",
+        metavar="WHAT",
+        help=f"one of {', '.join(SETTINGS)}. inside: the number of cars after a count by hand; the"
+        " list of plates stays as it is. almost-full, full: the occupancy at which the lot"
+        f" enters that state. {subjects}",
+    )
+    parser.add_argument(
+        "number",
+        metavar="VALUE",
+        type=_number_or_word,
+        help="the new value. almost-full, full: the percentage of spaces taken. gate-name: the"
+        f" gate number. {'. '.join(values)}",
+    )
+    parser.add_argument(
+        "gate_name",
+        metavar="NAME",
+        nargs="?",
+        help="only for gate-name: the name that people and imported files use; '' removes it",
+    )
+    parser.add_argument(
+        "--group",
+        metavar="GROUP",
+        help="only for spaces: reserve the spaces for this group of known plates (see list), 0"
+        " for none; default: set the spaces of the whole car park",
+    )
+    parser.add_argument(
+        "--clear",
+        metavar="PERCENT",
+        type=int,
+        help="the occupancy below which the lot leaves that state; default: the same distance"
+        " below the threshold as now",
+    )
+    parser.add_argument(
+        "--if-current",
+        metavar="OLD",
+        type=_number_or_word,
+        help="change the setting only if it is OLD, else exit with status 6; default: always",
+    )
+    add_reason(parser)
+
+
+def _number_or_word(text: str) -> int | str:
+    """Convert digits to a number; `check_set` validates the type for the setting."""
+    return int(text) if text.lstrip("-").isdecimal() else text
+
+
+def _check_values(given: argparse.Namespace, hint: str | None) -> None:
+    """Whether the values have the type of their setting. Raises UsageError."""
+    words = tuple(_ENUM_SETTINGS.get(given.what, ()))
+    type_: type = int
+    wanted, example = "a whole number", "spaces 120"
+    if words:
+        type_, wanted, example = str, " or ".join(words), f"{given.what} {words[-1]}"
+    elif given.what in _NAME_SETTINGS:
+        type_, wanted, example = str, "a name", f"{given.what} 'Market Street'"
+    elif given.what == ADDRESS:
+        type_, wanted, example = str, "an IPv4 address", f"{ADDRESS} 10.0.0.100"
+    for value in (given.number, given.if_current):
+        if value is not None and not (value in words if words else isinstance(value, type_)):
+            raise UsageError(
+                f"{given.what} must be {wanted}, not {value!r}", hint or f"{PROGRAM} set {example}"
+            )
+
+
+def check_set(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    hint = setting_hint(given.what, given.number)
+    if given.what not in SETTINGS:
+        raise UsageError(
+            f"unknown setting {given.what!r}: set takes {', '.join(SETTINGS)}",
+            hint or did_you_mean(given.what, SETTINGS) or f"{PROGRAM} set spaces 120",
+        )
+    if (given.gate_name is None) == (given.what == GATE_NAME):
+        raise UsageError(
+            "gate-name takes a gate number and a name; other settings take one value",
+            f"{PROGRAM} set gate-name 1 'Nord 1'",
+        )
+    _check_values(given, hint)
+    if given.what == GATE_NAME and given.if_current is not None:
+        raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
+    if given.group is not None and given.what != "spaces":
+        example = f"{PROGRAM} set spaces 80 --group season"
+        raise UsageError(f"{given.what} takes no --group", example)
+    if given.clear is None:
+        return
+    if given.what not in THRESHOLDS:
+        raise UsageError(
+            f"{given.what} takes no --clear", f"{PROGRAM} set almost-full 90 --clear 85"
+        )
+    if given.clear > given.number:
+        raise UsageError(
+            f"{given.what} cannot clear at {given.clear} %, above its threshold {given.number} %",
+            "give a --clear value at or below the threshold",
+        )
+
+
+def add_gate(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `gate`."""
+    parser.add_argument(
+        "mode",
+        metavar="open|close|auto|pulse",
+        help="open: the gate admits every car that is not inside, and its barrier stays open;"
+        " close: it admits none; auto: it decides by the free spaces; pulse: its barrier opens"
+        " once",
+    )
+    parser.add_argument("gate", metavar="N", type=int, help="the gate number")
+    parser.add_argument(
+        "--if-current",
+        metavar="OLD",
+        choices=("open", "closed", "auto"),
+        help="change the mode only if it is OLD (open, closed or auto), else exit with status 6;"
+        " default: always",
+    )
+    add_reason(parser)
+
+
+def check_gate(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    if given.mode not in MODES:
+        raise UsageError(
+            f"unknown mode {given.mode!r}: gate takes {', '.join(MODES)}",
+            did_you_mean(given.mode, MODES) or f"{PROGRAM} gate close 2",
+        )
+    if given.mode == "pulse" and given.if_current is not None:
+        raise UsageError("gate pulse changes no mode", "omit --if-current")
+
+
+def add_members(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `members`."""
+    parser.add_argument("action", metavar="forget", nargs="?", help="decommission a dead member")
+    parser.add_argument("member", metavar="NAME", nargs="?", help="the member to forget")
+
+
+def check_members(_: str, given: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    if given.action is None:
+        return
+    if given.action != "forget":
+        raise UsageError(
+            f"unknown action {given.action!r}: members takes forget",
+            did_you_mean(given.action, ["forget"]) or f"{PROGRAM} members forget NAME",
+        )
+    if given.member is None:
+        raise UsageError("the name of the member is missing", f"{PROGRAM} members forget NAME")

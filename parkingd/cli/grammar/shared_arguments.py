@@ -1,0 +1,44 @@
+"""How a command declares its arguments, and the flags that several families of commands share."""
+
+from __future__ import annotations
+
+import argparse
+from collections.abc import Callable
+from typing import Any, TypeAlias
+
+AddArguments: TypeAlias = Callable[[argparse.ArgumentParser], object]
+
+
+def add_nothing(parser: argparse.ArgumentParser) -> None:
+    """For a command without arguments of its own."""
+
+
+def argument(name: str, **options: Any) -> AddArguments:
+    """One argument or flag, with the options of `argparse.ArgumentParser.add_argument`."""
+    return lambda parser: parser.add_argument(name, **options)
+
+
+def all_of(*parts: AddArguments) -> AddArguments:
+    """Combine several argument declarations, in order."""
+    return lambda parser: [add(parser) for add in parts]
+
+
+def check_nothing(command: str, given: argparse.Namespace) -> None:
+    """For a command that needs no validation beyond its parser."""
+
+
+def add_region(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--region",
+        metavar="NAME",
+        help="the plate's country or state, such as D or CA, to distinguish equal plates;"
+        " default: any",
+    )
+
+
+def add_reason(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--reason",
+        metavar="TEXT",
+        help="the reason for the change, recorded with it; default: none",
+    )
