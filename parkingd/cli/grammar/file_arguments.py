@@ -27,6 +27,7 @@ def add_import(parser: argparse.ArgumentParser) -> None:
 
 
 def add_file_format_flags(parser: argparse.ArgumentParser, known: Vocabulary) -> None:
+    """The flags that override what is detected in a file."""
     parser.add_argument(
         "--column",
         metavar="FIELD=COLUMN",
@@ -61,6 +62,7 @@ def check_import(_: str, given: argparse.Namespace) -> None:
 
 
 def check_file_format(given: argparse.Namespace, known: Vocabulary) -> None:
+    """Parse those flags into ``given.choices``. Raises UsageError."""
     given.choices = Choices.parse(given.column or (), given.word or (), known)
     if given.encoding is not None:
         try:

@@ -28,6 +28,7 @@ def check_nothing(command: str, given: argparse.Namespace) -> None:
 
 
 def add_region(parser: argparse.ArgumentParser) -> None:
+    """The region of a plate."""
     parser.add_argument(
         "--region",
         metavar="NAME",
@@ -37,6 +38,7 @@ def add_region(parser: argparse.ArgumentParser) -> None:
 
 
 def add_reason(parser: argparse.ArgumentParser) -> None:
+    """The reason of a change, for the journal."""
     parser.add_argument(
         "--reason",
         metavar="TEXT",
