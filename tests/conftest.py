@@ -1,4 +1,4 @@
-"""Settings of the whole suite: how many examples Hypothesis draws, and how.
+"""What the whole suite shares: clusters of real daemons, and the settings of Hypothesis.
 
 The profile ``gate`` (the default) draws the same examples every time, so that the same change gets
 the same result. ``HYPOTHESIS_PROFILE=search`` draws many new ones and prints how to repeat a
@@ -17,6 +17,8 @@ from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
+
+from tests.daemon.harness import Cluster, Daemon
 
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.
@@ -79,3 +81,29 @@ def pytest_runtest_makereport(item):
             lines = log.read_text(errors="replace").splitlines()[-6:]
             report.sections.append((log.name, "\n".join(line[:300] for line in lines)))
     return report
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    """An empty cluster."""
+    with Cluster(tmp_path) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="session")
+def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """The cluster that all tests of a worker share."""
+    with Cluster(tmp_path_factory.mktemp("shared")) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="session")
+def _trio(shared_cluster: Cluster) -> tuple[Daemon, ...]:
+    return tuple(shared_cluster.start_all("gary", "diane", "joe"))
+
+
+@pytest.fixture
+def trio(_trio: tuple[Daemon, ...]) -> Iterator[tuple[Daemon, ...]]:
+    """Gary, Diane and Joe in one lot. Tests must not stop them, and each uses its own plates."""
+    yield _trio
+    assert all(daemon.is_running for daemon in _trio), [daemon.stderr() for daemon in _trio]

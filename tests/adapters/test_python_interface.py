@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
-import json
 import pickle
-import re
 import subprocess
 import sys
 import threading
@@ -30,11 +28,10 @@ from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Tra
 from tests.adapters.control_fake import NOON_MS, RunningServer, running
 from tests.adapters.journal_fake import JournalDaemon, event, journal_daemon
 from tests.adapters.stand_in import StandIn
-from tests.docs.objects import kinds
 from tests.polling import until
+from tests.support.sample_documents import SHOWN
 
 NOON = datetime.fromtimestamp(NOON_MS / 1_000, UTC)
-SHOWN = [json.loads(body) for body in re.findall(r"```json\n(.*?)```", kinds(), re.DOTALL)]
 LEFT_TO_CTL = ("Error",)
 ID = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 

@@ -383,3 +383,11 @@ def plate_numbers(prefix: str) -> Iterator[str]:
     while True:
         number += 1
         yield f"{prefix}{number:05}"
+
+
+def findings(daemon: Daemon, *flags: str) -> tuple[int, dict[str, dict[str, str]]]:
+    """The exit status, and the findings by their code, or by their check if they are ok."""
+    answer = daemon.ctl("doctor", *flags)
+    items = answer.document["items"]
+    assert all(bool(it["remedy"]) == (it["state"] != "ok") for it in items)
+    return answer.status, {it["code"] or it["check"]: it for it in items}

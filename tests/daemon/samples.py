@@ -75,3 +75,28 @@ def is_in(old: object, new: object) -> bool:
             return len(old) == len(new) and all(map(is_in, old, new))
         case _:
             return old == new
+
+
+def assert_has_the_record(daemon: Daemon, sample: Sample) -> None:
+    """Assert that the node has every car, unmatched exit, listed plate and setting of the
+    sample."""
+    for command, key in (("vehicles", "plate"), ("unmatched", "plate"), ("list", "plate")):
+        found = by(key, daemon.read(command)["items"])
+        assert found.keys() == by(key, sample.answers[command]).keys(), command
+        assert is_in(by(key, sample.answers[command]), found), command
+    settings = by("key", daemon.read("settings")["items"])
+    assert is_in(by("key", sample.answers["settings"]), settings)
+
+
+def assert_decides_by_the_record(daemon: Daemon, sample: Sample) -> None:
+    repeated = sample.answers["repeated"]
+    answer = daemon.read(*repeated["command"])
+    assert (answer["decision"], answer["plate"]) == ("admitted", repeated["answer"]["plate"])
+    assert len(daemon.plates()) == len(sample.answers["vehicles"])
+    assert daemon.ctl("enter", "DENIED1", 1).document["reason"] == "plate_denied"
+    assert daemon.read("exit", "BORDER1", 1, "--region", "F")["matched"] == "exact"
+    assert daemon.read("where", "BORDER1", "--region", "D")["inside"]
+
+
+def by(key: str, items: list[dict[str, Any]]) -> dict[str, Any]:
+    return {item[key]: item for item in items}

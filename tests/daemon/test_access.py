@@ -6,13 +6,8 @@ import shutil
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon
-from tests.daemon.test_api import Api
-
-
-def status(daemon: Daemon, token: str, verb: str = "lot", body: object = None) -> int:
-    method = "GET" if body is None else "POST"
-    return Api(daemon, "").ask(method, f"/v1/{verb}", body, Authorization=f"Bearer {token}")[0]
+from tests.daemon.harness import Cluster
+from tests.support.api import Api, status
 
 
 @pytest.mark.slow

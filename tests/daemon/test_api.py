@@ -26,69 +26,9 @@ from parkingd.adapters.api.verbs import VERBS
 from parkingd.protocol.api.commands import ROLES
 from tests.adapters.ops_stage import Client
 from tests.certificates import make_certificate
-from tests.daemon.harness import Cluster, Daemon
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
 from tests.polling import until
-
-TIMEOUT_S = 15.0
-TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}
-
-
-def tokens(cluster: Cluster) -> Path:
-    path = cluster.root / "tokens"
-    lines = (f"{role} {token}\n" for role, token in TOKENS.items())
-    path.write_text("".join(lines), encoding="utf-8")
-    path.chmod(0o600)
-    return path
-
-
-def address(daemon: Daemon) -> tuple[str, int]:
-    (record,) = daemon.wait_for_events("api_listening")
-    host, _, port = record["address"].rpartition(":")
-    return host, int(port)
-
-
-CAMERAS = """
-[cameras.north]
-format = "hikvision"
-gate = 1
-direction = "in"
-
-[cameras.street]
-plate = "cars.plate"
-gate = "cars.gate"
-direction = "in"
-id = "n"
-
-[cameras.yard]
-plate = "plate"
-gate = "gate"
-direction = "way"
-id = "n"
-"""
-ALERT = b"""<EventNotificationAlert><eventType>ANPR</eventType><UUID>u7</UUID>
-<ANPR><licensePlate>CAM 7</licensePlate></ANPR></EventNotificationAlert>"""
-
-
-class Api:
-    """A program that uses the API."""
-
-    def __init__(self, daemon: Daemon, role: str = "operator") -> None:
-        self.place = address(daemon)
-        self.headers = {"Authorization": f"Bearer {TOKENS[role]}"} if role else {}
-
-    def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
-        """Send a request, and return its status and document."""
-        connection = http.client.HTTPConnection(*self.place, timeout=TIMEOUT_S)
-        data = body if isinstance(body, bytes) or body is None else json.dumps(body).encode()
-        more = {name.replace("_", "-"): value for name, value in headers.items()}
-        try:
-            connection.request(method, path, data, self.headers | more)
-            response = connection.getresponse()
-            text = response.read().decode()
-            is_json = response.headers["Content-Type"] == "application/json"
-            return response.status, json.loads(text) if is_json else text
-        finally:
-            connection.close()
+from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, address, blocks, tokens
 
 
 @pytest.fixture(scope="module")
@@ -295,20 +235,6 @@ def test_a_lane_is_served_beside_more_long_polls_than_their_share(gary: Daemon) 
     }
 
 
-def blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, dict[str, Any] | None]]:
-    """The id of each block, and its event if it has one."""
-    last_id, event = "", None
-    for line in response:
-        name, _, value = line.decode().rstrip("\n").partition(": ")
-        if name == "id":
-            last_id = value
-        elif name == "data":
-            event = json.loads(value)
-        elif not name and last_id:
-            yield last_id, event
-            last_id, event = "", None
-
-
 def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     api = Api(gary, "read")
 
@@ -382,9 +308,6 @@ def test_an_invalid_request_gets_a_specific_error(
     else:
         assert document.startswith(f"{status} ")
 
-
-AIMED = ("join", "leave")
-"""Paths that get no generated input: the node would dial arbitrary addresses, or stop."""
 
 JSON_VALUES = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=20),

@@ -21,9 +21,9 @@ from parkingd.adapters.api.verbs import PATH_VERBS
 from parkingd.adapters.barriers.stand_in import StandInRelay
 from parkingd.client.answers import Report, answer_of
 from tests.daemon.harness import Cluster, Daemon, agree
-from tests.daemon.test_api import CAMERAS, Api, tokens
 from tests.polling import until
 from tests.schemas import DOCUMENT, errors
+from tests.support.api import CAMERAS, Api, tokens
 
 MARK = "ZQX"
 LONG_AGO = (datetime.now(UTC) - timedelta(days=2)).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -6,8 +6,8 @@ import pytest
 
 import parkingd
 from tests.daemon.harness import Cluster
-from tests.daemon.test_api import Api, tokens
 from tests.polling import until
+from tests.support.api import Api, tokens
 
 PASSWORD = "hunter2-hunter2"
 FILE = f"""

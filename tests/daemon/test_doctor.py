@@ -6,23 +6,15 @@ import json
 import re
 import socket
 
-from tests.daemon.harness import Cluster, Daemon
-from tests.daemon.test_api import TOKENS, Api, tokens
+from tests.daemon.harness import Cluster, findings
 from tests.polling import until
+from tests.support.api import TOKENS, Api, tokens
 
 PLATE = "zq7314"
 """Also a valid name, host, group and file name."""
 DIGITS = 90417
 """Some plates are numbers."""
 SECRET = "hunter2hunter2hunter2"
-
-
-def findings(daemon: Daemon, *flags: str) -> tuple[int, dict[str, dict[str, str]]]:
-    """The exit status, and the findings by their code, or by their check if they are ok."""
-    answer = daemon.ctl("doctor", *flags)
-    items = answer.document["items"]
-    assert all(bool(it["remedy"]) == (it["state"] != "ok") for it in items)
-    return answer.status, {it["code"] or it["check"]: it for it in items}
 
 
 def test_a_bug_report_has_no_plate_and_no_secret_wherever_they_were_typed(cluster: Cluster) -> None:

@@ -16,10 +16,10 @@ import zmq
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests.daemon.harness import Cluster, Daemon
-from tests.daemon.test_control_versions import reads_like
 from tests.polling import until
+from tests.support.golden_control import reads_like
+from tests.support.ops import get
 from tests.trouble.impostor import Impostor
-from tests.watching.test_ops import get
 
 COOKIE: Final = "the cookie of this test"
 GOLDEN: Final = Path(__file__).parents[1] / "golden/0.1.0/ops.json"

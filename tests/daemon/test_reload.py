@@ -5,8 +5,9 @@ import signal
 import ssl
 
 from tests.certificates import make_certificate
-from tests.daemon.test_api import TIMEOUT_S, TOKENS, Api, address, tokens
+from tests.daemon.harness import TIMEOUT_S
 from tests.polling import until
+from tests.support.api import TOKENS, Api, address, tokens
 
 
 def reload(daemon):

@@ -9,12 +9,16 @@ corrected by misread exits and by hand. `tests.upgrade.make_samples` has their h
 from __future__ import annotations
 
 import json
-from typing import Any
 
 import pytest
 
 from tests.daemon.harness import Cluster, Daemon, agree
-from tests.daemon.samples import Sample, is_in
+from tests.daemon.samples import (
+    Sample,
+    assert_decides_by_the_record,
+    assert_has_the_record,
+    is_in,
+)
 
 LOCAL = ("0.2.0/local", "0.3.0/local")
 CAMERAS = ("0.3.0/cameras",)
@@ -28,31 +32,6 @@ def sample(request: pytest.FixtureRequest) -> Sample:
 @pytest.fixture
 def gary(cluster: Cluster, sample: Sample) -> Daemon:
     return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
-
-
-def assert_has_the_record(daemon: Daemon, sample: Sample) -> None:
-    """Assert that the node has every car, unmatched exit, listed plate and setting of the
-    sample."""
-    for command, key in (("vehicles", "plate"), ("unmatched", "plate"), ("list", "plate")):
-        found = by(key, daemon.read(command)["items"])
-        assert found.keys() == by(key, sample.answers[command]).keys(), command
-        assert is_in(by(key, sample.answers[command]), found), command
-    settings = by("key", daemon.read("settings")["items"])
-    assert is_in(by("key", sample.answers["settings"]), settings)
-
-
-def assert_decides_by_the_record(daemon: Daemon, sample: Sample) -> None:
-    repeated = sample.answers["repeated"]
-    answer = daemon.read(*repeated["command"])
-    assert (answer["decision"], answer["plate"]) == ("admitted", repeated["answer"]["plate"])
-    assert len(daemon.plates()) == len(sample.answers["vehicles"])
-    assert daemon.ctl("enter", "DENIED1", 1).document["reason"] == "plate_denied"
-    assert daemon.read("exit", "BORDER1", 1, "--region", "F")["matched"] == "exact"
-    assert daemon.read("where", "BORDER1", "--region", "D")["inside"]
-
-
-def by(key: str, items: list[dict[str, Any]]) -> dict[str, Any]:
-    return {item[key]: item for item in items}
 
 
 def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon, sample: Sample) -> None:

@@ -17,7 +17,7 @@ from typing import Final
 
 from tests.daemon.harness import Cluster, Daemon
 from tests.deploy.browser import Browser
-from tests.watching.test_ops import ops_address
+from tests.support.ops import ops_address
 
 SPACES: Final = 180
 CARS: Final = 900

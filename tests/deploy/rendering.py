@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
+import tomllib
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final, cast
 
 import yaml
 
+from parkingd.config import load_config
 from tests.deploy.engine import ROOT
 
 K8S: Final = ROOT / "k8s"
@@ -150,3 +153,51 @@ STRONG: Final[dict[str, Callable[[], list[Manifest]]]] = {
     "chart-strong-everything": lambda: helm_set(**EVERYTHING, etcd={"enabled": True}),
 }
 """The same sources with an etcd beside the nodes."""
+OLDEST, NEWEST = "1.27", "1.37"
+"""The versions of Kubernetes that are supported."""
+
+
+def configuration(manifests: list[Manifest], tmp_path: Path, pod: str = "parkingd-0") -> Any:
+    """The configuration that the daemon loads from the file and the variables of a pod."""
+    (container,) = pod_spec(manifests)["containers"]
+    (config,) = [m for m in manifests if m["kind"] == "ConfigMap" and "parkingd.toml" in m["data"]]
+    file = tmp_path / "parkingd.toml"
+    file.write_text(config["data"]["parkingd.toml"])
+    fields = {"metadata.namespace": "parking", "metadata.name": pod}
+    environ: dict[str, str] = {}
+    for variable in container["env"]:
+        source = variable.get("valueFrom")
+        value = fields[source["fieldRef"]["fieldPath"]] if source else variable["value"]
+        for name, before in environ.items():
+            value = value.replace(f"$({name})", before)
+        environ[variable["name"]] = value
+    assert environ.pop("PARKINGD_CONFIG") == "/etc/parkingd/parkingd.toml"
+    del environ["POD_NAMESPACE"]
+    image = {"PARKINGD_DATA_DIR": "/var/lib/parkingd", "PARKINGD_RUNTIME_DIR": "/run/parkingd"}
+    return load_config({}, environ | image, config_file=str(file))
+
+
+def plain(manifest: Manifest) -> Manifest:
+    """The manifest without the fields that differ by tool: provenance, hashes, versions."""
+    text = re.sub(r"parkingd-[0-9a-z]{10}\b", "parkingd", json.dumps(manifest))
+    found: Manifest = json.loads(text)
+    for part in (found["metadata"], found["spec"]["template"]["metadata"] if "template" in
+                 found.get("spec", {}) else {}):  # fmt: skip
+        labels = part.get("labels", {})
+        for provenance in ("helm.sh/chart", "app.kubernetes.io/managed-by",
+                           "app.kubernetes.io/version"):  # fmt: skip
+            labels.pop(provenance, None)
+        part.get("annotations", {}).pop("checksum/config", None)
+        if not part.get("annotations", True):
+            del part["annotations"]
+        part.pop("namespace", None)
+        if part.get("creationTimestamp", 0) is None:
+            del part["creationTimestamp"]
+    if found["kind"] == "StatefulSet":
+        for container in found["spec"]["template"]["spec"]["containers"]:
+            container["image"] = container["image"].split(":")[0]
+        for claim in found["spec"]["volumeClaimTemplates"]:
+            claim["metadata"].pop("creationTimestamp", None)
+    if "parkingd.toml" in found.get("data", {}):
+        found["data"] = {"parkingd.toml": tomllib.loads(found["data"]["parkingd.toml"])}
+    return found

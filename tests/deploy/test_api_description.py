@@ -10,7 +10,7 @@ import pytest
 
 from parkingd.protocol.api.commands import OPERATOR
 from tests.daemon.harness import Cluster
-from tests.daemon.test_api import AIMED, TOKENS, address, tokens
+from tests.support.api import AIMED, TOKENS, address, tokens
 
 CHECKS = (
     "not_a_server_error",

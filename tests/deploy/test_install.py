@@ -23,7 +23,7 @@ from parkingd.adapters.secrets.invitation import read_invitation
 from tests.deploy.booted import START_S, Machine, booted, build
 from tests.deploy.engine import BUILD_S, ROOT, Engine, download
 from tests.polling import until
-from tests.unit.project.test_documentation import blocks
+from tests.support.markdown import blocks
 from tests.upgrade.release import unpack
 
 pytestmark = pytest.mark.timeout(1_200)

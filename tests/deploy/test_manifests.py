@@ -7,23 +7,25 @@ import re
 import subprocess
 import tomllib
 from pathlib import Path
-from typing import Any
 
 import kubernetes_validate
 import pytest
 import yaml
 
-from parkingd.config import load_config
 from tests.deploy import zone
 from tests.deploy.engine import ROOT, tool
 from tests.deploy.rendering import (
     CHART,
     K8S,
+    NEWEST,
+    OLDEST,
     SECRET,
     SOURCES,
     Manifest,
+    configuration,
     helm_set,
     named,
+    plain,
     pod_spec,
     refusal,
 )
@@ -31,8 +33,6 @@ from tests.deploy.rendering import (
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")
 
-OLDEST, NEWEST = "1.27", "1.37"
-"""The versions of Kubernetes that are supported."""
 CUSTOM = ("ServiceMonitor", "PrometheusRule")
 """Custom resources, for which no schema is available here."""
 
@@ -220,26 +220,6 @@ def test_liveness_and_readiness_are_separate_probes_on_the_named_port(
     }
 
 
-def configuration(manifests: list[Manifest], tmp_path: Path, pod: str = "parkingd-0") -> Any:
-    """The configuration that the daemon loads from the file and the variables of a pod."""
-    (container,) = pod_spec(manifests)["containers"]
-    (config,) = [m for m in manifests if m["kind"] == "ConfigMap" and "parkingd.toml" in m["data"]]
-    file = tmp_path / "parkingd.toml"
-    file.write_text(config["data"]["parkingd.toml"])
-    fields = {"metadata.namespace": "parking", "metadata.name": pod}
-    environ: dict[str, str] = {}
-    for variable in container["env"]:
-        source = variable.get("valueFrom")
-        value = fields[source["fieldRef"]["fieldPath"]] if source else variable["value"]
-        for name, before in environ.items():
-            value = value.replace(f"$({name})", before)
-        environ[variable["name"]] = value
-    assert environ.pop("PARKINGD_CONFIG") == "/etc/parkingd/parkingd.toml"
-    del environ["POD_NAMESPACE"]
-    image = {"PARKINGD_DATA_DIR": "/var/lib/parkingd", "PARKINGD_RUNTIME_DIR": "/run/parkingd"}
-    return load_config({}, environ | image, config_file=str(file))
-
-
 def test_the_daemon_accepts_the_rendered_configuration(
     manifests: list[Manifest], tmp_path: Path
 ) -> None:
@@ -342,32 +322,6 @@ def test_the_pod_of_helm_test_stays_until_its_log_was_read() -> None:
 
 
 # --- chart and base do not drift -----------------------------------------------------------------
-
-
-def plain(manifest: Manifest) -> Manifest:
-    """The manifest without the fields that differ by tool: provenance, hashes, versions."""
-    text = re.sub(r"parkingd-[0-9a-z]{10}\b", "parkingd", json.dumps(manifest))
-    found: Manifest = json.loads(text)
-    for part in (found["metadata"], found["spec"]["template"]["metadata"] if "template" in
-                 found.get("spec", {}) else {}):  # fmt: skip
-        labels = part.get("labels", {})
-        for provenance in ("helm.sh/chart", "app.kubernetes.io/managed-by",
-                           "app.kubernetes.io/version"):  # fmt: skip
-            labels.pop(provenance, None)
-        part.get("annotations", {}).pop("checksum/config", None)
-        if not part.get("annotations", True):
-            del part["annotations"]
-        part.pop("namespace", None)
-        if part.get("creationTimestamp", 0) is None:
-            del part["creationTimestamp"]
-    if found["kind"] == "StatefulSet":
-        for container in found["spec"]["template"]["spec"]["containers"]:
-            container["image"] = container["image"].split(":")[0]
-        for claim in found["spec"]["volumeClaimTemplates"]:
-            claim["metadata"].pop("creationTimestamp", None)
-    if "parkingd.toml" in found.get("data", {}):
-        found["data"] = {"parkingd.toml": tomllib.loads(found["data"]["parkingd.toml"])}
-    return found
 
 
 def test_the_chart_defaults_match_the_base_field_by_field() -> None:

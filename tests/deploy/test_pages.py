@@ -13,7 +13,7 @@ from parkingd.cli.grammar import commands, parsing
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from tests.deploy.engine import ROOT, tool
 from tests.deploy.rendering import CHART, OVERLAYS
-from tests.unit.project import test_documentation as documentation
+from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
 
 README = ROOT / "k8s/README.md"
 SYSTEMD = ROOT / "docs/howto-systemd.md"
@@ -21,19 +21,17 @@ PAGES = [README, SYSTEMD]
 
 
 def typed() -> list[str]:
-    return [line for page in PAGES for line in documentation.shell_lines(page)]
+    return [line for page in PAGES for line in shell_lines(page)]
 
 
 def inner_commands() -> list[list[str]]:
     """The parkingd-ctl commands that run in a pod or as root."""
     found = []
     for line in typed():
-        words = line.removeprefix("$ ").replace(" > ", " ").split()
-        if "parkingd-ctl" in words:
-            found.append(
-                documentation.words(line[line.index("parkingd-ctl") :].split(" > ")[0])[1:]
-            )
-    return [[word for word in words if word != "<" and ".csv" not in word] for words in found]
+        parts = line.removeprefix("$ ").replace(" > ", " ").split()
+        if "parkingd-ctl" in parts:
+            found.append(words(line[line.index("parkingd-ctl") :].split(" > ")[0])[1:])
+    return [[word for word in parts if word != "<" and ".csv" not in word] for parts in found]
 
 
 @pytest.mark.parametrize("arguments", inner_commands(), ids=" ".join)
@@ -48,7 +46,7 @@ def test_commands_are_found_in_the_pages() -> None:
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_the_documented_shell_commands_parse(page: Path) -> None:
-    script = "\n".join(documentation.blocks(page, "sh"))
+    script = "\n".join(blocks(page, "sh"))
     found = subprocess.run(
         [tool("shellcheck"), "--shell=sh", "-"],
         input=script,
@@ -61,7 +59,7 @@ def test_the_documented_shell_commands_parse(page: Path) -> None:
 
 def test_minikube_takes_six_commands() -> None:
     section = README.read_text().split("\n## minikube in six commands\n")[1]
-    first = documentation.FENCE.findall(section)[0][1].splitlines()
+    first = FENCE.findall(section)[0][1].splitlines()
     assert len(first) == 6
     assert first[0] == "minikube start"
     assert f"kubectl apply -k k8s/overlays/{OVERLAYS[0]}" in first
@@ -81,7 +79,7 @@ def test_every_value_of_the_chart_is_in_the_table() -> None:
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_every_variable_and_file_that_a_page_names_exists(page: Path) -> None:
-    text = documentation.text_of(page)
+    text = text_of(page)
     variables = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
     assert set(re.findall(r"PARKINGD_[A-Z_]+", text)) <= variables
     linked = [link for link in re.findall(r"\]\(([^)#]+)", text) if "://" not in link]

@@ -9,15 +9,18 @@ import kubernetes_validate
 import pytest
 
 from tests.deploy.rendering import (
+    NEWEST,
+    OLDEST,
     SECRET,
     STRONG,
     Manifest,
+    configuration,
     helm_refusal,
     helm_set,
     named,
+    plain,
     refusal,
 )
-from tests.deploy.test_manifests import NEWEST, OLDEST, configuration, plain
 
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")

@@ -15,7 +15,7 @@ from parkingd.adapters.documents.documents import to_document
 from parkingd.protocol.api.outcomes import Failure, Outcome
 from tests.adapters.control_fake import NOON_MS, FakeNode
 from tests.rows import ROW_PLATE
-from tests.unit.protocol.api.test_command_parsing import GOOD
+from tests.support.sample_requests import GOOD
 
 _REFUSAL = Failure("unknown_gate", "the lot has 4 gates, not 9", "parkingd-ctl gates lists them")
 

@@ -1,4 +1,4 @@
-"""A broker and a cluster for each test."""
+"""A broker for each test."""
 
 from __future__ import annotations
 
@@ -7,14 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import Cluster
 from tests.mqtt.broker import Mosquitto
-
-
-@pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    with Cluster(tmp_path) as cluster:
-        yield cluster
 
 
 @pytest.fixture

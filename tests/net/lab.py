@@ -7,6 +7,7 @@ runtime directory and data directory, and every home has a copy of the cookie.
 
 from __future__ import annotations
 
+import shlex
 import signal
 import time
 from collections import Counter
@@ -15,7 +16,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, agree
+from tests.daemon.harness import COMMAND, Cluster, Daemon, agree, ctl_plain
 from tests.net.network import Machine, Network
 from tests.polling import until
 
@@ -223,3 +224,13 @@ def whole(daemons: Sequence[Daemon]) -> str:
     for daemon in daemons:
         daemon.wait_for(f"members={len(daemons)}", "synced", timeout_s=TIMEOUT_S)
     return agree(daemons, TIMEOUT_S)
+
+
+def invited(host: Daemon, *words: str) -> list[str]:
+    """The flags of the line that ``invite`` prints, without the name."""
+    answer = ctl_plain("invite", *words, "--control", f"ipc://{host.control}", "-o", "table")
+    assert answer.status == 0, answer.err
+    assert "it contains the cookie" in answer.err
+    program, name, _, *flags = shlex.split(answer.out)
+    assert (program, name) == ("parkingd", "--name")
+    return flags

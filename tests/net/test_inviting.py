@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 
 import pytest
 
 from parkingd.adapters.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE
-from tests.daemon.harness import Daemon, agree, ctl_plain
-from tests.net.lab import PORT, TIMEOUT_S, NetLab
+from tests.daemon.harness import agree
+from tests.net.lab import PORT, TIMEOUT_S, NetLab, invited
 from tests.polling import until
 
 
@@ -24,16 +23,6 @@ def strangers(lab: NetLab, monkeypatch: pytest.MonkeyPatch) -> NetLab:
 
     monkeypatch.setattr(lab, "home_of", home_of)
     return lab
-
-
-def invited(host: Daemon, *words: str) -> list[str]:
-    """The flags of the line that ``invite`` prints, without the name."""
-    answer = ctl_plain("invite", *words, "--control", f"ipc://{host.control}", "-o", "table")
-    assert answer.status == 0, answer.err
-    assert "it contains the cookie" in answer.err
-    program, name, _, *flags = shlex.split(answer.out)
-    assert (program, name) == ("parkingd", "--name")
-    return flags
 
 
 def test_a_second_machine_joins_with_the_invitation_of_the_first(strangers: NetLab) -> None:

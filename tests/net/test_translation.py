@@ -6,8 +6,7 @@ import pytest
 
 from parkingd.adapters.secrets.invitation import read_invitation
 from tests.daemon.harness import Daemon
-from tests.net.lab import GATES, PORT, TIMEOUT_S, NetLab, admitted, last, shared_out, whole
-from tests.net.test_inviting import invited
+from tests.net.lab import GATES, PORT, TIMEOUT_S, NetLab, admitted, invited, last, shared_out, whole
 from tests.polling import until
 
 MAPPED = {17744: PORT, 17745: PORT + 1}

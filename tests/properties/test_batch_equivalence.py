@@ -13,7 +13,7 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
     BATCH_DELAY_MS,
 )
-from tests.unit.protocol.requests.test_track_batch import ODD, REGULARS
+from tests.support.sample_requests import ODD, REGULARS
 from tests.unit.scripted import Stage
 
 

@@ -15,7 +15,7 @@ from parkingd.protocol.api.command_parsing import (
 from parkingd.protocol.api.commands import (
     VERBS,
 )
-from tests.unit.protocol.api.test_command_parsing import ID
+from tests.support.sample_requests import ID
 
 _scalars = (
     st.none()

@@ -7,7 +7,7 @@ from itertools import permutations, product
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.unit.protocol.requests.test_merge_cycles import play, stays_after_delivery
+from tests.support.concurrent_readings import play, stays_after_delivery
 
 READINGS = st.sampled_from([node + request for node, request in product("abc", "12389")])
 BETWEEN = st.sampled_from([*map(">".join, permutations("abc", 2)), "a+", "500", "1100"])

@@ -15,274 +15,36 @@ import msgpack
 import pytest
 
 from parkingd.core.events import kinds as ev
-from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.lot.gates import FencingToken
-from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past import values as past
+from parkingd.core.events.terms import NO_TERMS
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record
+from tests.properties.wire_samples import (
+    BODIES,
+    CAUSE,
+    EFFECT,
+    LATER,
+    LATER_BODIES,
+    MARK,
+    MESSAGES,
+    OTHER,
+    PLAIN_STAY,
+    REPLICA,
+    STAY,
+    TERMS,
+    TIME,
+    WALL_MS,
+    frame_of,
+)
 
 GOLDEN = Path(__file__).parent.parent / "golden" / "wire-1.txt"
 
-REPLICA = 0x1122334455667788
-OTHER = 0x99AABBCCDDEEFF00
-LOT = bytes(range(16))
-CAUSE = bytes(range(16, 32))
-ROOT = bytes(range(32, 48))
-WALL_MS = 1_790_000_000_000
-TIME = from_ms(WALL_MS) | 5
-CONTEXT = ((REPLICA, 300, ((303, 303), (310, 320))), (OTHER, 0, ()))
-RUNS = (msg.Run(REPLICA, 7, (b"one", b"two")), msg.Run(OTHER, 1, (b"three",)))
-DENIAL = Occurrence(0, WALL_MS, "denied", "AB1", 2, "gary", REPLICA, -9, "full", CAUSE, (("a", 1),))
-COUNTS = past.QuarterCounts(3, -1, 1, ((2, 1, 2, 1, 2, 600),), True, (WALL_MS, -2, 0))
 
-MESSAGES: tuple[msg.Message, ...] = (
-    msg.Hello(
-        True,
-        LOT,
-        7744,
-        7745,
-        WALL_MS,
-        CONTEXT,
-        False,
-        "0.1.0",
-        True,
-        (msg.Address("fd00::2", 7746),),
-    ),
-    msg.Refused(msg.REFUSED_NAME_TAKEN, "held since yesterday"),
-    msg.Heartbeat(
-        4_000, 300, WALL_MS, 2, False, (msg.Suspicion("hoek", WALL_MS, 1, True),), ((1, 4), (3, 9))
-    ),
-    msg.Handover(16, LOT, b"records", (b"small",), WALL_MS, TIME),
-    msg.HandoverAck(16),
-    msg.DeviceReport(
-        "gary", REPLICA, 3, 8, 5, msg.DeviceState("camera", "north", True, WALL_MS, "::1"), 40, 9
-    ),
-    msg.DeviceAck("gary", 8, 3, 5),
-    msg.Opening(2, CAUSE, WALL_MS, 40, True, True, True),
-    msg.Opened(2, (CAUSE,), WALL_MS, 7, True),
-    msg.BarrierQuery(2),
-    msg.ApproachSeen(
-        msg.Approach(
-            *(2, "AB13", True, CAUSE, -5, 6, 7, LOT, None, False, "AB12", "full", True, 9, 2, 3, 4)
-        ),
-        *(8, WALL_MS, "north", False, True),
-    ),
-    msg.PastAsk(17, 99, 4),
-    msg.PastChanges(17, 99, 6, ((1_988_888, 2**62),), True),
-    msg.PastWant(18, (past.Want(1_988_888, ((REPLICA, True, 5),), (WALL_MS, -7)),)),
-    msg.PastPage(18, (past.Part(1_988_888, COUNTS, (DENIAL,), (WALL_MS, 3)),), CONTEXT),
-    msg.PastPush(19, (DENIAL,)),
-    msg.PastAck(19),
-    msg.Goodbye(300),
-    msg.Delta(RUNS),
-    msg.Pull(12, LOT, CONTEXT, None, ROOT),
-    msg.PullReply(12, LOT, RUNS, True, False, CONTEXT, CONTEXT[:1], None),
-    msg.Want(((REPLICA, 301, 302), (OTHER, 1, 9))),
-    msg.SnapshotRequest(13, LOT, 1),
-    msg.SnapshotHeader(13, LOT, CONTEXT, ((OTHER, 4),), TIME, (b"small",), 1_000),
-    msg.SnapshotChunk(13, 2, b"records"),
-    msg.SnapshotAck(13, 2),
-    msg.SnapshotTrailer(13, 3, 1_000, ROOT),
-    msg.SnapshotAbort(13, "gone"),
-    msg.RootQuery(14),
-    msg.Unreachable("10.0.0.2", (7744, 7745), True),
-    msg.RootAnswer(14, ROOT, CONTEXT),
-    msg.FreezeReport(CONTEXT[0], (REPLICA, OTHER), (REPLICA + 1,)),
-    msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
-    msg.EnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
-    msg.DelegatedRequest(
-        16, "exit", "mü-kr 1", 3, CAUSE, 4_900, WALL_MS, 20, WALL_MS, FencingToken(6, OTHER, "gary")
-    ),
-    msg.DelegatedAnswer(
-        16,
-        "enter",
-        "MÜKR1",
-        3,
-        ("repeated",),
-        (OTHER, 5),
-        WALL_MS,
-        "ok",
-        "admitted",
-        "",
-        6,
-        "gary",
-        -1,
-        FencingToken(6, OTHER, "gary"),
-        "season",
-    ),
-)
-
-BODIES: tuple[ev.Body, ...] = (
-    ev.Join("gary", False),
-    ev.Found(LOT, 100, 4, "local"),
-    ev.Enter("MÜKR1", 3, CAUSE, ((REPLICA, 4), (OTHER, 5)), "mü-kr 1", WALL_MS, ev.FLAG_IMPORTED),
-    ev.Exit("MÜKR1", 2, CAUSE, ((REPLICA, 4),), (CAUSE,), ev.MATCHED_EXACT, WALL_MS, "mü-kr 1"),
-    ev.Removal("AB12", CAUSE, ((OTHER, 5),)),
-    ev.Correction("AB12", ((OTHER, 5),), "AB13", 1, CAUSE, None, WALL_MS),
-    ev.Claim(2, 9, "gary", WALL_MS, 1, "hoek"),
-    ev.Setting("spaces", 120, CAUSE),
-    ev.Capacity(-5),
-    ev.Transfer(OTHER, 40),
-    ev.Freeze(OTHER),
-    ev.Seal(OTHER, 300, ((303, 303), (310, 320))),
-    ev.Listing("MÜKR1", ev.ACCESS_DENIED, ((OTHER, 5),), WALL_MS, "staff", "left in May"),
-)
-
-LATER: dict[str, msg.Message] = {
-    "message/Opened/again": msg.Opened(2, (CAUSE,), WALL_MS, 7, True, is_again=True),
-    "message/Heartbeat/contested": msg.Heartbeat(
-        4_001, 300, WALL_MS, 2, False, (), ((1, 4),), contested=((2, "hoek"), (3, "larry"))
-    ),
-    "message/Heartbeat/clock": msg.Heartbeat(
-        4_001, 300, WALL_MS, 2, False, (), ((1, 4),), contested=((3, "larry"),), is_clock_wrong=True
-    ),
-    "message/Heartbeat/every": msg.Heartbeat(
-        4_001, 300, WALL_MS, 2, False, (), ((1, 4),), (), False, 10, ("hoek", "larry"), 7
-    ),
-    "message/EnterAsk/earlier": msg.EnterAsk(
-        15, "AB13", 3, CAUSE, 4, "hoek", 4_900, earlier=msg.Earlier("AB12", "full")
-    ),
-    "message/DeviceReport/quality": msg.DeviceReport(
-        *("gary", REPLICA, 3, 8, 5),
-        msg.DeviceState(
-            "camera",
-            "north",
-            True,
-            ignored=(msg.Ignored("parked", 2, WALL_MS),),
-            quality=msg.Quality(9, 1, 8, 2, "unmatched"),
-        ),
-    ),
-    "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
-    "message/Refused/held": msg.forgotten_refusal(REPLICA, CONTEXT),
-    "message/EnterAsk/wall": msg.EnterAsk(
-        15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary"), WALL_MS
-    ),
-    "message/EnterAnswer/group": msg.EnterAnswer(
-        15, "admitted", "ok", 4, "hoek", WALL_MS, 7, "", "", (), "season"
-    ),
-    "message/Hello/level": msg.Hello(
-        False, LOT, 7744, 7745, WALL_MS, CONTEXT, False, "0.2.0", True, (), level=2
-    ),
-    "message/Hello/away": msg.Hello(
-        False,
-        LOT,
-        7744,
-        7745,
-        WALL_MS,
-        CONTEXT,
-        False,
-        "0.2.0",
-        True,
-        (),
-        level=2,
-        away=(msg.Whereabouts("larry", OTHER, WALL_MS, "fd00::3", 7746),),
-    ),
-    "message/SnapshotHeader/metadata_chunks": msg.SnapshotHeader(13, LOT, (), (), TIME, (), 9, 2),
-    "message/Hello/host": msg.Hello(
-        False, LOT, 17744, 17745, WALL_MS, (), False, "0.3.0", True, (), 3, host="10.0.0.2"
-    ),
-    "message/Hello/told": msg.Hello(
-        False,
-        LOT,
-        7744,
-        7745,
-        WALL_MS,
-        CONTEXT,
-        False,
-        "0.2.0",
-        True,
-        (),
-        level=2,
-        last_announced=(OTHER, 12),
-    ),
-    "message/Heartbeat/disk": msg.Heartbeat(4_001, 300, WALL_MS, is_disk_failing=True),
-    "message/Heartbeat/sightings": msg.Heartbeat(
-        4_001, 300, WALL_MS, sightings=(msg.Sighting("hoek", WALL_MS, 3_990, 120),)
-    ),
-    "message/Heartbeat/commit": msg.Heartbeat(4_001, 300, WALL_MS, is_commit_overdue=True),
-    "message/Heartbeat/correction": msg.Heartbeat(
-        4_001, 300, WALL_MS, is_clock_wrong=True, correction_s=-3_600
-    ),
-    "message/EnterAsk/via": msg.EnterAsk(
-        15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
-    ),
-    "message/EnterAsk/passage": msg.EnterAsk(
-        15, "AB12", 3, CAUSE, 4, "hoek", 4_900, passage=msg.Passage(ROOT, 7)
-    ),
-    "message/EnterAsk/age": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, age_ms=250),
-    "message/EnterAnswer/plate": msg.EnterAnswer(
-        15, "admitted", "ok", 4, "hoek", WALL_MS, 7, plate="AB12"
-    ),
-    "message/DelegatedRequest/passage": msg.DelegatedRequest(
-        16, "back_out", "AB12", 3, CAUSE, 4_900, WALL_MS, passage=msg.Passage(ROOT)
-    ),
-    "message/EnterAsk/by": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, by="north"),
-    "message/DelegatedRequest/by": msg.DelegatedRequest(
-        16, "track", "AB12", 3, CAUSE, 4_900, WALL_MS, by="north"
-    ),
-    "message/DelegatedRequest/reason": msg.DelegatedRequest(
-        16, "let_in", "AB12", 3, CAUSE, 4_900, WALL_MS, by="anna", reason="ticket seen"
-    ),
-    "message/DelegatedRequest/read_age": msg.DelegatedRequest(
-        16, "enter", "AB12", 3, CAUSE, 4_900, WALL_MS, read_age_ms=100
-    ),
-    "message/Hello/unconfirmed": msg.Hello(
-        False, LOT, 7744, 7745, WALL_MS, (), False, "0.3.0", True, (), 3, unconfirmed=LOT
-    ),
-    "message/Pull/shares": msg.Pull(9, LOT, CONTEXT, None, None, msg.Shares(True, (("hoek", 33),))),
-    "message/PullReply/shares": msg.PullReply(
-        9, LOT, (), False, False, CONTEXT, None, None, msg.Shares(False)
-    ),
-    "message/PullReply/list": msg.PullReply(
-        9, LOT, (), False, False, CONTEXT, None, ROOT, None, 2**63
-    ),
-    "message/RootAnswer/list": msg.RootAnswer(14, ROOT, CONTEXT, 0),
-    "message/Unreachable/others": msg.Unreachable("10.0.0.2", (7744,), False, ("larry",)),
-    "message/Unreachable/durable": msg.Unreachable(
-        "10.0.0.2", (7744,), False, ("larry",), OTHER, CONTEXT
-    ),
-    "message/Refused/heard": msg.Refused(msg.REFUSED_NAME_TAKEN, "10.0.0.1:7744", CONTEXT, True),
-    "message/Refused/newcomer": msg.Refused(msg.REFUSED_NAME_TAKEN, "gary", CONTEXT, True, True),
-    "message/Hello/process": MESSAGES[0]._replace(
-        level=3, process=77, uptime_ms=5_000, is_welcomed=True, is_id_shared=True
-    ),
-}
-"""Messages with a field that was added later, which those of `MESSAGES` lack."""
-
-TERMS = Terms(WALL_MS, "mon-fri", "07:00-19:00", "Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3", "P17")
-LATER_BODIES: dict[str, ev.Body] = {
-    "event/Listing/terms": ev.Listing("AB12", ev.ACCESS_ALLOWED, (), None, "season", "", TERMS),
-    "event/Join/level": ev.Join("gary", False, 3),
-    "event/Join/founder": ev.Join("gary", False, 3, 7),
-    "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),
-    "event/Removal/causes": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,)),
-    "event/Removal/reason": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,), "towed"),
-    "event/Removal/withdrawn": ev.Removal("AB12", CAUSE, (), (ROOT,), "", 2, 3, WALL_MS),
-    "event/Correction/made": ev.Correction(
-        "AB12", ((OTHER, 5),), "AB13", 1, CAUSE, None, WALL_MS, made=WALL_MS + 60_000
-    ),
-    "event/Exit/flags": ev.Exit(
-        "AB12", 2, None, ((REPLICA, 4),), (), ev.MATCHED_EXACT, WALL_MS, None, ev.FLAG_REDATED
-    ),
-    "event/Exit/by": ev.Exit("AB12", 2, None, by="north"),
-    "event/Removal/by": ev.Removal("AB12", CAUSE, by="anna"),
-    "event/Listing/by": ev.Listing("AB12", ev.ACCESS_ALLOWED, by="anna"),
-    "event/Setting/secret": ev.Setting("pABCDEFGHIJKLM", 1, None, by="anna", secret="a hash"),
-}
-"""Events with fields that were added later, which those of `BODIES` lack."""
-
-STAY = (4, REPLICA, TIME, "MÜKR1", 3, CAUSE, ("mü-kr 1", WALL_MS, ev.FLAG_ADMITTED))
-PLAIN_STAY = (5, OTHER, TIME + 9, "AB12", 1, None, None)
-MARK = (6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
 UNKNOWN = ev.Unknown(255, bytes.fromhex("93ccffcf01a0c4506c000005a56c61746572"))
 UNREAD = (7, OTHER, *UNKNOWN)
 """An event of a later version, as received and as stored."""
 LISTED = (9, OTHER, TIME, "MÜKR1", ev.ACCESS_DENIED, WALL_MS, "staff", ("left in May", NO_TERMS))
 PERMIT = (10, OTHER, TIME, "AB12", ev.ACCESS_ALLOWED, None, "season", ("", TERMS))
-EFFECT = (TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
 
 
 def golden_lines() -> dict[str, bytes]:
@@ -290,12 +52,6 @@ def golden_lines() -> dict[str, bytes]:
     golden = {label: bytes.fromhex(text) for label, text in lines}
     assert len(golden) == len(lines), "duplicate label"
     return golden
-
-
-def frame_of(message: msg.Message) -> bytes:
-    return codec.encode(
-        message, cluster="default", name="gary", replica=REPLICA, incarnation=WALL_MS
-    )
 
 
 def current_lines() -> dict[str, bytes]:

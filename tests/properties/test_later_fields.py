@@ -18,7 +18,7 @@ from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record
-from tests.properties.test_golden_wire import (
+from tests.properties.wire_samples import (
     BODIES,
     CAUSE,
     EFFECT,

@@ -11,7 +11,7 @@ import pytest
 from parkingd.core.lot.metadata import value_of
 from parkingd.core.state.merge_notes import held, keys_of
 from parkingd.core.state.merge_rules import Source
-from tests.unit.core.test_merge_rules import CLOCKS, EXPECTED, Situation, merge, warned
+from tests.support.merge_situations import CLOCKS, EXPECTED, Situation, merge, warned
 from tests.unit.lanes import Clock, settle
 
 ORDERS = ("at once", 0, 1, 2)

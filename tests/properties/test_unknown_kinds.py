@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal, Unknown
 from parkingd.core.time.ids import Dot
-from tests.properties.test_state import Act, acts, assert_shows, play, skews
+from tests.properties.state_model import Act, acts, assert_shows, play, skews
 from tests.unit.sites import Clock, Site, dot
 
 

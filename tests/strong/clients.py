@@ -19,7 +19,7 @@ from uuid import uuid4
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.protocol.api.commands import VERBS
 from tests.daemon.harness import Daemon
-from tests.daemon.test_api import TOKENS, address
+from tests.support.api import TOKENS, address
 
 ANSWER_S = 5.0
 GIVE_UP_S = 60.0

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import Cluster
 from tests.strong.etcd import EtcdCluster
 
 
@@ -16,14 +15,6 @@ from tests.strong.etcd import EtcdCluster
 def _etcd() -> None:
     if shutil.which("etcd") is None:
         pytest.skip("etcd is not installed")
-
-
-@pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    with Cluster(tmp_path) as cluster:
-        yield cluster
-    for daemon in cluster.daemons:
-        assert "this is a bug" not in daemon.stderr(), list(cluster.home.rglob("*crash*"))
 
 
 @pytest.fixture
@@ -38,3 +29,11 @@ def one(tmp_path: Path) -> Iterator[EtcdCluster]:
     """One member of etcd, as on a laptop."""
     with EtcdCluster(tmp_path / "etcd") as etcd:
         yield etcd
+
+
+@pytest.fixture(autouse=True)
+def _no_internal_errors(tmp_path: Path) -> Iterator[None]:
+    """The clients of these tests retry after any error, so only the logs show a bug."""
+    yield
+    for log in tmp_path.glob("*.log"):
+        assert "this is a bug" not in log.read_text(), list(tmp_path.rglob("*crash*"))

@@ -15,8 +15,8 @@ from tests.net.network import refusal
 from tests.polling import until
 from tests.strong.clients import persist, rush
 from tests.strong.etcd import BoxedMember, EtcdCluster
-from tests.strong.test_histories import check_history
-from tests.strong.test_rush import NAMES, SPACES, admitted
+from tests.strong.histories import check_history
+from tests.strong.lot import NAMES, SPACES, admitted
 
 GATES = 4
 PARTITION_S = 15

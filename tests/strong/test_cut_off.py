@@ -12,7 +12,7 @@ from parkingd.adapters.client import Trouble
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.strong.etcd import ELECTION_S, EtcdCluster
-from tests.strong.test_rush import NAMES, start
+from tests.strong.lot import NAMES, start
 
 
 def code(daemon: Daemon, *words: str | int) -> str:

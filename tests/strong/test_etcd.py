@@ -16,7 +16,7 @@ from tests.net.lab import frozen
 from tests.polling import until
 from tests.strong.clients import persist
 from tests.strong.etcd import EtcdCluster, EtcdMember
-from tests.strong.test_rush import start, start_all
+from tests.strong.lot import start, start_all
 
 
 def etcdctl(member: EtcdMember, *words: str) -> str:

@@ -10,29 +10,11 @@ from collections.abc import Callable
 import pytest
 
 from tests.daemon.harness import Cluster, Daemon
-from tests.polling import until
 from tests.strong.clients import GIVE_UP_S, Result, rush
 from tests.strong.etcd import EtcdCluster
+from tests.strong.lot import SPACES, admitted, start, start_all
 
-NAMES = ("larry", "gary", "harry")
-SPACES = 100
 CARS = [f"KA{number:04}" for number in range(600)]
-
-
-def start(cluster: Cluster, name: str, etcd: EtcdCluster, **more) -> Daemon:
-    return cluster.start(name, "--admission", "strong", *etcd.flags, **more)
-
-
-def start_all(cluster: Cluster, etcd: EtcdCluster) -> list[Daemon]:
-    daemons = [start(cluster, name, etcd, answers=False) for name in NAMES]
-    for daemon in daemons:
-        until(daemon.is_ready, f"{daemon.name} is ready")
-        daemon.wait_for("members=3", "synced")
-    return daemons
-
-
-def admitted(results: list[Result]) -> list[str]:
-    return sorted(each.plate for each in results if each.answer["decision"] == "admitted")
 
 
 def check(results: list[Result], daemons: list[Daemon]) -> None:

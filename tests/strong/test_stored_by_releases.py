@@ -8,8 +8,7 @@ from base64 import b64encode
 import pytest
 
 from tests.daemon.harness import Cluster
-from tests.daemon.samples import Sample
-from tests.daemon.test_stored_by_releases import assert_decides_by_the_record, assert_has_the_record
+from tests.daemon.samples import Sample, assert_decides_by_the_record, assert_has_the_record
 from tests.strong.etcd import EtcdCluster
 
 pytestmark = pytest.mark.gate

@@ -7,10 +7,9 @@ import os
 import signal
 
 import parkingd
-from tests.daemon.harness import Cluster
-from tests.daemon.test_api import Api, tokens
-from tests.daemon.test_doctor import findings
+from tests.daemon.harness import Cluster, findings
 from tests.polling import until
+from tests.support.api import Api, tokens
 
 
 def test_the_warnings_of_status_are_findings_at_every_entrance(cluster: Cluster) -> None:

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from parkingd.protocol.late_requests import UNATTENDED_MS
-from tests.daemon.harness import Cluster, Daemon, agree
-from tests.daemon.test_api import TIMEOUT_S, TOKENS, address, tokens
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree
 from tests.net.lab import frozen, last
 from tests.polling import until
+from tests.support.api import TOKENS, address, tokens
 
 CAMERAS = """
 [cameras.yard]

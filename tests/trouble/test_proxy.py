@@ -12,9 +12,9 @@ from contextlib import closing
 
 import pytest
 
-from tests.daemon.harness import Cluster
-from tests.daemon.test_api import ALERT, CAMERAS, TIMEOUT_S, TOKENS, address, blocks, tokens
+from tests.daemon.harness import TIMEOUT_S, Cluster
 from tests.polling import until
+from tests.support.api import ALERT, CAMERAS, TOKENS, address, blocks, tokens
 
 NGINX = shutil.which("nginx")
 pytestmark = pytest.mark.skipif(NGINX is None, reason="needs nginx")

@@ -7,8 +7,8 @@ import socket
 import pytest
 
 from tests.daemon.harness import COMMAND, TIMEOUT_S
-from tests.daemon.test_api import TOKENS, Api, address, tokens
-from tests.watching.test_ops import get
+from tests.support.api import TOKENS, Api, address, tokens
+from tests.support.ops import get
 
 BROKEN_ONCE = """
 import importlib, sys

@@ -6,9 +6,9 @@ from collections.abc import Callable
 
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_OWNED
-from parkingd.protocol.api.commands import AskToEnter, ReadGates, ReadStatus
+from parkingd.protocol.api.commands import AskToEnter, ReadCandidates, ReadGates, ReadStatus
 from parkingd.protocol.api.node_warnings import Value, WarningKind
-from parkingd.protocol.api.outcomes import Decision, GateList, GateRow, Status
+from parkingd.protocol.api.outcomes import CandidateList, Decision, GateList, GateRow, Status
 from parkingd.protocol.members import Member
 from parkingd.protocol.wire.messages import Heartbeat, Suspicion
 from tests.unit.scripted import Box, Stage
@@ -136,3 +136,7 @@ def wait_until(stage: Stage, holds: Callable[[], bool], limit_ms: int = 30_000) 
         assert stage.mono_ms - start_ms < limit_ms, "timed out waiting for the condition"
         stage.pass_ms(5)
     return stage.mono_ms - start_ms
+
+
+def candidates(box: Box) -> dict[str, str]:
+    return {row.address: row.state for row in box.ask(ReadCandidates(), CandidateList).items}

@@ -1,14 +1,11 @@
-"""Each released version in turn, and a cluster for each test."""
+"""Each released version in turn."""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import Cluster
 from tests.upgrade.release import COMMITS, CommitMissingError, Release, installed
 
 
@@ -24,10 +21,3 @@ def release(request: pytest.FixtureRequest) -> Release:
         )
     except CommitMissingError as error:
         pytest.fail(str(error), pytrace=False)
-
-
-@pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """An empty cluster."""
-    with Cluster(tmp_path) as cluster:
-        yield cluster

@@ -24,8 +24,8 @@ from parkingd import __version__
 from tests.daemon.harness import COMMAND, Cluster
 from tests.daemon.samples import GOLDEN, PLAIN_FILES
 from tests.strong.etcd import EtcdCluster
+from tests.upgrade.ctl import DEVICES, FILES, Ctl
 from tests.upgrade.release import Release, installed
-from tests.upgrade.test_commands import DEVICES, FILES, Ctl
 
 NODE: Final = "gary"
 HISTORY: Final = (

@@ -6,10 +6,10 @@ import pytest
 
 from parkingd.core.lot.access import digest_of
 from tests.daemon.harness import Cluster, agree
-from tests.daemon.test_access import status
 from tests.polling import until
+from tests.support.api import status
 from tests.upgrade.release import Release
-from tests.upgrade.test_known_plates import with_log
+from tests.upgrade.trimmed_log import with_log
 
 pytestmark = [
     pytest.mark.timeout(600),

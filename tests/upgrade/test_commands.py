@@ -6,7 +6,6 @@ every JSON object, error codes, and table columns. A newer version may only add 
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -19,25 +18,15 @@ from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.net.lab import shared_out, taken_over
 from tests.polling import until
 from tests.upgrade.answers import Response, lost
-from tests.upgrade.release import ROOT, Release
+from tests.upgrade.ctl import DEVICES, FILES, Ctl
+from tests.upgrade.release import Release
 
 pytestmark = pytest.mark.timeout(600)
 
-FILES: Final = "FILES"
-"""A placeholder in the commands below: a folder for files."""
 PORT: Final = "PORT"
 """A placeholder in the commands below: the port of the second node."""
 GATES: Final = 4
 CARS: Final = "plate,gate\nIMPORT1,1\nIMPORT2,2\n"
-DEVICES: Final = """\
-[gates.1]
-direction = "in"
-plates = { format = "platerecognizer" }
-
-[gates.2]
-direction = "out"
-plates = { plate = "car.number", id = "event" }
-"""
 REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
 ASKED: Final = (
@@ -186,34 +175,6 @@ DRAWN: Final = ("top --once", "doctor")
 """Commands whose output is for people, or varies: only the exit status is compared."""
 TABLES: Final = ("conflicts", "discover", "gates", "members", "settings", "unmatched", "vehicles")
 """Commands that also run with -o tsv, which scripts split into columns."""
-
-
-class Ctl:
-    """parkingd-ctl of the version that this interpreter imports; see `ctl_lines`."""
-
-    def __init__(self, python: str, cluster: Cluster) -> None:
-        self._process = subprocess.Popen(
-            [python, str(ROOT / "tests/upgrade/ctl_lines.py")],
-            env=cluster.environment(),
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-
-    def __enter__(self) -> Ctl:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._process.communicate()
-
-    def ask(self, daemon: Daemon, *words: str) -> Response:
-        """Run one command."""
-        stdin, stdout = self._process.stdin, self._process.stdout
-        assert stdin is not None
-        assert stdout is not None
-        stdin.write(json.dumps([*words, "--control", f"ipc://{daemon.control}"]) + "\n")
-        stdin.flush()
-        return Response(*json.loads(stdout.readline()))
 
 
 def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Response]:

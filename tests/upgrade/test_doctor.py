@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.daemon.harness import Cluster, with_clock_ahead
-from tests.daemon.test_doctor import findings
+from tests.daemon.harness import Cluster, findings, with_clock_ahead
 from tests.polling import until
 from tests.upgrade.release import Release
 

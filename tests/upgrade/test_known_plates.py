@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import sys
-
 import pytest
 
 from tests.daemon.harness import Cluster, agree
 from tests.polling import until
 from tests.upgrade.release import Release
+from tests.upgrade.trimmed_log import with_log
 
 pytestmark = [
     pytest.mark.timeout(600),
@@ -32,24 +31,6 @@ def test_the_list_is_enabled_after_the_last_node_is_upgraded(
     until(lambda: new.read("list")["items"], "the other node has it")
     agree([upgraded, new])
     assert new.ctl("enter", "KA1", 1).document["reason"] == "plate_denied"
-
-
-def with_log(*, is_trimmed: bool) -> tuple[str, ...]:
-    """The command of a daemon whose log lacks the first events, or keeps all of them. With an
-    ordinary daemon, that depends on the moment of the join."""
-    program = f"""
-import sys
-from parkingd.cli.parkingd import main
-from parkingd.protocol.replica.event_log import EventLog
-real = EventLog.missing_runs
-EventLog.raise_floor = lambda *_: False
-def missing_runs(log, holder, peer, size):
-    lacks_first = any(not peer.contains(origin, 1) for origin in holder.replicas())
-    return ((), False, True) if {is_trimmed} and lacks_first else real(log, holder, peer, size)
-EventLog.missing_runs = missing_runs
-sys.exit(main())
-"""
-    return sys.executable, "-c", program
 
 
 @pytest.mark.parametrize("is_trimmed", [True, False], ids=["trimmed log", "whole log"])

@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-import http.client
-import json
 import resource
 import signal
 import socket
-from typing import Any
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, agree
+from tests.daemon.harness import COMMAND, TIMEOUT_S, Cluster, Daemon, agree
 from tests.polling import until
-
-TIMEOUT_S = 10.0
+from tests.support.ops import get, ops_address
 
 WITHOUT = """
 import sys
@@ -23,35 +19,6 @@ sys.modules["{package}"] = None
 from parkingd.cli.parkingd import main
 sys.exit(main(sys.argv[1:]))
 """
-
-
-class Seen:
-    """A response."""
-
-    def __init__(self, response: http.client.HTTPResponse) -> None:
-        self.status = response.status
-        self.degraded = response.headers.get("X-Parkingd-Degraded", "").split(", ")
-        self.text = response.read().decode()
-
-    @property
-    def document(self) -> dict[str, Any]:
-        return dict(json.loads(self.text))
-
-
-def ops_address(daemon: Daemon) -> tuple[str, int]:
-    (record,) = daemon.wait_for_events("ops_listening")
-    host, _, port = record["address"].rpartition(":")
-    return host, int(port)
-
-
-def get(daemon: Daemon, target: str) -> Seen:
-    host, port = ops_address(daemon)
-    connection = http.client.HTTPConnection(host, port, timeout=TIMEOUT_S)
-    try:
-        connection.request("GET", target)
-        return Seen(connection.getresponse())
-    finally:
-        connection.close()
 
 
 def value(daemon: Daemon, name: str, **labels: str) -> float:

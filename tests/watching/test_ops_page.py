@@ -5,8 +5,8 @@ from __future__ import annotations
 import http.client
 import re
 
-from tests.daemon.harness import Cluster, Daemon
-from tests.watching.test_ops import TIMEOUT_S, get, ops_address
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
+from tests.support.ops import get, ops_address
 
 CHROMIUM = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8"
 

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, make_dataclass, replace
-from typing import Annotated
+from dataclasses import make_dataclass, replace
 
 import pytest
 
@@ -32,7 +31,6 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
-from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
 from parkingd.protocol.api.outcomes import (
     ConflictList,
     Decision,
@@ -42,7 +40,8 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
 )
 from tests.adapters.control_fake import NOON, NOON_MS, FakeNode
-from tests.daemon.test_control_versions import STORY
+from tests.support.golden_control import STORY
+from tests.support.sample_documents import Reading, Survey
 
 FIELDS: list[tuple[Command, str, set[str]]] = [
     (
@@ -102,26 +101,6 @@ def test_a_kind_has_the_fields_of_the_contract(
     given, body = to_document(outcome)
     assert given == kind
     assert fields <= set(body)
-
-
-@dataclass(frozen=True)
-class Reading:
-    """A nested row."""
-
-    at: WallMs | None
-    source: HexDot
-
-
-@dataclass(frozen=True)
-class Survey:
-    """An outcome that exists only in this test and uses every annotation."""
-
-    by: HexReplica
-    readings: Annotated[tuple[Reading, ...], Key("total", is_count=True), Key("items")]
-    low: Annotated[int, Key("range.low")]
-    counts: Annotated[tuple[tuple[int, int], ...], Form.OBJECT]
-    high: Annotated[WallMs, Key("range.high")]
-    note: Annotated[str, Key("note", omit_empty=True)] = ""
 
 
 def test_a_new_answer_becomes_a_document_by_its_declaration_alone() -> None:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from tests.deploy.engine import ROOT
-from tests.unit.project.test_documentation import FENCE, text_of
+from tests.support.markdown import FENCE, text_of
 
 PAGE: Final = ROOT / "k8s/README.md"
 BLOCK_S: Final = 600.0

@@ -8,7 +8,6 @@ import re
 import shutil
 import subprocess
 import tomllib
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -28,8 +27,9 @@ from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.protocol.wire.messages import WIRE_VERSION
 from tests.certificates import make_certificate
 from tests.docs.pages import MADE
-from tests.docs.shell import calls, typed
+from tests.docs.shell import calls
 from tests.programs import program_or_skip
+from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
 
 ROOT = Path(__file__).parents[3]
 README = ROOT / "README.md"
@@ -42,7 +42,6 @@ TESTING = ROOT / "docs/testing.md"
 MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").glob("*.md")))
 PAGES = (*MANUAL, CHANGELOG)
 
-FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
 OF_EVENTS = {EVENT_VARIABLE, *map(variable_of, HOOK_FIELDS)}
 """The variables that configure the programs, and those that `watch` passes to a command."""
@@ -51,32 +50,10 @@ PROGRAMS = ("parkingd", "parkingd-ctl", "python")
 BLANK = re.compile(r"\s+")
 
 
-def text_of(page: Path) -> str:
-    return page.read_text(encoding="utf-8")
-
-
-def blocks(page: Path, language: str) -> list[str]:
-    return [body for found, body in FENCE.findall(text_of(page)) if found == language]
-
-
 def inline(page: Path) -> list[str]:
     """Every piece of inline code, on one line."""
     prose = FENCE.sub("", text_of(page))
     return [BLANK.sub(" ", code) for code in re.findall(r"`([^`]+)`", prose)]
-
-
-def words(line: str) -> list[str]:
-    """Split a shell line, without its prompt and the program's directory."""
-    found = typed(line.removeprefix("$ "))
-    if found and found[0] == "sudo":
-        found = found[3:] if found[1] == "-u" else found[1:]
-    return [found[0].removeprefix(".venv/bin/"), *found[1:]] if found else []
-
-
-def shell_lines(page: Path) -> Iterator[str]:
-    yield from (line for body in blocks(page, "sh") for line in body.splitlines())
-    for body in blocks(page, "console"):
-        yield from (line for line in body.splitlines() if line.startswith("$ "))
 
 
 def commands(*pages: Path) -> list[list[str]]:

@@ -13,7 +13,7 @@ from prometheus_client.core import Metric
 from parkingd.adapters.ops.health import DEGRADATIONS
 from parkingd.adapters.ops.metrics import families
 from tests.adapters.ops_stage import OpsOnStage
-from tests.unit.adapters.test_metrics import LABELS
+from tests.support.ops import LABELS
 from tests.unit.scripted import Stage
 
 DOCS = Path(__file__).parents[3] / "docs"

@@ -20,8 +20,8 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.properties.strategies import pack_record
 from tests.sim.disk import Image
-from tests.unit.protocol.clock.test_cluster_clock import clock_warnings, minted_ms
-from tests.unit.protocol.replication.test_snapshots import a_joiner, header
+from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
+from tests.unit.protocol.replication.joiner import a_joiner, header
 from tests.unit.scripted import WALL_MS, Box, Stage
 
 # --- pending stays -------------------------------------------------------------------------------

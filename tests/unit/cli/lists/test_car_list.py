@@ -1,7 +1,6 @@
 from __future__ import annotations
 
 import io
-from datetime import datetime
 from typing import Any
 
 import pytest
@@ -11,6 +10,7 @@ from parkingd.adapters.lists.car_list import CarList, ListOptions
 from parkingd.adapters.lists.records import BadRow
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.errors import UsageError
+from tests.unit.cli.lists.reading import local_ms
 
 
 def cars(data: bytes | str, **options: Any) -> CarList:
@@ -177,10 +177,6 @@ def test_a_date_and_a_time_of_day_are_one_time() -> None:
     text = "Datum;Uhrzeit;Kennzeichen;Tor\n01.08.2026;12:00;A1;1\n2026-08-01 00:00:00;12:00;B2;1\n"
     first, second = cars(text, encoding=None).rows()
     assert first[3:] == second[3:] == (local_ms("2026-08-01T12:00"),)
-
-
-def local_ms(text: str) -> int:
-    return round(datetime.fromisoformat(text).timestamp() * 1_000)
 
 
 def test_the_code_page_detected_from_the_header_applies_to_the_plates() -> None:

@@ -13,7 +13,7 @@ from parkingd.adapters.lists.car_list import CarList, ListOptions
 from parkingd.adapters.lists.records import BadRow, SkippedRow
 from parkingd.cli.grammar.file_arguments import add_import, check_import
 from parkingd.errors import UsageError
-from tests.unit.cli.lists.test_car_list import local_ms
+from tests.unit.cli.lists.reading import local_ms
 
 CAME, LEFT = "2026-08-01 08:00", "2026-08-01 17:30"
 

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import io
 from datetime import datetime
-from typing import Any, cast
 
 import pytest
 
 from parkingd.adapters.ctl_client.export import LIST_COLUMNS
 from parkingd.adapters.documents.spreadsheet import csv_line
-from parkingd.adapters.lists.choices import KNOWN_PLATES, Choices
 from parkingd.adapters.lists.known_conflicts import resolve
 from parkingd.adapters.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
 from parkingd.adapters.lists.records import BadRow, SkippedRow
@@ -18,40 +16,13 @@ from parkingd.cli.text.times import parse_end
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
-
-
-def known(
-    data: bytes | str,
-    *columns: str,
-    words: tuple[str, ...] = (),
-    name: str = "-",
-    dates: str | None = None,
-    is_denied: bool = False,
-) -> KnownList:
-    source = io.BytesIO(data if isinstance(data, bytes) else data.encode())
-    choices = Choices.parse(columns, words, KNOWN_PLATES)
-    return KnownList(source, ReadOptions(name, None, dates, choices, is_denied), NOW_MS)
+from tests.unit.cli.lists.reading import NOW_MS, denials, known, local_ms, plates
 
 
 def rows(data: bytes | str, dates: str | None = None) -> list[FileRow]:
     return known(data, dates=dates).rows
 
 
-def plates(data: bytes | str, *columns: str, **options: Any) -> list[PlateRow]:
-    found = known(data, *columns, **options).rows
-    assert all(isinstance(row, PlateRow) for row in found), found
-    return cast("list[PlateRow]", found)
-
-
-def denials(data: bytes | str, *columns: str, **options: Any) -> list[bool | None]:
-    return [row.is_denied for row in plates(data, *columns, **options)]
-
-
-def local_ms(text: str) -> int:
-    return round(datetime.fromisoformat(text).timestamp() * 1_000)
-
-
-NOW_MS = local_ms("2026-08-01T12:00")
 NEW_YEAR_MS = local_ms("2027-01-01")
 
 

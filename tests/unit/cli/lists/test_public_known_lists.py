@@ -8,7 +8,7 @@ from parkingd.adapters.lists.records import BadRow
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
-from tests.unit.cli.lists.test_known_list import denials, known, local_ms, plates
+from tests.unit.cli.lists.reading import denials, known, local_ms, plates
 
 
 def test_hikvision_explains_its_codes_in_the_header() -> None:

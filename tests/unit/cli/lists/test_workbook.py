@@ -11,7 +11,7 @@ from parkingd.adapters.lists.choices import NO_CHOICES
 from parkingd.adapters.lists.records import Record
 from parkingd.adapters.lists.workbook import Workbook
 from parkingd.errors import UsageError
-from tests.unit.cli.lists.test_car_list import local_ms
+from tests.unit.cli.lists.reading import local_ms
 
 _NS = "http://schemas.openxmlformats.org"
 _MAIN = f'xmlns="{_NS}/spreadsheetml/2006/main"'

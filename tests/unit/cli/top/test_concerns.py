@@ -11,7 +11,7 @@ from parkingd.cli.top.header import header
 from parkingd.cli.top.model import Compared, Message, Model, after
 from parkingd.cli.top.panels import replicas
 from parkingd.cli.top.ui import Ui
-from tests.unit.cli.top.test_model import moment, polled
+from tests.unit.cli.top.polls import moment, polled
 
 
 def folded(*messages: Message) -> Model:

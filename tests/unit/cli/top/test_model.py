@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 import pytest
 
-from parkingd.adapters.documents.document_values import Document, envelope, rfc3339
+from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
@@ -17,7 +16,6 @@ from parkingd.cli.top.model import (
     Lost,
     Message,
     Model,
-    Moment,
     NoEventStream,
     Polled,
     after,
@@ -25,34 +23,8 @@ from parkingd.cli.top.model import (
 from parkingd.cli.top.reading import read, read_event
 from parkingd.client import answers
 from parkingd.client.answers import GateList, Majority, MemberList, Status, answer_of
-from tests.adapters.test_python_interface import SHOWN
-
-NOON_MS = 1_785_585_600_000
-
-
-def moment(second: float) -> Moment:
-    return Moment(500.0 + second, NOON_MS + int(second * 1_000))
-
-
-def polled(second: float, inside: int = 0, incarnation: int = 1, **more: Any) -> Polled:
-    status = {
-        "cluster": "default",
-        "incarnation": incarnation,
-        "uptime_s": second,
-        "synced": True,
-        "ready": True,
-        "lot": {"spaces": 100, "inside": inside, "free": 100 - inside, "state": "open"},
-        "counters": {"events_received": int(second * 2), "bytes_in": int(second * 500)},
-        **more,
-    }
-    at_ms = NOON_MS + int(second * 1_000)
-    members = {"items": [{"name": "gary", "state": "alive", "version": "1.2.3"}]}
-    return Polled(
-        moment(second),
-        envelope("Status", "gary", at_ms, status),
-        envelope("MemberList", "gary", at_ms, members),
-        envelope("GateList", "gary", at_ms, {"items": []}),
-    )
+from tests.support.sample_documents import SHOWN
+from tests.unit.cli.top.polls import NOON_MS, moment, polled
 
 
 def event_page(second: float, *events: tuple[int, str, str, int], missed: int = 0) -> EventPage:

@@ -12,6 +12,7 @@ from parkingd.protocol.api.commands import Leave, ReadLot, SetMode, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, Lot
 from parkingd.protocol.wire.messages import Delta, EnterAnswer, EnterAsk, Pull, PullReply
+from tests.unit.protocol.steps import enter_soon, fill, gate_of
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (
     REQUEST,
@@ -20,33 +21,14 @@ from tests.unit.watching import (
     decision,
     enter,
     owners,
-    serves,
     wait_until,
     warns,
 )
 
 
-def gate_of(box: Box) -> int:
-    """A gate that this box serves."""
-    return min(serves(box))
-
-
-def fill(box: Box, cars: int) -> None:
-    """Record this number of cars as inside."""
-    for number in range(cars):
-        box.track(f"F{number}")
-
-
 def inside(*boxes: Box) -> set[int]:
     """The numbers of cars inside that these nodes report."""
     return {box.ask(ReadLot(), Lot).inside for box in boxes}
-
-
-def enter_soon(stage: Stage, box: Box, plate: str, gate: int) -> Decision:
-    """Request entry and wait for the decision, for which the owner may query other owners."""
-    handle = ask_in(box, plate, gate)
-    wait_until(stage, lambda: box.answer(handle) is not None, 100)
-    return decision(box, handle)
 
 
 # --- a mode of a later version ---------------------------------------------------------------

@@ -27,8 +27,8 @@ from parkingd.protocol.api.commands import (
     Write,
 )
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, SettingList
-from tests.unit.protocol.api.test_command_parsing import GOOD
-from tests.unit.protocol.consensus.test_rounds import silence
+from tests.support.sample_requests import GOOD
+from tests.unit.protocol.steps import silence
 from tests.unit.scripted import Stage
 
 EXAMPLES = {verb: command for verb, _, command in reversed(GOOD)}

@@ -9,14 +9,14 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
 from parkingd.protocol.requests.delegated_forms import request_of
 from parkingd.protocol.wire.messages import Heartbeat
+from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.scripted import WALL_MS, Box, Stage
-from tests.unit.watching import REQUEST, member, warnings
+from tests.unit.watching import REQUEST, member
 
 HOUR_MS = 3_600_000
 
@@ -24,16 +24,6 @@ HOUR_MS = 3_600_000
 def wall_ms(stage: Stage) -> int:
     """The true wall time."""
     return WALL_MS + stage.mono_ms
-
-
-def minted_ms(box: Box, plate: str) -> int:
-    """The time of an entry recorded here and now, in wall milliseconds."""
-    return box.ask(Track(plate, 1, None), Entry).time
-
-
-def clock_warnings(box: Box) -> dict[Value, Value]:
-    """The offset of each clock that the node warns about, in seconds, by node."""
-    return {each["name"]: each["offset_s"] for each in warnings(box, WarningKind.CLOCK_SKEW)}
 
 
 def test_a_skewed_clock_is_not_used_for_events_and_all_nodes_warn_about_it() -> None:

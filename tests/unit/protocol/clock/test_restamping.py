@@ -7,7 +7,6 @@ from dataclasses import replace
 import pytest
 
 from parkingd.core.cars.restamping import restamped_entry
-from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events import kinds
 from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
 from parkingd.core.lot.levels import FIRST_LEVEL
@@ -35,42 +34,18 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.requests.changes.recording import LATE_MS
 from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
+from tests.unit.protocol.clock.wrong_clocks import (
+    HOUR_MS,
+    REQUEST,
+    heal_and_sync,
+    since_ms,
+    wall_ms,
+    wrong_from_boot,
+)
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import wait_until
 
-HOUR_MS = 3_600_000
 TEN_YEARS_MS = 3_650 * 24 * HOUR_MS
-REQUEST = b"r" * 16
-
-
-def wall_ms(stage: Stage) -> int:
-    """The true wall time."""
-    return WALL_MS + stage.mono_ms
-
-
-def since_ms(box: Box, plate: str) -> int:
-    """When the car came, as this node shows it."""
-    (stay,) = box.node.state.stays.visible(plate)
-    return stay_since_ms(stay)
-
-
-def wrong_from_boot(
-    stage: Stage, skew_ms: int, *, running_ms: int = 0, **settings: object
-) -> tuple[Box, Box]:
-    """A running node, and a new node with a wrong clock that is partitioned from it."""
-    (a,) = stage.found("a", gates=1)
-    stage.pass_ms(running_ms)
-    b = stage.box("b", 2, gates=1, **settings)
-    stage.partition("b")
-    b.skew_ms = skew_ms
-    b.start(knows=["a"])
-    stage.pass_ms(6_000)
-    return a, b
-
-
-def heal_and_sync(stage: Stage) -> None:
-    stage.heal()
-    stage.pass_ms(10_000)
 
 
 def test_a_request_made_before_the_daemon_started_is_restamped_to_its_true_time() -> None:

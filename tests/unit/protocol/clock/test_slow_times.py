@@ -11,7 +11,7 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
 from parkingd.protocol.car_events.row_ids import row_request
 from tests.sim.disk import Image
-from tests.unit.protocol.clock.test_restamping import (
+from tests.unit.protocol.clock.wrong_clocks import (
     HOUR_MS,
     REQUEST,
     heal_and_sync,

@@ -39,6 +39,7 @@ from parkingd.protocol.facts import ConnectionFailed, ConsultFailed, LinkFailure
 from parkingd.protocol.journal import count_change
 from parkingd.protocol.wire.messages import Address
 from tests.rows import ROW_PLATE
+from tests.unit.protocol.steps import silence
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import REQUEST, owners, status, warns
 
@@ -54,17 +55,6 @@ def enter(box: Box, plate: str, gate: int = 1, request: bytes | None = None) -> 
 
 def inside(box: Box) -> int:
     return box.ask(ReadLot(), Lot).inside
-
-
-def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
-    """Partition these nodes from etcd, and let ``ms`` pass."""
-    for box in boxes:
-        box.reaches_etcd = False
-    for _ in range(ms // 100):
-        stage.pass_ms(100)
-        for box in boxes:
-            while box.consults:
-                box.observe(ConsultFailed(box.consults.pop(0).number, "no answer in time"))
 
 
 def test_a_write_is_visible_on_every_other_node_at_once() -> None:

@@ -13,9 +13,10 @@ from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.devices import contacts
 from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
-from tests.unit.protocol.lifecycle.test_new_id import renew
+from tests.unit.protocol.devices.settings import faults
+from tests.unit.protocol.steps import renew
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import member, status, warns
+from tests.unit.watching import member, warns
 
 CAMERA_HOST, OTHER_HOST = "10.9.0.1", "10.9.0.2"
 SPREAD_MS = 2_500
@@ -45,10 +46,6 @@ def beat(box: Box, count: int = 3, what: Content = Content.HEARTBEAT) -> None:
 
 def cameras(box: Box) -> tuple[CameraRow, ...]:
     return box.ask(ReadCameras(), CameraList).items
-
-
-def faults(box: Box) -> list[str]:
-    return [code for code in status(box).warning_codes if code.startswith("camera")]
 
 
 def test_every_node_shows_the_camera_also_after_a_loss_or_a_late_start() -> None:

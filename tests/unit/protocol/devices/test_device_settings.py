@@ -8,19 +8,18 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.devices.file import read_file
 from parkingd.core.lot.texts import Texts
 from parkingd.errors import LocalError
-from parkingd.protocol.api.commands import ApplyDevices, ExportDevices, ReadCameras, ReadDevices
+from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.outcomes import (
     CameraList,
-    DeviceChangeList,
     DeviceFile,
     DeviceList,
     Failure,
 )
 from parkingd.protocol.facts import DevicesConfigured
+from tests.unit.protocol.devices.settings import apply, command
 from tests.unit.scripted import Box, Stage
 
 SECRET = "hunter2"
@@ -31,14 +30,6 @@ def lane(gate: int = 1, **barrier: Any) -> str:
     keys = {"kind": "shelly", "host": "relay", "input": "open-only"} | barrier
     pairs = ", ".join(f"{key} = {value!r}" for key, value in keys.items() if value is not None)
     return f'[gates.{gate}]\ndirection = "in"\nbarrier = {{ {pairs} }}\n'
-
-
-def command(file: str, **more: Any) -> ApplyDevices:
-    return ApplyDevices(read_file(file, lambda _, device: (device.secret, "SEALED")), **more)
-
-
-def apply(box: Box, file: str, **more: Any) -> list[tuple[str, ...]]:
-    return [tuple(it) for it in box.ask(command(file, **more), DeviceChangeList).items]
 
 
 def export(box: Box) -> str:

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter
-from tests.unit.protocol.devices.test_camera_reports import faults
+from tests.unit.protocol.devices.settings import faults
 from tests.unit.protocol.lanes.site import IN, OUT, Site
 
 UNREAD = "NO_PLATE"

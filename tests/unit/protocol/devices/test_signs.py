@@ -5,7 +5,7 @@ from __future__ import annotations
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
 from parkingd.protocol.facts import EndpointChecked
-from tests.unit.protocol.devices.test_device_settings import apply
+from tests.unit.protocol.devices.settings import apply
 from tests.unit.scripted import Box, Stage
 
 FILE = """

@@ -17,6 +17,7 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     SnapshotRequest,
 )
+from tests.unit.protocol.steps import repair_disk
 from tests.unit.scripted import Box, Packet, Stage
 from tests.unit.watching import (
     ask_in,
@@ -360,12 +361,6 @@ def fail_disk(box: Box) -> None:
     """Make the disk fail, and trigger a commit so that the node notices."""
     box.disk.fail("disk full")
     box.submit(Track("KX1", 1, None))
-
-
-def repair_disk(box: Box) -> None:
-    """Repair the disk, and commit the pending writes."""
-    box.disk.recover()
-    box.persist()
 
 
 def test_a_node_whose_disk_fails_gives_up_its_gates_and_others_take_them() -> None:

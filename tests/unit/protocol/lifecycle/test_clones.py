@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -10,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from parkingd.core.cars.stays import stay_since_ms
-from parkingd.core.events.records import CAUSE, PLATE, TIME
+from parkingd.core.events.records import CAUSE, TIME
 from parkingd.protocol.api.commands import (
     Correct,
     ForgetMember,
@@ -37,33 +36,9 @@ from parkingd.protocol.wire.messages import (
     Refused,
     RootQuery,
 )
-from tests.sim.disk import FakeDisk
+from tests.unit.protocol.lifecycle.clones import HOUR_MS, clone_of, has_exited, inside, track
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
-
-HOUR_MS = 3_600_000
-
-
-def clone_of(box: Box, *, noticed: bool = False) -> Box:
-    """A second machine with a copy of this machine's disk and configuration, not yet started."""
-    clone = box.stage.box("clone", box.replica)
-    clone.settings = box.settings
-    clone.disk = FakeDisk(random.Random(7))
-    clone.disk.restore(box.disk.snapshot(), noticed=noticed)
-    return clone
-
-
-def track(box: Box, *plates: str) -> None:
-    for plate in plates:
-        box.track(plate, plate.encode().ljust(16))
-
-
-def inside(box: Box) -> list[str]:
-    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
-
-
-def has_exited(box: Box) -> bool:
-    return box.end is not None and "is taken" in (box.end.error or "")
 
 
 def recoveries(box: Box) -> list[str]:

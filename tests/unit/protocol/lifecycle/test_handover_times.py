@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Track
-from tests.unit.protocol.clock.test_restamping import since_ms, wall_ms
-from tests.unit.protocol.lifecycle.test_clones import HOUR_MS, clone_of, has_exited, inside, track
+from tests.unit.protocol.clock.wrong_clocks import since_ms, wall_ms
+from tests.unit.protocol.lifecycle.clones import HOUR_MS, clone_of, has_exited, inside, track
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import wait_until
 

@@ -10,9 +10,9 @@ from parkingd.core.time.ids import (
     make_later_replica_id,
     make_replica_id,
 )
-from parkingd.protocol.api.commands import ReadCandidates, ReadStatus, Track
+from parkingd.protocol.api.commands import ReadStatus, Track
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import CandidateList, Entry, Status
+from parkingd.protocol.api.outcomes import Entry, Status
 from parkingd.protocol.effects import Stop
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import (
@@ -26,12 +26,7 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warns
-
-
-def candidates(box: Box) -> dict[str, str]:
-    return {row.address: row.state for row in box.ask(ReadCandidates(), CandidateList).items}
-
+from tests.unit.watching import candidates, warns
 
 # --- disks that were rolled back ---------------------------------------------------------------
 

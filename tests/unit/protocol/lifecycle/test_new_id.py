@@ -17,17 +17,9 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     forgotten_refusal,
 )
-from tests.unit.protocol.admission.test_admission import ask_in, decision, enter, fill, gate_of
-from tests.unit.protocol.gates.test_serving import repair_disk, serves
-from tests.unit.protocol.lifecycle.test_identity import candidates
+from tests.unit.protocol.steps import fill, gate_of, renew, repair_disk
 from tests.unit.scripted import Box, Stage
-
-
-def renew(box: Box, by: Box) -> None:
-    before = box.replica
-    box.receive(by.sender(by.address), forgotten_refusal(before, ()))
-    box.stage.pass_ms(100)
-    assert box.replica != before
+from tests.unit.watching import ask_in, candidates, decision, enter, serves
 
 
 def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:

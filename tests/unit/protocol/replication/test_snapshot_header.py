@@ -14,7 +14,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
-from tests.unit.protocol.replication.test_snapshots import a_joiner, deliver, header
+from tests.unit.protocol.replication.joiner import a_joiner, deliver, header
 from tests.unit.scripted import Box, Stage
 
 HEADER_MS = 2_000

@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotHeader,
     SnapshotRequest,
 )
-from tests.unit.protocol.replication.test_snapshots import PARTS, a_joiner, header
+from tests.unit.protocol.replication.joiner import PARTS, a_joiner, header
 from tests.unit.scripted import Stage
 
 

@@ -7,14 +7,11 @@ from dataclasses import replace
 import pytest
 
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
-from parkingd.protocol.api.commands import ImportRows, Track
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, ImportResult
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
+from parkingd.protocol.api.commands import Track
+from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.replication.snapshots import REPEAT_MS
 from parkingd.protocol.wire.messages import (
-    Message,
     Pull,
     PullReply,
     SnapshotAbort,
@@ -23,39 +20,16 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
-from tests.unit.scripted import Box, Packet, Stage
+from tests.unit.protocol.replication.joiner import (
+    CARS,
+    PARTS,
+    a_joiner,
+    deliver,
+    header,
+    import_many,
+)
+from tests.unit.scripted import Box, Stage
 from tests.unit.watching import wait_until
-
-PARTS = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
-CARS = 2 * CHUNK_RECORDS_MAX + 10
-
-
-def import_many(box: Box, count: int, first: int = 1) -> None:
-    for start in range(first, first + count, IMPORT_ROWS_MAX):
-        rows = tuple(
-            ImportRow(number, f"KA{number}", 1, None, number.to_bytes(16, "big"))
-            for number in range(start, min(start + IMPORT_ROWS_MAX, first + count))
-        )
-        assert box.ask(ImportRows(rows), ImportResult).accepted == len(rows)
-
-
-def a_joiner(cars: int = CARS, *, skew_ms: int = 0) -> tuple[Stage, Box, Box]:
-    """A lot of two whose logs are empty, and a third node about to get its snapshot."""
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    import_many(a, cars)
-    a.exit("KA1")
-    stage.pass_ms(8_000)
-    stage.holds = PARTS
-    c = stage.box("c", 3)
-    c.skew_ms = skew_ms
-    c.start(knows=["a"])
-    for _ in range(50):
-        if stage.waiting(SnapshotHeader):
-            break
-        stage.pass_ms(20)
-    assert len(c.has_sent(SnapshotRequest)) == 1
-    return stage, a, c
 
 
 def lagging_member() -> tuple[Stage, Box, Box, Dot]:
@@ -76,20 +50,6 @@ def lagging_member() -> tuple[Stage, Box, Box, Dot]:
             break
         stage.pass_ms(20)
     return stage, a, c, gone
-
-
-def deliver(stage: Stage, *kinds: type[Message], count: int = 100) -> int:
-    """Deliver up to ``count`` held letters of these kinds, in order."""
-    delivered = 0
-    while delivered < count and (packets := stage.waiting(*kinds[:1]) if kinds else []):
-        stage.deliver(packets[0])
-        delivered += 1
-    return delivered
-
-
-def header(stage: Stage) -> Packet:
-    (packet,) = stage.waiting(SnapshotHeader)
-    return packet
 
 
 # --- streamed ----------------------------------------------------------------------------------

@@ -42,7 +42,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.requests.changes.known_plates import STILL_ERASED
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_PLATE
-from tests.unit.protocol.admission.test_admission import enter_soon
+from tests.unit.protocol.steps import enter_soon
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import warns
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from base64 import b32encode
 from hashlib import blake2b
-from random import Random
 
 import pytest
 
@@ -19,11 +18,7 @@ from parkingd.protocol.replication.push_pace import (
     is_batched,
 )
 from parkingd.protocol.wire.messages import Delta, Goodbye, Want
-
-ODD = ("KA 314", "ka-314", "KA3I4", "KA31", "\u041a\u0410314", "", "?", "UNKNOWN", "B1", "B", "Ö1")
-
-
-REGULARS = [Random(number).randbytes(4).hex() for number in range(30)]
+from tests.support.sample_requests import ODD, REGULARS
 
 
 def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pair):

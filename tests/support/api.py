@@ -1,0 +1,95 @@
+"""The HTTP API of a real daemon: its tokens, a client, and sample cameras."""
+
+from __future__ import annotations
+
+import http.client
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from parkingd.protocol.api.commands import ROLES
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
+
+TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}
+
+
+def tokens(cluster: Cluster) -> Path:
+    path = cluster.root / "tokens"
+    lines = (f"{role} {token}\n" for role, token in TOKENS.items())
+    path.write_text("".join(lines), encoding="utf-8")
+    path.chmod(0o600)
+    return path
+
+
+def address(daemon: Daemon) -> tuple[str, int]:
+    (record,) = daemon.wait_for_events("api_listening")
+    host, _, port = record["address"].rpartition(":")
+    return host, int(port)
+
+
+CAMERAS = """
+[cameras.north]
+format = "hikvision"
+gate = 1
+direction = "in"
+
+[cameras.street]
+plate = "cars.plate"
+gate = "cars.gate"
+direction = "in"
+id = "n"
+
+[cameras.yard]
+plate = "plate"
+gate = "gate"
+direction = "way"
+id = "n"
+"""
+ALERT = b"""<EventNotificationAlert><eventType>ANPR</eventType><UUID>u7</UUID>
+<ANPR><licensePlate>CAM 7</licensePlate></ANPR></EventNotificationAlert>"""
+
+
+class Api:
+    """A program that uses the API."""
+
+    def __init__(self, daemon: Daemon, role: str = "operator") -> None:
+        self.place = address(daemon)
+        self.headers = {"Authorization": f"Bearer {TOKENS[role]}"} if role else {}
+
+    def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
+        """Send a request, and return its status and document."""
+        connection = http.client.HTTPConnection(*self.place, timeout=TIMEOUT_S)
+        data = body if isinstance(body, bytes) or body is None else json.dumps(body).encode()
+        more = {name.replace("_", "-"): value for name, value in headers.items()}
+        try:
+            connection.request(method, path, data, self.headers | more)
+            response = connection.getresponse()
+            text = response.read().decode()
+            is_json = response.headers["Content-Type"] == "application/json"
+            return response.status, json.loads(text) if is_json else text
+        finally:
+            connection.close()
+
+
+def blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, dict[str, Any] | None]]:
+    """The id of each block, and its event if it has one."""
+    last_id, event = "", None
+    for line in response:
+        name, _, value = line.decode().rstrip("\n").partition(": ")
+        if name == "id":
+            last_id = value
+        elif name == "data":
+            event = json.loads(value)
+        elif not name and last_id:
+            yield last_id, event
+            last_id, event = "", None
+
+
+AIMED = ("join", "leave")
+"""Paths that get no generated input: the node would dial arbitrary addresses, or stop."""
+
+
+def status(daemon: Daemon, token: str, verb: str = "lot", body: object = None) -> int:
+    method = "GET" if body is None else "POST"
+    return Api(daemon, "").ask(method, f"/v1/{verb}", body, Authorization=f"Bearer {token}")[0]

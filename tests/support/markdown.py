@@ -1,0 +1,33 @@
+"""Reads the code blocks and shell commands of a page."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from tests.docs.shell import typed
+
+FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+
+
+def text_of(page: Path) -> str:
+    return page.read_text(encoding="utf-8")
+
+
+def blocks(page: Path, language: str) -> list[str]:
+    return [body for found, body in FENCE.findall(text_of(page)) if found == language]
+
+
+def words(line: str) -> list[str]:
+    """Split a shell line, without its prompt and the program's directory."""
+    found = typed(line.removeprefix("$ "))
+    if found and found[0] == "sudo":
+        found = found[3:] if found[1] == "-u" else found[1:]
+    return [found[0].removeprefix(".venv/bin/"), *found[1:]] if found else []
+
+
+def shell_lines(page: Path) -> Iterator[str]:
+    yield from (line for body in blocks(page, "sh") for line in body.splitlines())
+    for body in blocks(page, "console"):
+        yield from (line for line in body.splitlines() if line.startswith("$ "))

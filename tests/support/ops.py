@@ -1,0 +1,79 @@
+"""The ops port of a real daemon, and the labels of its metrics."""
+
+from __future__ import annotations
+
+import http.client
+import json
+from typing import Any
+
+from tests.daemon.harness import TIMEOUT_S, Daemon
+
+LABELS = {
+    "camera_state": {"camera", "state"},
+    "camera_last_heard_timestamp_seconds": {"camera"},
+    "camera_clock_offset_seconds": {"camera"},
+    "camera_cars": {"camera"},
+    "camera_unreadable_ratio": {"camera"},
+    "camera_unmatched_ratio": {"camera"},
+    "camera_refusals": {"camera", "cause"},
+    "device_up": {"device"},
+    "barrier_pulses": {"gate", "result"},
+    "barrier_failures": {"gate"},
+    "build_info": {"version", "wire", "python", "cluster", "node"},
+    "cluster_members": {"state"},
+    "group_spaces": {"group"},
+    "group_vehicles": {"group"},
+    "peer_dead": {"peer"},
+    "peer_left": {"peer"},
+    "peer_last_heard_seconds": {"peer"},
+    "peer_rtt_seconds": {"peer"},
+    "clock_offset_seconds": {"peer"},
+    "member_transitions": {"to"},
+    "discovery_candidates": {"source", "state"},
+    "messages_received": {"type"},
+    "messages_sent": {"type"},
+    "messages_dropped": {"reason"},
+    "messages_refused": {"reason"},
+    "sync_rounds": {"result"},
+    "lot_kept_spaces": {"member"},
+    "lot_state": {"state"},
+    "certificate_expiry_timestamp_seconds": {"certificate"},
+    "gate_owned": {"gate"},
+    "entries": {"gate"},
+    "exits": {"gate", "match"},
+    "admissions": {"gate", "decision", "reason"},
+    "request_failures": {"code"},
+    "degraded": {"reason"},
+    "event_loop_lag_seconds": {"le"},
+    "stay_seconds": {"le"},
+}
+"""The label names of every metric that has labels."""
+
+
+class Seen:
+    """A response."""
+
+    def __init__(self, response: http.client.HTTPResponse) -> None:
+        self.status = response.status
+        self.degraded = response.headers.get("X-Parkingd-Degraded", "").split(", ")
+        self.text = response.read().decode()
+
+    @property
+    def document(self) -> dict[str, Any]:
+        return dict(json.loads(self.text))
+
+
+def ops_address(daemon: Daemon) -> tuple[str, int]:
+    (record,) = daemon.wait_for_events("ops_listening")
+    host, _, port = record["address"].rpartition(":")
+    return host, int(port)
+
+
+def get(daemon: Daemon, target: str) -> Seen:
+    host, port = ops_address(daemon)
+    connection = http.client.HTTPConnection(host, port, timeout=TIMEOUT_S)
+    try:
+        connection.request("GET", target)
+        return Seen(connection.getresponse())
+    finally:
+        connection.close()

@@ -1,0 +1,33 @@
+"""Sample documents: those that the manual shows, and an outcome with every kind of field."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+from typing import Annotated
+
+from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
+from tests.docs.objects import kinds
+
+SHOWN = [json.loads(body) for body in re.findall(r"```json\n(.*?)```", kinds(), re.DOTALL)]
+
+
+@dataclass(frozen=True)
+class Reading:
+    """A nested row."""
+
+    at: WallMs | None
+    source: HexDot
+
+
+@dataclass(frozen=True)
+class Survey:
+    """An outcome that exists only in this test and uses every annotation."""
+
+    by: HexReplica
+    readings: Annotated[tuple[Reading, ...], Key("total", is_count=True), Key("items")]
+    low: Annotated[int, Key("range.low")]
+    counts: Annotated[tuple[tuple[int, int], ...], Form.OBJECT]
+    high: Annotated[WallMs, Key("range.high")]
+    note: Annotated[str, Key("note", omit_empty=True)] = ""

@@ -1,0 +1,35 @@
+"""Polls of a node, as the dashboard's model receives them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from parkingd.adapters.documents.document_values import envelope
+from parkingd.cli.top.model import Moment, Polled
+
+NOON_MS = 1_785_585_600_000
+
+
+def moment(second: float) -> Moment:
+    return Moment(500.0 + second, NOON_MS + int(second * 1_000))
+
+
+def polled(second: float, inside: int = 0, incarnation: int = 1, **more: Any) -> Polled:
+    status = {
+        "cluster": "default",
+        "incarnation": incarnation,
+        "uptime_s": second,
+        "synced": True,
+        "ready": True,
+        "lot": {"spaces": 100, "inside": inside, "free": 100 - inside, "state": "open"},
+        "counters": {"events_received": int(second * 2), "bytes_in": int(second * 500)},
+        **more,
+    }
+    at_ms = NOON_MS + int(second * 1_000)
+    members = {"items": [{"name": "gary", "state": "alive", "version": "1.2.3"}]}
+    return Polled(
+        moment(second),
+        envelope("Status", "gary", at_ms, status),
+        envelope("MemberList", "gary", at_ms, members),
+        envelope("GateList", "gary", at_ms, {"items": []}),
+    )

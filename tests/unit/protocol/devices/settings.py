@@ -1,0 +1,23 @@
+"""Applies a file of devices to a scripted node, and reads the faults of its cameras."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from parkingd.adapters.devices.file import read_file
+from parkingd.protocol.api.commands import ApplyDevices
+from parkingd.protocol.api.outcomes import DeviceChangeList
+from tests.unit.scripted import Box
+from tests.unit.watching import status
+
+
+def command(file: str, **more: Any) -> ApplyDevices:
+    return ApplyDevices(read_file(file, lambda _, device: (device.secret, "SEALED")), **more)
+
+
+def apply(box: Box, file: str, **more: Any) -> list[tuple[str, ...]]:
+    return [tuple(it) for it in box.ask(command(file, **more), DeviceChangeList).items]
+
+
+def faults(box: Box) -> list[str]:
+    return [code for code in status(box).warning_codes if code.startswith("camera")]
