@@ -23,7 +23,7 @@ declare -A INSTALLED=(
     [chromium]="chromium fonts-dejavu-core" [curl]=curl [dnsmasq]=dnsmasq-base [dockerd]=docker.io
     [fish]=fish [ip]=iproute2 [lighttpd]=lighttpd [mandoc]=mandoc [mbpoll]=mbpoll
     [mkfs.ext4]=e2fsprogs [mmdebstrap]=mmdebstrap
-    [mosquitto]=mosquitto [mount]=mount [nft]=nftables [npm]=npm
+    [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables [npm]=npm
     [keepalived]=keepalived [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd
     [zsh]=zsh
 )
@@ -60,7 +60,7 @@ need() { # PROGRAM...: install those that are missing
 # shellcheck disable=SC2034
 {
     FOR_DEFAULT_TESTS=(dnsmasq fish mandoc mount zsh)
-    FOR_DAEMONS=(curl dnsmasq ip lighttpd mbpoll mkfs.ext4 mount nft openssl)
+    FOR_DAEMONS=(curl dnsmasq ip lighttpd mbpoll mkfs.ext4 mosquitto mosquitto_pub mount nft openssl)
     FOR_ETCD=(curl etcd etcdctl openssl)
 }
 

@@ -4,7 +4,7 @@
     read-plates | python examples/camera.py GATE COMMAND [ARGUMENT]...
 
 The equivalent of `camera.sh` with the Python client, which retries automatically, with one request
-id per car, until a node has decided or the timeout expires. Prints one result line per car.
+id per car, until a node has decided or the timeout expires. Prints one result line per plate.
 """
 
 from __future__ import annotations
@@ -25,6 +25,8 @@ def let_in(lot: parkingd.CarPark, plate: str, gate: int, command: list[str]) -> 
         return str(error)
     if not decision:
         return f"denied, {decision.reason}"
+    if "read_again" in decision.warnings:
+        return "read again"  # On a step-by-step input, a second pulse closes the arm on the car.
     opened = subprocess.run(command, stdin=subprocess.DEVNULL, check=False)
     return "admitted" if opened.returncode == 0 else "the barrier did not open"
 

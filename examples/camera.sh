@@ -5,7 +5,8 @@
 #
 # Each car gets a request id before the first attempt. While there is no response, or no node has
 # decided, the script retries with the same id, so the car enters at most once. It prints one result
-# line per car.
+# line per plate. A car that is read again gets no second pulse: on a step-by-step input, that pulse
+# would close the arm on the car.
 set -u
 gate=${1:?GATE is missing}
 shift
@@ -13,14 +14,15 @@ shift
 attempts=5
 pause_s=${CAMERA_PAUSE_S:-0.5}
 
-# Prints "admitted", "again" (retry), or the reason of the denial.
+# Prints "admitted", "read_again", "again" (retry), or the reason of the denial.
 ask() {
     local answer status
     # After -- the plate cannot be parsed as a flag.
     answer=$(parkingd-ctl enter --request-id "$2" --timeout 2 --json -- "$1" "$gate" 2>/dev/null)
     status=$?
     case "$status $answer" in
-        0\ *'"decision": "admitted"'*) echo admitted ;;
+        0\ *'"decision": "admitted"'*)
+            if [[ $answer == *'"read_again"'* ]]; then echo read_again; else echo admitted; fi ;;
         1\ *'"reason": "no_owner"'* | 1\ *'"reason": "not_ready"'* | 1\ *'"reason": "draining"'*)
             echo again ;;        # no node has decided
         3\ * | 4\ *) echo again ;; # no daemon, no response
@@ -50,6 +52,7 @@ while IFS= read -r plate || [[ -n $plate ]]; do
             else
                 printf '%s: the barrier did not open\n' "$shown"
             fi ;;
+        read_again) printf '%s: read again\n' "$shown" ;;
         again) printf '%s: nobody answered; repeat it with --request-id %s\n' "$shown" "$id" ;;
         *) printf '%s: denied, %s\n' "$shown" "$result" ;;
     esac

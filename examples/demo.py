@@ -7,9 +7,10 @@ python examples/demo.py --speed 60 --minutes 10 --kill-every 60
 
 from __future__ import annotations
 
+import os
+import shutil
 import sys
 
-from parkingd.cli.ctl import main
-
 if __name__ == "__main__":
-    sys.exit(main(["demo", *sys.argv[1:]]))
+    beside_python = shutil.which("parkingd-ctl", path=os.path.dirname(sys.executable))
+    os.execvp(beside_python or "parkingd-ctl", ["parkingd-ctl", "demo", *sys.argv[1:]])

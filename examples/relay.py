@@ -18,8 +18,7 @@ import sys
 from datetime import datetime
 from typing import TextIO
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
-from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.testing import Received, StandInRelay
 
 
 def report(command: Received, log: TextIO | None) -> None:
@@ -41,16 +40,17 @@ def main() -> int:
     parser.add_argument("address", metavar="[HOST:]PORT", help="default host: 127.0.0.1")
     parser.add_argument("--log", metavar="FILE", help="append each command as a line of JSON")
     given = parser.parse_args()
-    host, port = host_and_port(("" if ":" in given.address else "127.0.0.1:") + given.address)
-    if port is None:
+    host, _, port = given.address.rpartition(":")
+    host = host or "127.0.0.1"
+    if not port.isdecimal() or int(port) > 65_535:
         parser.error(f"{given.address!r} has no port")
     with contextlib.ExitStack() as cleanup:
         try:
             log = given.log and cleanup.enter_context(open(given.log, "a", encoding="utf-8"))
-            relay = StandInRelay(host, port, lambda command: report(command, log or None))
+            relay = StandInRelay(host.strip("[]"), int(port), lambda it: report(it, log or None))
         except OSError as error:
             parser.exit(2, f"{parser.prog}: {error.filename or given.address}: {error.strerror}\n")
-        print(f"listening on {Address(host, relay.port)}", flush=True)
+        print(f"listening on {host}:{relay.port}", flush=True)
         with relay, contextlib.suppress(KeyboardInterrupt):
             signal.pause()
     return 0

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A real day of a real car park, through three daemons, one of which is killed at noon.
 
-Turns an operator's published figures (`data/`) into entries and exits and records them as fast as
+Turns an operator's published figures into entries and exits and records them as fast as
 they are acknowledged, spread over three daemons. At noon one daemon is killed (-9) with requests in
 flight. Its unanswered requests are retried on a neighbour with the same request id, and the
 neighbour serves its lane until it restarts at three. At the end of every hour the occupancy is
@@ -30,15 +30,26 @@ from random import Random
 from string import ascii_uppercase, digits
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from parkingd.cli.demo.car_park_day import Hour, Movement, Step, hours_of, read_day, steps_of
-from parkingd.cli.demo.days import DATA, DAYS, CarPark
-from parkingd.cli.demo.lane_computers import AGREE_S_MAX, NAMES, LaneComputers, flags_of
-from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected, run_script
-from parkingd.core.plates.normalization import normalise_plate
+from parkingd.testing import (
+    DAYS,
+    NAMES,
+    Hour,
+    LaneComputers,
+    LocalCluster,
+    Movement,
+    Step,
+    Unexpected,
+    flags_of,
+    recorded_hours,
+    run_script,
+)
 
 VICTIM: Final = "gary"
 KILLED_AT: Final = 12
 BACK_AT: Final = 15
+
+AGREE_S_MAX: Final = 15.0
+"""How long to wait each hour for the nodes to reach the operator's figure."""
 
 RECOUNT_WAIT_S: Final = 1.0
 """With faulty cameras: how long to wait each hour for the nodes to correct their count."""
@@ -133,14 +144,14 @@ class Replay:
 
     def __init__(
         self,
-        park: CarPark,
+        spaces: int,
         hours: Sequence[Hour],
         nodes: LaneComputers,
         output: Output,
         cameras: Cameras | None = None,
     ) -> None:
         self._cameras = cameras or Cameras(0)
-        self._park = park
+        self._spaces = spaces
         self._hours = hours
         self._nodes = nodes
         self._output = output
@@ -190,9 +201,9 @@ class Replay:
         else:
             self._nodes.record(readings)
         occupied = step.reading.occupied
-        if occupied == self._peak > self._park.spaces and self._cameras.are_perfect:
+        if occupied == self._peak > self._spaces and self._cameras.are_perfect:
             lot = self._nodes.lot(occupied)
-            over = occupied - self._park.spaces
+            over = occupied - self._spaces
             if lot["overbooked"] != over:
                 raise Unexpected(f"the lot is overbooked by {over} and says {lot['overbooked']}")
             self._remark(
@@ -229,7 +240,7 @@ class Replay:
         self.root = self._nodes.root()
         if not self._cameras.are_perfect:
             return  # The list has the plates as read, including the misread ones.
-        keys = {normalise_plate(plate) or plate for plate in self._inside}
+        keys = {"".join(filter(str.isalnum, plate)) for plate in self._inside}
         self._nodes.check_cars(keys)
 
     def _remark(self, text: str) -> None:
@@ -244,7 +255,7 @@ def replay(day: str, seed: int, output: Output, cameras: Cameras | None = None) 
     """Replay one day and return its summary. Raises Unexpected."""
     cameras = cameras or Cameras(seed)
     park = DAYS[day]
-    hours = hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed)))
+    hours = recorded_hours(day, seed)
     movements = [each for hour in hours[1:] for step in hour.steps for each in step.movements]
     entries = sum(movement.enters for movement in movements)
     exits = len(movements) - entries
@@ -260,7 +271,7 @@ def replay(day: str, seed: int, output: Output, cameras: Cameras | None = None) 
                 nodes.call(NAMES[0], "set_reread_seconds", {"reread_seconds": 1})
                 nodes.call(NAMES[0], "set_count", {"count": "likely"})
             began_s = time.monotonic()
-            run = Replay(park, hours, nodes, output, cameras)
+            run = Replay(park.spaces, hours, nodes, output, cameras)
             run.run()
             took_s = time.monotonic() - began_s
         finally:

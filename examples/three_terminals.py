@@ -21,7 +21,7 @@ import time
 from types import FrameType
 from typing import Final, NoReturn
 
-from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected, run_script
+from parkingd.testing import LocalCluster, Unexpected, run_script
 
 NAMES: Final = ("larry", "gary", "harry")
 

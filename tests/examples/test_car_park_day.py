@@ -8,7 +8,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from replay_day import DATA, DAYS, TABLE_HEAD, hour_row, table_line
+from replay_day import TABLE_HEAD, hour_row, table_line
 
 from parkingd.cli.demo.car_park_day import (
     AWAY_MIN,
@@ -21,6 +21,7 @@ from parkingd.cli.demo.car_park_day import (
     read_day,
     steps_of,
 )
+from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.core.plates.normalization import normalise_plate
 
 MIDNIGHT = datetime(2025, 12, 20, tzinfo=UTC)

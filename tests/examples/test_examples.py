@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from replay_day import DATA, DAYS, CarPark, Replay
+from replay_day import Replay
 from three_terminals import Terminal
 
-from parkingd.cli.demo.car_park_day import hours_of, read_day, steps_of
+from parkingd.cli.demo.car_park_day import recorded_hours
 from parkingd.cli.demo.lane_computers import LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 
@@ -171,9 +171,7 @@ def test_polled_output_is_shown_only_once_it_matches(
 
 
 def operators_figures(day: str) -> list[int]:
-    park = DAYS[day]
-    steps = steps_of(read_day(DATA / park.file, park.spaces), seed=1)
-    return [hour.operator for hour in hours_of(list(steps))]
+    return [hour.operator for hour in recorded_hours(day, seed=1)]
 
 
 def rows_of(out: str) -> list[list[str]]:
@@ -260,10 +258,9 @@ def test_replicas_that_stay_different_are_detected(monkeypatch: pytest.MonkeyPat
 
 
 def test_an_occupancy_that_differs_from_the_operators_ends_the_replay() -> None:
-    park = CarPark("Nowhere", "ulm-salzstadel-2022-12-17.csv", 404)
-    hours = hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed=1)))
+    hours = recorded_hours("ulm", seed=1)
     nodes = FakeNodes({"larry": [], "gary": [], "harry": []}, inside=5)
     shown: list[str] = []
     with pytest.raises(Unexpected, match="at 00:00 5 cars are inside, and the operator counted 4"):
-        Replay(park, hours, nodes, shown.append).run()
+        Replay(404, hours, nodes, shown.append).run()
     assert shown[-1].split() == ["00:00", "4", "5", "+1", "open"]

@@ -17,6 +17,8 @@ from random import Random
 from string import ascii_uppercase
 from typing import Final, NamedTuple
 
+from parkingd.cli.demo.days import DATA, DAYS
+
 GATES: Final = 4
 LANE_COMPUTERS: Final = 3
 HOURS: Final = 24
@@ -110,6 +112,12 @@ def hours_of(steps: Sequence[Step]) -> list[Hour]:
         operator = inside[-1].reading.occupied if inside else operator
         hours.append(Hour(end, inside, operator))
     return hours
+
+
+def recorded_hours(day: str, seed: int) -> list[Hour]:
+    """The hours of one of `DAYS`. The seed chooses the plates and which car leaves when."""
+    park = DAYS[day]
+    return hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed)))
 
 
 def plates(rng: Random) -> Iterator[str]:
