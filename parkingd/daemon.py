@@ -23,6 +23,7 @@ from functools import partial
 from random import SystemRandom
 from typing import TYPE_CHECKING, Final
 
+from parkingd.adapters.barriers.service import BarrierService
 from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.office_verbs import OfficeVerbs
@@ -83,7 +84,6 @@ from parkingd.starting import run_with_retries
 
 if TYPE_CHECKING:
     from parkingd.adapters.api.service import ApiService
-    from parkingd.adapters.barriers.service import BarrierService
     from parkingd.adapters.etcd.client import Etcd
     from parkingd.adapters.mqtt.service import MqttService
     from parkingd.adapters.ops.service import OpsService
@@ -688,10 +688,8 @@ class Daemon:
             self._set_timer()  # Done after the replies, because clients wait for those.
 
     def _order(self, order: DeviceOrder, cleanup: contextlib.AsyncExitStack) -> None:
-        """Pass an order to a barrier or a sign. The first one loads their adapter."""
+        """Pass an order to a barrier or a sign. The first one starts their adapter."""
         if self._barriers is None:
-            from parkingd.adapters.barriers.service import BarrierService
-
             self._barriers = BarrierService(self._config.barriers, self._on_io_result)
             cleanup.callback(self._barriers.close)
         self._barriers.submit(order, self._device_feed.devices)

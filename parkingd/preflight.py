@@ -17,7 +17,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from parkingd.adapters.ops.extra import require_extra, require_office_extra
 from parkingd.adapters.secrets.keys import (
     Cookie,
     CookieSources,
@@ -60,10 +59,8 @@ class Preflight:
 
 
 def check_machine(config: Config, files: CredentialFiles | None = None) -> Preflight:
-    """Check the packages, addresses, files and directories that a start needs. The credential files
+    """Check the addresses, files and directories that a start needs. The credential files
     are added to ``files``."""
-    if config.ops is not None or config.api is not None:
-        require_extra("--api" if config.ops is None else "--ops")
     check_runtime_dir(config.control_path)
     cookie = preview_cookie(cookie_sources(config), config.join)
     if config.office is not None:
@@ -152,7 +149,6 @@ def _cameras_in(lot: LotMetadata, config: Config) -> Sequence[Camera]:
 
 def _check_office(cookie: Cookie | None) -> None:
     """A guessed cookie lets an attacker forge sessions, and certificates that browsers trust."""
-    require_office_extra()
     if cookie is not None and weak_cookie_warnings(cookie):
         raise ConfigError(
             f"--office needs a random cookie, but that from {cookie.origin} can be guessed",

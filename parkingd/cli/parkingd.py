@@ -23,7 +23,6 @@ from typing import Any, Final, NoReturn
 from parkingd import __version__
 from parkingd.adapters.secrets.masking import MASK, masked
 from parkingd.adapters.storage.data_dir import CRASH_FILE
-from parkingd.adapters.system.footprint import import_without
 from parkingd.adapters.system.own_command_line import hide_values
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, as_text
@@ -139,8 +138,6 @@ def _run(config: Config) -> int:
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
-    if not config.etcd:  # Only the etcd client leaves TLS to asyncio.
-        import_without("asyncio", "ssl")
     # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
     from parkingd.cli.text.car_lines import is_terminal_log, show_cars

@@ -128,13 +128,13 @@ OPTIONS: Final = (
            "Log format: text or json.", "text on a terminal, else json"),
     Option("ops", "--ops", "PARKINGD_OPS", "[ADDR:]PORT", "Output",
            "HTTP port for the status page, health checks and metrics, on loopback unless an "
-           "address is given. Write an IPv6 address in brackets. Needs the extra [ops].", "off"),
+           "address is given. Write an IPv6 address in brackets.", "off"),
     Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", "HTTP API",
            "HTTP port for cameras, barriers and other programs, on loopback unless an address is "
-           "given. Needs the extra [ops].", "off"),
+           "given.", "off"),
     Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", "HTTP API",
            "HTTPS port for the attendants' page, on loopback unless an address is given. It makes "
-           "its own certificate unless --api-cert is given. Needs the extra [ops].", "off"),
+           "its own certificate unless --api-cert is given.", "off"),
     Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", "HTTP API",
            "File with tokens for this node alone: a role, a token and perhaps a name on each line. "
            "The roles are read, lane, attendant and operator.",

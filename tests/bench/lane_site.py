@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import subprocess
 import sys
@@ -14,7 +13,7 @@ from threading import Thread
 from typing import Final
 
 from tests.bench.cars import cars
-from tests.bench.figures import BenchError, Unavailable
+from tests.bench.figures import BenchError
 from tests.bench.processes import ROOT, Lot, ctl_command
 from tests.bench.site import FLAGS, NAMES, Site
 from tests.net.network import Machine
@@ -70,8 +69,6 @@ def lane(
 ) -> Iterator[Lane]:
     """Start the lane on loopback; or on ``machines``: one for each node, and one named `relay`.
     ``flags`` go to every node."""
-    if any(importlib.util.find_spec(each) is None for each in ("h11", "prometheus_client")):
-        raise Unavailable("the extra [ops] is not installed")
     at = machines["relay"] if machines else Machine("", "127.0.0.1")
     with Lot() as lot:
         tokens, devices, log = (lot.home / name for name in ("tokens", "devices.toml", "relay"))

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import http.client
-import importlib.util
 import time
 from typing import Final
 
-from tests.bench.figures import BenchError, Figure, Unavailable
+from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot
 
 NAMES: Final = ("n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8")
@@ -20,8 +19,6 @@ ANSWER_S: Final = 5.0
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Scrape one node of eight over a persistent connection. ``runs`` is ignored."""
-    if any(importlib.util.find_spec(each) is None for each in ("h11", "prometheus_client")):
-        raise Unavailable("the extra [ops] is not installed")
     took, size = [], 0
     with Lot("--ops", "0") as lot:
         nodes = lot.start_all(*NAMES)

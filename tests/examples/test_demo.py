@@ -31,7 +31,6 @@ from parkingd.cli.demo.show import (
     opening_of,
     past_of,
 )
-from parkingd.cli.top.ink import ASCII
 from tests.emulator import Emulator
 from tests.polling import until
 
@@ -126,12 +125,7 @@ def test_the_demo_shows_daemons_being_killed_and_cleans_up_after_ctrl_c() -> Non
         window.close()
 
 
-@pytest.mark.parametrize("has_extra", [True, False])
-def test_barriers_open_while_a_node_is_dead_with_or_without_the_extra(
-    monkeypatch: pytest.MonkeyPatch, has_extra: bool
-) -> None:
-    if not has_extra:
-        monkeypatch.setattr("parkingd.adapters.ops.extra.PACKAGES", ("not_installed",))
+def test_barriers_open_while_a_node_is_dead() -> None:
     with LocalCluster(flags_of(10)) as cluster:
         lanes = Lanes(cluster)
         with lanes.relay, closing(lanes):
@@ -145,8 +139,7 @@ def test_barriers_open_while_a_node_is_dead_with_or_without_the_extra(
                 assert lanes.move(car)["barrier"] == "opened"
             assert lanes.pulses == lanes.pulses_without_one >= 2
             cameras = lanes.call(lanes.running[0], "cameras", {})["items"]
-            assert any(each["state"] == "ok" for each in cameras) == has_extra
-            assert ("[ops]" in lanes.picture(ASCII)[-1].plain) != has_extra
+            assert any(each["state"] == "ok" for each in cameras)
 
 
 def test_the_visitor_gets_a_link_lets_the_driver_in_and_may_kill_a_node() -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 from parkingd.adapters.barriers.stand_in import Received, StandInRelay
@@ -222,16 +221,3 @@ def test_tls_and_the_password_are_checked_and_each_refusal_is_named(
     broker.apply(node, trust + login)
     until_inside(broker, 0)
     assert "secret" not in node.stderr()
-
-
-def test_a_node_without_the_extra_says_so_and_another_one_publishes(
-    cluster: Cluster, broker: Mosquitto
-) -> None:
-    broker.start()
-    program = "import sys; sys.modules['paho'] = None; from parkingd.__main__ import main; main()"
-    ann = cluster.start("ann", command=(sys.executable, "-c", program))
-    bob = cluster.start("bob")
-    broker.apply(ann)
-    until_state(bob, "parkingd[mqtt]")
-    ann.read("track", "KA111", 1)
-    until_inside(broker, 1)

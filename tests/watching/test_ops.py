@@ -9,16 +9,9 @@ import socket
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.daemon.harness import COMMAND, TIMEOUT_S, Cluster, Daemon, agree
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree
 from tests.polling import until
 from tests.support.ops import get, ops_address
-
-WITHOUT = """
-import sys
-sys.modules["{package}"] = None
-from parkingd.cli.parkingd import main
-sys.exit(main(sys.argv[1:]))
-"""
 
 
 def value(daemon: Daemon, name: str, **labels: str) -> float:
@@ -155,19 +148,3 @@ def test_an_ops_port_in_use_is_named_and_the_exit_status_is_2(cluster: Cluster) 
         ended = cluster.fail_to_start("gary", "--ops", port)
     assert ended.status == 2
     assert f"port {port} of --ops is in use; " in ended.complaint
-
-
-def test_without_the_extra_the_error_shows_the_install_command(cluster: Cluster) -> None:
-    program = (COMMAND[0], "-c", WITHOUT.format(package="h11"))
-    ended = cluster.fail_to_start("gary", "--ops", 0, command=program)
-    assert ended.status == 2
-    assert "--ops needs h11, which is not installed; " in ended.complaint
-    assert ended.complaint.endswith(f"{COMMAND[0]} -m pip install 'parkingd[ops]'")
-    assert not cluster.data_dir("gary").exists()
-
-
-def test_without_ops_nothing_of_the_extra_is_needed(cluster: Cluster) -> None:
-    program = (COMMAND[0], "-c", WITHOUT.format(package='h11"] = sys.modules["prometheus_client'))
-    gary = cluster.start("gary", lot=False, command=program)
-    assert not gary.events("ops_listening")
-    gary.stop()

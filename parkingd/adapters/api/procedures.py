@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd.adapters.api.answers import LIST_S, Answers
+from parkingd.adapters.api.list_preview import list_preview
 from parkingd.adapters.api.packing import CSV, PackedItems, PackedText
 from parkingd.adapters.api.verbs import PATH_VERBS
 from parkingd.adapters.client import ControlClient, Trouble
@@ -88,8 +89,6 @@ def _result(
                 raise UsageError(f"newest and {min(clash)} are mutually exclusive")
             found = _newest(answers.control, args)
         case "list_preview":
-            from parkingd.adapters.api.list_preview import list_preview  # Slow to import.
-
             found = list_preview(ask, **args)
         case "wait":
             conditions = {"conditions": given["conditions"]}

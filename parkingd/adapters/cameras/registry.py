@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
+from parkingd.adapters.cameras.camera import Camera
+from parkingd.adapters.cameras.reader import CameraReader
+from parkingd.adapters.cameras.tables import read_replicated_camera
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.errors import ConfigError
-
-if TYPE_CHECKING:
-    from parkingd.adapters.cameras.camera import Camera
-    from parkingd.adapters.cameras.reader import CameraReader
 
 
 class CameraRegistry:
@@ -32,8 +30,6 @@ class CameraRegistry:
     def update(self, devices: Devices) -> list[ConfigError]:
         """Serve the replicated cameras, and return why some cannot be served. An unchanged camera
         keeps its reader, which knows its clock and its latest cars."""
-        from parkingd.adapters.cameras.tables import read_replicated_camera
-
         self._devices, tables = devices, devices.cameras
         for name in self.readers.keys() - self._own:
             if self.readers[name].camera.given != tables.get(name):
@@ -47,8 +43,6 @@ class CameraRegistry:
         return faults
 
     def _reader(self, camera: Camera) -> CameraReader:
-        from parkingd.adapters.cameras.reader import CameraReader  # Few nodes have cameras.
-
         return CameraReader(camera, self._has_barrier)
 
     def _has_barrier(self, gate: int) -> bool:

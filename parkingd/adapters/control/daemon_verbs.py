@@ -7,9 +7,11 @@ import contextlib
 import os
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
 from parkingd import __version__
+from parkingd.adapters.cameras.reader import CameraReader
+from parkingd.adapters.cameras.trial import trial
 from parkingd.adapters.control.office_verbs import OfficeVerbs
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.discovery.search import JOINED_MAX, Search
@@ -37,9 +39,6 @@ from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.facts import ActionTaken, Fact
 from parkingd.protocol.past.values import ReadPast
 from parkingd.protocol.wire.messages import WIRE_VERSION, Address
-
-if TYPE_CHECKING:
-    from parkingd.adapters.cameras.reader import CameraReader
 
 
 class DaemonVerbs:
@@ -130,8 +129,6 @@ class DaemonVerbs:
             hint = "`parkingd-ctl cameras` shows the nodes of each camera"
             self._control.reply(handle, Failure(ErrorCode.USAGE, reason, hint))
             return
-        from parkingd.adapters.cameras.trial import trial  # Few nodes have cameras.
-
         body = trial(readers[verb.name], verb.message, wall_ms() / 1_000)
         self._control.reply_document(handle, "CameraTrial", body)
 

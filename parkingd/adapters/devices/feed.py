@@ -7,9 +7,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from parkingd.adapters.cameras.registry import CameraRegistry
+from parkingd.adapters.devices.file import read_file
+from parkingd.adapters.secrets.sealing import Sealer
 from parkingd.core.lot.devices import NO_DEVICES, Devices, Endpoint
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.errors import ConfigError, UsageError
@@ -17,9 +19,6 @@ from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.facts import DevicesConfigured, Fact, MachineWarnings
-
-if TYPE_CHECKING:
-    from parkingd.adapters.secrets.sealing import Sealer
 
 RESEAL_MS: Final = 10_000
 """How long the node may take to record passwords that were sealed anew, before the next try."""
@@ -81,8 +80,6 @@ class DeviceFeed:
 
     def prepare(self, command: ApplyDevices) -> ApplyDevices:
         """The command with its file checked, and its passwords sealed. Raises UsageError."""
-        from parkingd.adapters.devices.file import read_file
-
         try:
             return replace(command, file="", content=read_file(command.file, self._seal))
         except ConfigError as error:
@@ -90,8 +87,6 @@ class DeviceFeed:
 
     @cached_property
     def _sealer(self) -> Sealer:
-        from parkingd.adapters.secrets.sealing import Sealer
-
         return Sealer(self._cluster_secret, self._data_dir)
 
     def _seal(self, password: str, device: Endpoint) -> tuple[str, str]:
@@ -105,11 +100,7 @@ class DeviceFeed:
     def _unseal(
         self, device: Endpoint, texts: Mapping[str, str], faults: list[ConfigError]
     ) -> str | None:
-        try:
-            found = self._sealer.unseal(texts.get(device.secret, ""), device)
-        except ConfigError as error:
-            faults.append(error)
-            return None
+        found = self._sealer.unseal(texts.get(device.secret, ""), device)
         if found is None:
             what = f"the password of {device.name} is not sealed under this node's cookie"
             faults.append(ConfigError(what, "give it again with `parkingd-ctl devices apply`"))

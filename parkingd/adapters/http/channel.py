@@ -12,7 +12,7 @@ import contextlib
 import ipaddress
 import socket
 import ssl
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from typing import Final, TypeVar
 
 from parkingd.adapters.http.arrival import TimedSocket
@@ -30,7 +30,7 @@ RESET_POLL_S_MAX: Final = 1.0
 
 TLS_HANDSHAKE: Final = b"\x16\x03"
 
-Tls = ssl.SSLContext | Callable[[str], Awaitable[ssl.SSLContext]] | None
+Tls = ssl.SSLContext | Callable[[str], ssl.SSLContext] | None
 """The TLS of a port. A function gives the context for the local address of a connection, and its
 port also accepts plain HTTP."""
 
@@ -61,7 +61,7 @@ class Channel:
         local, context = _local_address(self.socket), self._offered
         if callable(context):
             first = await self._receive(OPENING_BYTES, socket.MSG_PEEK)
-            context = await context(str(local)) if first[:1] == TLS_HANDSHAKE[:1] else None
+            context = context(str(local)) if first[:1] == TLS_HANDSHAKE[:1] else None
         self.is_private = context is not None or local.is_loopback
         if context is not None:
             self.socket.is_tls = True

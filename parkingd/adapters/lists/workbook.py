@@ -1,4 +1,4 @@
-"""Spreadsheets as Excel and LibreOffice save them, read by python-calamine of the extra `[xlsx]`.
+"""Spreadsheets as Excel and LibreOffice save them, read by python-calamine.
 
 The first sheet that names its columns is read. A child process with resource limits
 (`sheet_reader`) converts the file to a temporary one, from which the rows are streamed.
@@ -6,7 +6,6 @@ The first sheet that names its columns is read. A child process with resource li
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import os
 import re
@@ -24,7 +23,6 @@ from parkingd.adapters.lists.choices import Choices
 from parkingd.adapters.lists.column_names import header_rank
 from parkingd.adapters.lists.records import Block, Record, Records, block_of, in_blocks
 from parkingd.adapters.lists.separated import TITLE_LINES_MAX
-from parkingd.adapters.system.extras import install_command
 from parkingd.errors import UsageError
 
 _MEMORY_BYTES: Final = 140_000_000
@@ -45,11 +43,6 @@ class Workbook(Records):
 
     def __init__(self, source: IO[bytes], choices: Choices) -> None:
         """Raises UsageError."""
-        if importlib.util.find_spec("python_calamine") is None:
-            raise UsageError(
-                "a spreadsheet needs python-calamine, which is not installed",
-                f"save the list as CSV, or install the extra: {install_command('xlsx')}",
-            )
         self._lines = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
         weakref.finalize(self, self._lines.close)
         _convert(source, self._lines)

@@ -13,7 +13,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable
 from queue import SimpleQueue
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.cameras.bodies import VALUE_BYTES_MAX, BodyReducer
@@ -24,13 +24,11 @@ from parkingd.adapters.cameras.readings import Car, NotUnderstood, PassedOver, R
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.http.arrival import Arrival
+from parkingd.adapters.mqtt.link import Received
 from parkingd.adapters.mqtt.topics import matches
 from parkingd.adapters.system.clock import boot_ms, wall_ms
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.facts import Content, DeviceContact, Fact
-
-if TYPE_CHECKING:
-    from parkingd.adapters.mqtt.link import Received
 
 SENDER: Final = "mqtt"
 """Stands for the address of the camera, which the broker does not tell."""

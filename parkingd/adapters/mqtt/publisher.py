@@ -14,19 +14,17 @@ from __future__ import annotations
 
 import json
 import time
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.mqtt.discovery import discovery_message
 from parkingd.adapters.mqtt.events import PendingEvents
+from parkingd.adapters.mqtt.link import Link, Received
 from parkingd.adapters.mqtt.topics import OFFLINE, ONLINE, Topics
 from parkingd.adapters.system.clock import wall_ms
 from parkingd.core.lot.devices import Broker
-
-if TYPE_CHECKING:
-    from parkingd.adapters.mqtt.link import Link, Received
 
 PAGE_LINES: Final = 500
 PAUSE_S: Final = 0.1

@@ -8,27 +8,22 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-import importlib.util
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.cameras.reader import CameraReader
 from parkingd.adapters.mqtt.intake import CameraIntake
+from parkingd.adapters.mqtt.link import Link, LinkError, Received
 from parkingd.adapters.mqtt.publisher import Publisher
 from parkingd.adapters.mqtt.topics import Topics
 from parkingd.adapters.system.clock import boot_ms
-from parkingd.adapters.system.extras import install_command
-from parkingd.adapters.system.footprint import import_without
 from parkingd.core.lot.devices import STILL_SEALED, Broker
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
 from parkingd.protocol.facts import EndpointChecked, Fact
-
-if TYPE_CHECKING:
-    from parkingd.adapters.mqtt.link import Link, Received
 
 RETRY_S: Final = 1.0
 """Readings are lost while no node is connected, so the delay does not grow."""
@@ -53,8 +48,6 @@ class MqttService:
         self._loop = asyncio.get_running_loop()
         self._node = node
         self._session: _Session | None = None
-        with suppress(ImportError):  # The session reports that paho is missing.
-            import_without("paho.mqtt.client", "dns")  # For SRV look-ups, which cost 3 MB.
 
     def update(self, broker: Broker | None, readers: Iterable[CameraReader]) -> None:
         """Reconnect if the broker or a camera with a topic has changed."""
@@ -99,10 +92,7 @@ class _Session(threading.Thread):
         self._publisher = Publisher(broker, topics, answers, node.name) if broker.publish else None
 
     def run(self) -> None:
-        if importlib.util.find_spec("paho") is None:
-            detail = f"paho-mqtt is not installed: run {install_command('mqtt')}, and restart"
-            self._report(Fault.UNREACHABLE, detail)
-        elif self.broker.password is None:
+        if self.broker.password is None:
             self._report(Fault.UNAUTHORIZED, STILL_SEALED)
         else:
             self._stay_connected()
@@ -110,8 +100,6 @@ class _Session(threading.Thread):
             intake.close()
 
     def _stay_connected(self) -> None:
-        from parkingd.adapters.mqtt.link import Link, LinkError
-
         while not self.ending.is_set():
             link = Link(self.broker, self._client_id, self._receive)
             with ExitStack() as cleanup:

@@ -1,19 +1,17 @@
 """Which passwords are accepted, and their hashes.
 
-A hash takes a quarter of a second and 16 MiB, so a worker thread waits for it.
+A hash takes a quarter of a second and 16 MiB, so a worker thread computes it.
 
 Source: the OWASP cheat sheets Authentication and Password Storage.
 """
 
 from __future__ import annotations
 
+import hashlib
 import hmac
-import os
+import secrets
 import unicodedata
 from typing import Final
-
-from parkingd.adapters.secrets.scrypt import scrypt
-from parkingd.adapters.system.footprint import call_in_child
 
 LENGTH_MIN: Final = 15
 LENGTH_MAX: Final = 256
@@ -51,7 +49,7 @@ def weakness(password: str, name: str) -> str | None:
 
 def hash_password(password: str) -> str:
     """The text that is stored for a new password."""
-    return _hash(password, os.urandom(SALT_BYTES).hex())
+    return _hash(password, secrets.token_hex(SALT_BYTES))
 
 
 def is_password(password: str, stored: str) -> bool:
@@ -62,7 +60,7 @@ def is_password(password: str, stored: str) -> bool:
 
 def _hash(password: str, salt: str) -> str:
     clear = _normalized(password).encode("utf-8", "surrogatepass")
-    digest = call_in_child(scrypt, clear, salt, 2**14, 5)
+    digest = hashlib.scrypt(clear, salt=salt.encode(), n=2**14, r=8, p=5, dklen=32)
     return f"{SCHEME}${salt}${digest.hex()}"
 
 

@@ -56,11 +56,7 @@ class OfficeService(ApiService):
             self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
             super().__init__(node, address, control, tokens, own.context, ended, {})
         else:
-
-            async def given(_host: str) -> ssl.SSLContext:
-                return tls
-
-            super().__init__(node, address, control, tokens, given, ended, {})
+            super().__init__(node, address, control, tokens, lambda _host: tls, ended, {})
         self.sessions = Sessions(
             self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
         )

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from parkingd.adapters.ops.tally import Tally
+from parkingd.adapters.storage.daily_backups import DailyBackups
 from parkingd.adapters.transport.counters import Counters
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
-
-if TYPE_CHECKING:
-    from parkingd.adapters.storage.daily_backups import DailyBackups
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,8 +4,6 @@ A route queries the node with the same commands as a control socket client, usin
 and awaits the reply that the daemon passes back when it executes the node's effects. An HTTP
 response has therefore made a full round trip through the event loop and the node. The journal
 belongs to the daemon and is read directly.
-
-Call `extra.require_extra` before you import this module.
 """
 
 from __future__ import annotations

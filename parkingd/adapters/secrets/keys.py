@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import hashlib
 import os
 import stat
 import time
@@ -17,9 +18,7 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.secrets.scrypt import scrypt
 from parkingd.adapters.storage.data_dir import make_directory
-from parkingd.adapters.system.footprint import call_in_child
 from parkingd.adapters.system.permissions import require_writable_directory
 from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import KeyPair, key_pair
@@ -209,7 +208,9 @@ def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
     refuses scrypt, as it does in FIPS mode."""
     cookie, salt = cookie_text.strip().encode(), f"parkingd/1/{cluster}"
     try:
-        secret = call_in_child(scrypt, cookie, salt, SCRYPT_N, SCRYPT_P)
+        secret = hashlib.scrypt(
+            cookie, salt=salt.encode(), n=SCRYPT_N, r=8, p=SCRYPT_P, maxmem=2**26, dklen=32
+        )
     except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
         raise ConfigError(
             f"OpenSSL on this machine refuses scrypt, which derives the cluster's keys: {error}",

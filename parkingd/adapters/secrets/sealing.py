@@ -14,14 +14,12 @@ import os
 from base64 import b64decode, b64encode
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from parkingd.adapters.system.extras import install_command
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
 from parkingd.core.lot.devices import Endpoint
-from parkingd.errors import ConfigError
-
-if TYPE_CHECKING:
-    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 KEYS_FILE: Final = "seal-keys"
 KEYS_MAX: Final = 4
@@ -42,22 +40,13 @@ class Unsealed(NamedTuple):
 
 
 class Sealer:
-    """Raises ConfigError on construction if `cryptography` is missing."""
+    """Seals and unseals passwords."""
 
     def __init__(self, cluster_secret: bytes, data_dir: Path | None) -> None:
-        try:
-            from cryptography.exceptions import InvalidTag
-            from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-        except ImportError as error:
-            raise ConfigError(
-                "passwords of devices need cryptography, which this node lacks",
-                f"install the extra, and restart the node: {install_command('ops')}",
-            ) from error
         keys = [hmac.digest(cluster_secret, b"seal", "sha256")]
         if data_dir is not None:
             keys = _with_earlier_keys(keys[0], data_dir / KEYS_FILE)
-        self._ciphers: list[AESGCM] = list(map(AESGCM, keys))
-        self._failures = (InvalidTag, ValueError)
+        self._ciphers = list(map(AESGCM, keys))
 
     def seal(self, password: str, device: Endpoint) -> str:
         """The text that may be replicated."""
@@ -68,7 +57,7 @@ class Sealer:
     def unseal(self, sealed: str, device: Endpoint) -> Unsealed | None:
         """None if the text was sealed for another device, or under an unknown cookie."""
         for cipher in self._ciphers:
-            with suppress(*self._failures):
+            with suppress(InvalidTag, ValueError):
                 raw = b64decode(sealed)
                 clear = cipher.decrypt(raw[:NONCE_BYTES], raw[NONCE_BYTES:], _bound(device))
                 return Unsealed(clear.rstrip(b"\0").decode(), cipher is self._ciphers[0])

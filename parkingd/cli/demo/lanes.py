@@ -2,9 +2,6 @@
 
 The barriers hang on one stand-in relay, which the daemons pulse over the network. The picture of
 the arms is drawn from that relay's contacts, so it shows nothing that a node only claims.
-
-Cameras post to ``--api``, which needs the extra ``[ops]``. Without it the cars are sent to the
-control sockets, and the barriers open all the same.
 """
 
 from __future__ import annotations
@@ -14,17 +11,14 @@ import json
 import secrets
 import socket
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from typing import Any, Final
 
 from parkingd.adapters.barriers.stand_in import Received, StandInRelay
-from parkingd.adapters.ops.extra import require_extra, require_office_extra
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.lane_computers import NAMES, REQUEST_S_MAX, LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.top.ink import Glyphs, Line, Part, line
-from parkingd.errors import ConfigError
 
 HOST: Final = "127.0.0.1"
 
@@ -51,7 +45,6 @@ RESTART_S: Final = 15.0
 """How long a daemon that the visitor has killed stays down: a page notices it after 5 s."""
 
 ARM_COLUMNS: Final = 11
-NO_CAMERAS: Final = "no cameras without [ops]"
 
 
 class Lanes(LaneComputers):
@@ -62,8 +55,6 @@ class Lanes(LaneComputers):
         self._gates = range(1, gates + 1)
         self.relay = StandInRelay(HOST, 0, self._count)
         self.pulses = self.pulses_without_one = 0
-        self.has_cameras = _has(require_extra)
-        self.has_office = self.has_cameras and _has(require_office_extra)
         self._found_dead_s: dict[str, float] = {}
         self._office_ports = {name: _free_port() for name in NAMES}
         self._ports: dict[str, int] = {}
@@ -75,11 +66,11 @@ class Lanes(LaneComputers):
 
     def start_unsynced(self, *names: str) -> None:
         """Start these daemons, each with a free port for the cameras."""
-        for name in names if self.has_cameras else ():
+        for name in names:
             self._ports[name] = port = _free_port()
             flags = ("--api", str(port), "--api-tokens", str(self._token_file))
             office = ("--office", f"{HOST}:{self._office_ports[name]}")
-            self._cluster.own_flags[name] = flags + office * self.has_office
+            self._cluster.own_flags[name] = flags + office
         super().start_unsynced(*names)
 
     def restart_killed(self, after_s: float = RESTART_S) -> None:
@@ -117,8 +108,6 @@ class Lanes(LaneComputers):
 
     def move(self, movement: Movement) -> dict[str, Any]:
         """Post one reading to all nodes. Returns the first Exit or admission, or else a denial."""
-        if not self.has_cameras:
-            return super().move(movement)
         self.restart_killed()
         posts = [self._posts.submit(self._post, port, movement) for port in self._ports.values()]
         responses = []
@@ -166,18 +155,10 @@ class Lanes(LaneComputers):
             lower.append((f" {gate} {glyphs.full}{lowered}".ljust(ARM_COLUMNS), style))
         dead = self._dead
         upper.append((f" {dead} is dead", "bad") if dead else (" all nodes run", "dim"))
-        note = (" cameras post to all 3", "dim") if self.has_cameras else (f" {NO_CAMERAS}", "warn")
+        note = (" cameras post to all 3", "dim")
         return [line(("Barriers: ", "title"), self.summary()), line(*upper), line(*lower, note)]
 
 
 def _free_port() -> int:
     with socket.create_server((HOST, 0)) as free:
         return int(free.getsockname()[1])
-
-
-def _has(require: Callable[[], None]) -> bool:
-    try:
-        require()
-    except ConfigError:
-        return False
-    return True

@@ -23,11 +23,10 @@ from itertools import cycle, pairwise
 from typing import Final, NamedTuple
 
 from parkingd.adapters.system.clock import wall_ms
-from parkingd.adapters.system.extras import install_command
 from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of
-from parkingd.cli.demo.lanes import NO_CAMERAS, Lanes
+from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, run_script
 from parkingd.cli.demo.office import SIDE_GATE, DemoOffice
 from parkingd.cli.session.ctl_session import Session
@@ -232,9 +231,6 @@ def _play(session: Session) -> int:
     print(f"# {park.title}, {args.speed:g} times as fast", flush=True)
     with LocalCluster(flags_of(park.spaces, SIDE_GATE)) as cluster:
         lanes = Lanes(cluster, SIDE_GATE)
-        if not lanes.has_office:
-            lack = "no office without [ops]" if lanes.has_cameras else f"no office and {NO_CAMERAS}"
-            print(f"# {lack}: {install_command('ops')}", flush=True)
         with lanes.relay, closing(lanes):
             lanes.start(*NAMES)
             lanes.import_past(past_of(steps_of(readings, args.seed + 1)), wall_ms())
@@ -242,21 +238,20 @@ def _play(session: Session) -> int:
             dashboard = Dashboard(cluster)
             show = Show(lanes, dashboard, args.kill_every)
             show.open(opening_of(steps))
-            office = DemoOffice(cluster, lanes) if lanes.has_office else None
-            if office is not None:
-                print(f"# the office: {office.link}\n# {office.task}", flush=True)
+            office = DemoOffice(cluster, lanes)
+            print(f"# the office: {office.link}\n# {office.task}", flush=True)
 
             def play() -> None:
                 show.run(arrivals_of(steps), args.speed, args.seconds)
                 lanes.restart_killed(after_s=0)
-                if office is not None and args.seconds is None and office.is_visited():
+                if args.seconds is None and office.is_visited():
                     dashboard.announce("the day is over; the office stays open until Ctrl-C")
                     while dashboard.wait(1.0):
                         lanes.restart_killed()
                     lanes.restart_killed(after_s=0)
 
             def picture(glyphs: Glyphs) -> list[Line]:
-                return lanes.picture(glyphs) + (office.picture() if office else [])
+                return lanes.picture(glyphs) + office.picture()
 
             dashboard.run(session, play, picture)
             print(f"# {lanes.summary()}\n# {show.summary()}", flush=True)

@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.storage.data_dir import DATABASE_FILE
 from parkingd.adapters.storage.pages import read_tables
 from parkingd.adapters.storage.stored_lot import stored_lot
@@ -48,7 +47,6 @@ class Installation:
     """Raises a LocalError on construction if the installation cannot work."""
 
     def __init__(self, request: Request) -> None:
-        require_extra("the service", ("h11", "prometheus_client", "cryptography"))
         self._program = Program()
         self._source = find_source(request)
         self._settings = settings = Settings(self._source, request)

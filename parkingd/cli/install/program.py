@@ -18,14 +18,11 @@ from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.adapters.system.extras import install_command
 from parkingd.cli.install.machine import CURRENT, File, is_hidden, run
 from parkingd.errors import ConfigError
 
 COMMANDS: Final = {"parkingd": "parkingd.__main__", "parkingd-ctl": "parkingd.cli.ctl"}
 LINKS: Final = Path("/usr/local/bin")
-EXTRAS: Final = {"ops": "h11", "mqtt": "paho", "xlsx": "python_calamine"}
-"""The extras that are copied if they are installed, each with a package that it brings."""
 
 _PYTHON: Final = f"python{sys.version_info.major}.{sys.version_info.minor}"
 _COPY: Final = re.compile(r"\d.*-[0-9a-f]{12}(\.new)?")
@@ -42,11 +39,6 @@ class Program:
             if name.name != "RECORD":  # It has hashes of scripts, which name their environment.
                 digest.update(f"{name}\0".encode() + source.read_bytes())
         self.folder = CURRENT.with_name(f"{parkingd.__version__}-{digest.hexdigest()[:12]}")
-        packages = {name.parts[0] for name in self._files}
-        for extra, package in EXTRAS.items():
-            if package not in packages and any(CURRENT.glob(f"lib/*/site-packages/{package}")):
-                what = f"the installed version has the extra {extra}, and this one lacks it"
-                raise ConfigError(what, f"add it first: {install_command(extra)}")
 
     def links(self) -> list[File]:
         """The links that make this copy the one in use. They replace no regular file."""
@@ -109,23 +101,22 @@ def _own_files() -> Iterator[tuple[Path, Path]]:
 
 def _required_files() -> Iterator[tuple[Path, Path]]:
     """The files of the installed distributions that parkingd needs, directly or not."""
-    needed = list(_requirements("parkingd", tuple(EXTRAS)))
+    needed = list(_requirements("parkingd"))
     for name in needed:
         try:
             files = metadata.files(name)
         except metadata.PackageNotFoundError:
-            continue  # It belongs to an extra, or to another platform.
+            continue  # It belongs to another platform.
         if files is None or not any(it.name == "RECORD" for it in files):
             hint = "install parkingd in a virtual environment without the system's packages"
             raise ConfigError(f"{name} cannot be copied, because pip did not install it", hint)
-        needed += [it for it in _requirements(name, ()) if it not in needed]
+        needed += [it for it in _requirements(name) if it not in needed]
         for file in files:
             if not {"..", "__pycache__"} & set(file.parts) and Path(file.locate()).is_file():
                 yield Path(file), Path(file.locate())
 
 
-def _requirements(distribution: str, extras: tuple[str, ...]) -> Iterator[str]:
+def _requirements(distribution: str) -> Iterator[str]:
     for line in metadata.requires(distribution) or ():
-        marker = re.search(r"""extra\s*==\s*["']([^"']+)""", line)
-        if marker is None or marker[1] in extras:
+        if not re.search(r"\bextra\s*==", line):
             yield re.split(r"[^\w.-]", line)[0]

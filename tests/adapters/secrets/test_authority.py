@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import ssl
 from datetime import UTC, datetime
@@ -55,7 +54,7 @@ def test_a_certificate_lasts_from_the_december_before_to_the_end_of_the_next_yea
 def test_a_client_that_trusts_the_authority_accepts_a_private_address(
     certificates: Certificates, host: str
 ) -> None:
-    context = asyncio.run(certificates.context(host))
+    context = certificates.context(host)
     shake_hands(context, host)
     with pytest.raises(ssl.SSLCertVerificationError):
         shake_hands(context, host, trusted=OTHER)

@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from dataclasses import replace
 from pathlib import Path
-
-import pytest
 
 from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.adapters.cameras.tables import read_cameras
 from parkingd.adapters.devices.feed import DeviceFeed
 from parkingd.adapters.secrets.sealing import KEYS_FILE, Sealer
 from parkingd.core.lot.devices import Devices, Endpoint
-from parkingd.errors import ConfigError, UsageError
+from parkingd.errors import ConfigError
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChangeList
 from tests.unit.scripted import Box, Stage
@@ -79,18 +76,6 @@ def test_a_new_cookie_seals_anew_so_that_a_new_machine_has_the_password(tmp_path
     assert password(b, new_machine) == PASSWORD
     assert "device_unusable" not in status(b).warning_codes
     assert password(b, feed_of(b, b"one")) is None
-
-
-def test_without_cryptography_only_passwords_fail(monkeypatch: pytest.MonkeyPatch) -> None:
-    (a,) = Stage().found("a")
-    apply(a, feed_of(a, b"one"))
-    monkeypatch.setitem(sys.modules, "cryptography.exceptions", None)
-    feed = feed_of(a, b"one")
-    assert password(a, feed) is None
-    assert any("need cryptography" in it for it in status(a).warnings)
-    with pytest.raises(UsageError, match="need cryptography"):
-        apply(a, feed)
-    assert feed.prepare(ApplyDevices(file='[mqtt]\nbroker = "b"')).content.tables
 
 
 def test_a_camera_keeps_its_reader_until_it_changes_and_the_nodes_own_file_wins() -> None:

@@ -17,7 +17,6 @@ import pytest
 
 import parkingd
 from parkingd.adapters.secrets.credential_files import CredentialFiles
-from parkingd.adapters.system.extras import install_command
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
@@ -174,21 +173,6 @@ def test_check_config_reports_a_valid_configuration_and_writes_nothing(
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.parametrize("package", ["h11", "prometheus_client"])
-def test_check_config_says_what_to_install_for_the_ops_port(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, package: str
-):
-    check = ["--check-config", "--ops", "9744"]
-    assert main(check) == 0
-    monkeypatch.setitem(sys.modules, package, None)
-    assert main(["--check-config"]) == 0
-    assert capsys.readouterr().err == ""
-    assert main(check) == 2
-    said = capsys.readouterr().err
-    assert said.startswith(f"parkingd: --ops needs {package}, which is not installed; ")
-    assert said.endswith(f"{install_command('ops')}\n")
-
-
 def test_check_config_warns_on_standard_error(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
@@ -236,9 +220,6 @@ def test_check_config_validates_the_tokens_and_the_certificate_of_the_api(
     assert "warning: others can read the tokens" in capsys.readouterr().err
     assert main([*check, "--api-cert", str(tokens)]) == 2
     assert "cannot use the certificate" in capsys.readouterr().err
-    monkeypatch.setitem(sys.modules, "h11", None)
-    assert main(check) == 2
-    assert "--api needs h11" in capsys.readouterr().err
 
 
 def test_check_config_loads_the_cookie_as_the_daemon_will(
@@ -362,15 +343,6 @@ def test_closed_standard_streams_are_tolerated(module: str):
         line = f'exec "$0" -c "$1" {flag} {closed}'
         done = subprocess.run(["sh", "-c", line, sys.executable, code], capture_output=True)
         assert (done.returncode, done.stdout, done.stderr) == (status, b"", b"")
-
-
-def test_neither_the_loop_nor_discovery_nor_the_database_are_loaded_to_check_a_configuration():
-    code = (
-        "import sys; from parkingd.cli.parkingd import main; main(['--check-config']);"
-        "print(sorted({'zeroconf', 'dns', 'rich', 'sqlite3', 'asyncio'} & set(sys.modules)))"
-    )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout == "configuration is valid\n[]\n"
 
 
 # The log

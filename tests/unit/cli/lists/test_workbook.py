@@ -88,15 +88,6 @@ def test_the_first_sheet_with_a_header_is_read() -> None:
     assert cars.detected.unused == ("Farbe",)
 
 
-def test_without_the_extra_a_spreadsheet_is_refused_with_an_install_hint(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
-    with pytest.raises(UsageError) as refused:
-        CarList(workbook([["plate", "gate"], ["A1", 1]]))
-    assert "parkingd[xlsx]" in refused.value.hint
-
-
 def _stray(column: str, row: int, text: str = "x") -> io.BytesIO:
     cell = f'<row r="{row}"><c r="{column}{row}" t="inlineStr"><is><t>{text}</t></is></c></row>'
     return workbook([["plate", "gate"], ["A1", 1]], more=cell)
