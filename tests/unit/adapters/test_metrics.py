@@ -102,7 +102,13 @@ def test_the_exposition_matches_its_content_type(ops: OpsOnStage) -> None:
 
 
 def test_two_scrapes_share_nothing(ops: OpsOnStage) -> None:
-    assert scrape(ops).keys() == scrape(ops).keys()
+    def vehicles() -> list[bytes]:
+        lines = exposition(ops.scrape()).splitlines()
+        return [it.split()[1] for it in lines if it.startswith(b"parkingd_lot_vehicles ")]
+
+    assert vehicles() == [b"0.0"]
+    ops.box.track("A1")
+    assert vehicles() == [b"1.0"]
 
 
 # --- values --------------------------------------------------------------------------------------
