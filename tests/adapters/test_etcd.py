@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from parkingd.adapters.etcd import client as etcd
+from parkingd.adapters.etcd import gateway
 from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.adapters.etcd.client import Etcd
 from parkingd.adapters.etcd.credentials import EtcdCredentials
@@ -188,8 +189,36 @@ def test_a_page_of_runs_is_requested_without_a_sort_order(fake: EtcdFake) -> Non
 
 def test_the_client_authenticates_again_when_its_token_has_expired(fake: EtcdFake) -> None:
     fake.token = "first"
-    assert ask(found(), fakes=(fake,), user="larry") == [Consulted(1, True)]
-    assert fake.bodies[0] == {"name": "larry", "password": "secret"}
+    answer = fake.answer
+
+    def expire_after_two_requests(*request):
+        if len(fake.bodies) == 2:
+            fake.token = "second"
+        return answer(*request)
+
+    fake.answer = expire_after_two_requests
+    read = Consult(2, f"{FIRST.head} {LOT}", 2, None, "")
+    facts = ask(found(), read, fakes=(fake,), user="larry")
+    assert facts == [Consulted(1, True), Consulted(2, True)]
+    assert fake.bodies.count({"name": "larry", "password": "secret"}) == 2
+
+
+def test_a_token_that_is_not_a_valid_header_is_neither_sent_nor_shown(fake: EtcdFake) -> None:
+    fake.token = "hidden\r\nA: b"
+    (fact,) = ask(found(), fakes=(fake,), user="larry")
+    assert "hidden" not in fact.reason
+    assert len(fake.bodies) == 1
+
+
+@pytest.mark.parametrize("limit", ["HEAD_BYTES_MAX", "RESPONSE_BYTES_MAX"])
+def test_a_response_beyond_a_limit_is_refused(fake: EtcdFake, monkeypatch, limit) -> None:
+    monkeypatch.setattr(gateway, limit, 20)
+    (fact,) = ask(found(), fakes=(fake,))
+    assert "too long" in fact.reason
+
+
+def test_a_client_without_a_user_reports_that_etcd_needs_a_token(fake: EtcdFake) -> None:
+    fake.token = "first"
     (fact,) = ask(found(), fakes=(fake,))
     assert isinstance(fact, ConsultFailed)
     assert "invalid auth token" in fact.reason

@@ -89,6 +89,6 @@ def _seeds() -> Iterator[bytes]:
 ETCD: Final = Target(
     _open,
     _seeds,
-    ("parkingd.adapters.etcd.client.unpack_run", "parkingd.adapters.etcd.gateway._chunks"),
+    ("parkingd.adapters.etcd.client.unpack_run", "parkingd.adapters.etcd.gateway._object"),
     (b"[\xfe2000", b"9\xfe5000", b"a\xfe70000", b"\\ud800", b"HTTP/1.0", b"space exceeded"),
 )

@@ -5,14 +5,17 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
+import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from parkingd.adapters.secrets.authority import Authority
 from parkingd.adapters.secrets.certificates import expiry_s
 from parkingd.adapters.secrets.invitation import MARK, read_invitation
+from parkingd.adapters.transport.curve import key_pair
 from parkingd.errors import ConfigError
 from tests.fuzz.target import Run, Target, expanded
 
@@ -57,17 +60,8 @@ def _open_certificate() -> Iterator[Run]:
         yield run
 
 
-def _der(tag: int, *content: bytes) -> bytes:
-    data = b"".join(content)
-    return bytes((tag, len(data)) if len(data) < 128 else (tag, 0x81, len(data))) + data
-
-
 def _certificate_seeds() -> Iterator[bytes]:
-    """Certificates of versions 1 and 3, with the fields up to the subject."""
-    utc, generalized = _der(0x17, b"491231235959Z"), _der(0x18, b"20500101000000Z")
-    for version, end in ((b"", utc), (_der(0xA0, _der(2, b"\2")), generalized)):
-        fields = _der(2, b"\1"), _der(0x30), _der(0x30), _der(0x30, utc, end), _der(0x30, bytes(90))
-        yield _der(0x30, _der(0x30, version, *fields))
+    yield ssl.PEM_cert_to_DER_cert(Authority(key_pair(bytes(32))).certificate.decode())
 
 
 INVITATION: Final = Target(
@@ -79,6 +73,6 @@ INVITATION: Final = Target(
 CERTIFICATE: Final = Target(
     _open_certificate,
     _certificate_seeds,
-    ("parkingd.adapters.secrets.certificates._elements",),
+    ("parkingd.adapters.secrets.certificates._not_after_s",),
     (b"-----BEGIN CERTIFICATE-----", b"-----END ", b"00010101", b"99991231"),
 )

@@ -10,10 +10,13 @@ import json
 import ssl
 from typing import Any, Final
 
+import h11
+
 from parkingd.adapters.etcd.access import EtcdAddress
 
 RESPONSE_BYTES_MAX: Final = 32 * 1024 * 1024
 """Four times the largest response, which is 64 runs of the largest import."""
+HEAD_BYTES_MAX: Final = 64 * 1024
 
 
 class Gateway:
@@ -23,7 +26,7 @@ class Gateway:
         self.address = address
         self._tls: ssl.SSLContext | None = None
         """The context with which the connection was opened."""
-        self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
+        self._open: tuple[asyncio.StreamReader, asyncio.StreamWriter, h11.Connection] | None = None
 
     async def post(
         self, path: str, body: dict[str, Any], authorization: str | None, tls: ssl.SSLContext | None
@@ -33,40 +36,46 @@ class Gateway:
             self.close()  # The certificates were reloaded.
             self._tls = tls
         try:
-            if self._streams is None:
-                self._streams = await asyncio.open_connection(
+            if self._open is None:
+                streams = await asyncio.open_connection(
                     self.address.host, self.address.port, ssl=self._tls
                 )
-            reader, writer = self._streams
-            writer.write(self._request(path, json.dumps(body).encode(), authorization))
+                self._open = *streams, h11.Connection(h11.CLIENT, HEAD_BYTES_MAX)
+            reader, writer, http = self._open
+            events = self._request(path, json.dumps(body).encode(), authorization)
+            writer.write(b"".join(http.send(event) or b"" for event in events))
             await writer.drain()
-            status, data, keep_alive = await _read_response(reader)
+            status, data = await _read_response(http, reader)
             response = _object(data)
         except BaseException as error:
             self.close()
-            if isinstance(error, EOFError | ValueError | asyncio.LimitOverrunError):
-                raise OSError(f"invalid response from etcd: {error}") from error
+            if isinstance(error, h11.LocalProtocolError):  # Its text would show the token.
+                raise OSError("the address or the token is not valid in HTTP") from None
+            if isinstance(error, ValueError | h11.RemoteProtocolError):
+                raise OSError(f"invalid response from etcd: {error!s:.200}") from error
             raise
-        if not keep_alive:
+        if http.their_state is h11.DONE:
+            http.start_next_cycle()
+        else:
             self.close()
         return status, response
 
-    def _request(self, path: str, data: bytes, authorization: str | None) -> bytes:
-        lines = [
-            f"POST {path} HTTP/1.1",
-            f"Host: {self.address.authority}",
-            "Content-Type: application/json",
-            f"Content-Length: {len(data)}",
+    def _request(self, path: str, data: bytes, authorization: str | None) -> list[h11.Event]:
+        headers = [
+            ("Host", self.address.authority),
+            ("Content-Type", "application/json"),
+            ("Content-Length", str(len(data))),
         ]
         if authorization:
-            lines.append(f"Authorization: {authorization}")
-        return "\r\n".join([*lines, "", ""]).encode("latin-1") + data
+            headers.append(("Authorization", authorization))
+        head = h11.Request(method="POST", target=path, headers=headers)
+        return [head, h11.Data(data), h11.EndOfMessage()]
 
     def close(self) -> None:
         """Close the connection; the next request opens a new one."""
-        if self._streams is not None:
-            self._streams[1].transport.abort()
-            self._streams = None
+        if self._open is not None:
+            self._open[1].transport.abort()
+            self._open = None
 
 
 def _object(data: bytes) -> dict[str, Any]:
@@ -81,53 +90,20 @@ def _object(data: bytes) -> dict[str, Any]:
     return response
 
 
-async def _read_response(reader: asyncio.StreamReader) -> tuple[int, bytes, bool]:
-    """Read a response: its status, its body, and whether the connection can be reused."""
-    version, _, rest = (await _line(reader)).partition(" ")
-    if version not in ("HTTP/1.1", "HTTP/1.0"):
-        raise ValueError("this is not an HTTP server")
-    status = int(rest[:3])
-    headers: dict[str, str] = {}
-    for line in (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n"):
-        key, _, value = line.partition(":")
-        headers[key.strip().lower()] = value.strip().lower()
-    keep_alive = version == "HTTP/1.1" and headers.get("connection") != "close"
-    if headers.get("transfer-encoding") == "chunked":
-        return status, await _chunks(reader), keep_alive
-    if "content-length" in headers:
-        return status, await reader.readexactly(_size(headers["content-length"], 10)), keep_alive
-    return status, await _until_closed(reader), False
-
-
-async def _until_closed(reader: asyncio.StreamReader) -> bytes:
-    try:
-        await reader.readexactly(RESPONSE_BYTES_MAX + 1)
-    except asyncio.IncompleteReadError as end:
-        return end.partial
-    raise ValueError("the response is too long")
-
-
-async def _chunks(reader: asyncio.StreamReader) -> bytes:
-    parts: list[bytes] = []
-    left = RESPONSE_BYTES_MAX
-    while size := _size((await _line(reader)).partition(";")[0], 16, left):
-        parts.append(await reader.readexactly(size))
-        left -= size
-        await _line(reader)
-    while await _line(reader):
-        pass  # Trailers are ignored.
-    return b"".join(parts)
-
-
-async def _line(reader: asyncio.StreamReader) -> str:
-    line = await reader.readline()
-    if not line.endswith(b"\n"):
-        raise EOFError("the connection was closed")
-    return line.decode("latin-1").rstrip("\r\n")
-
-
-def _size(text: str, base: int, largest: int = RESPONSE_BYTES_MAX) -> int:
-    size = int(text, base)
-    if not 0 <= size <= largest:
-        raise ValueError("the response is too long")
-    return size
+async def _read_response(http: h11.Connection, reader: asyncio.StreamReader) -> tuple[int, bytes]:
+    """The status and the body. Raises ValueError or h11.RemoteProtocolError."""
+    status, body = 0, bytearray()
+    while not isinstance(event := http.next_event(), h11.EndOfMessage):
+        if isinstance(event, h11.Response):
+            status = event.status_code
+        elif isinstance(event, h11.Data):
+            body += event.data
+            if len(body) > RESPONSE_BYTES_MAX:
+                raise ValueError("the response is too long")
+        elif event is h11.NEED_DATA:
+            # h11 limits only an incomplete head, so one read must not complete a longer one.
+            data = await reader.read(HEAD_BYTES_MAX + 1 - len(http.trailing_data[0]))
+            if not data and not status:
+                raise ValueError("the connection was closed")
+            http.receive_data(data)
+    return status, bytes(body)

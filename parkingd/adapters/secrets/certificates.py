@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import re
 import ssl
+import warnings
 from base64 import b64decode
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
+
+from cryptography import x509
 
 from parkingd.errors import ConfigError
 
 _PEM: Final = re.compile(rb"-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([^-]+)-----END ")
-_VERSION_TAG: Final = 0xA0
-_UTC_TIME_TAG: Final = 0x17
 
 
 class ServerCertificate:
@@ -57,28 +57,12 @@ def expiry_s(path: Path, *, is_bundle: bool = False) -> int | None:
     try:
         times_s = [_not_after_s(b64decode(text)) for text in _PEM.findall(path.read_bytes())]
         return max(times_s) if is_bundle else min(times_s)
-    except (OSError, ValueError, IndexError):
+    except (OSError, ValueError, x509.InvalidVersion):
         return None
 
 
 def _not_after_s(der: bytes) -> int:
-    """The field notAfter of RFC 5280, section 4.1. The module `ssl` shows it only for a peer."""
-    fields = _elements(_elements(_elements(der)[0][1])[0][1])
-    validity = fields[4 if fields[0][0] == _VERSION_TAG else 3][1]
-    tag, digits = _elements(validity)[1]
-    if tag == _UTC_TIME_TAG:
-        digits = (b"19" if digits >= b"50" else b"20") + digits
-    return int(datetime.strptime(digits.decode(), "%Y%m%d%H%M%SZ").replace(tzinfo=UTC).timestamp())
-
-
-def _elements(der: bytes) -> list[tuple[int, bytes]]:
-    """The tag and the content of each consecutive DER element."""
-    elements = []
-    while der:
-        tag, length, start = der[0], der[1], 2
-        if length > 0x7F:
-            start += length - 0x80
-            length = int.from_bytes(der[2:start])
-        elements.append((tag, der[start : start + length]))
-        der = der[start + length :]
-    return elements
+    # OpenSSL appends its trust settings to a TRUSTED CERTIFICATE. Bytes 2 and 3 hold the length.
+    der = der[: 4 + int.from_bytes(der[2:4])]
+    with warnings.catch_warnings(action="ignore"):  # Some public authorities have the serial 0.
+        return int(x509.load_der_x509_certificate(der).not_valid_after_utc.timestamp())

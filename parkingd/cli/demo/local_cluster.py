@@ -69,9 +69,7 @@ class LocalCluster:
         scripts = Path(sys.executable).parent
         self._search_path = f"{scripts}{os.pathsep}{os.environ.get('PATH', os.defpath)}"
         if any(self.find(command) is None for command in ("parkingd", "parkingd-ctl")):
-            raise Unexpected(
-                "parkingd is not installed for this Python: see README.md"
-            )
+            raise Unexpected("parkingd is not installed for this Python: see README.md")
 
     def __enter__(self) -> LocalCluster:
         signal.signal(signal.SIGTERM, _exit_on_signal)

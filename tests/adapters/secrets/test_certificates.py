@@ -1,5 +1,7 @@
 """The expiry of a PEM file."""
 
+import ssl
+
 import pytest
 from cryptography import x509
 
@@ -24,6 +26,14 @@ def test_a_chain_expires_with_its_first_certificate_and_a_bundle_with_its_last(t
     path.write_text(text, newline="\r\n")
     assert expiry_s(path) == not_after_s(early.path.read_bytes())
     assert expiry_s(path, is_bundle=True) == not_after_s(late.path.read_bytes())
+
+
+def test_a_certificate_with_trust_settings_has_an_expiry(tmp_path):
+    path = make_certificate(tmp_path, "lane").path
+    pem, for_servers = path.read_text(), bytes.fromhex("300c300a06082b06010505070301")
+    trusted = ssl.DER_cert_to_PEM_cert(ssl.PEM_cert_to_DER_cert(pem) + for_servers)
+    path.write_text(trusted.replace("CERTIFICATE", "TRUSTED CERTIFICATE"))
+    assert expiry_s(path) == not_after_s(pem.encode())
 
 
 @pytest.mark.parametrize("body", ["", "AAAA", "MIIB", "é"])
