@@ -1,74 +1,24 @@
-"""The Python interface: `parkingd.connect`, `parkingd.connect_async` and their types.
+"""Everything that talks to a daemon: the Python interface, and the client that it is built on.
 
-`import parkingd` loads this package lazily, to keep the startup of `parkingd-ctl` fast.
+The names of `interface` load on first use, because `parkingd-ctl` needs none of them.
 """
 
-from __future__ import annotations
+from importlib import import_module
+from typing import TYPE_CHECKING
 
-import os
+if TYPE_CHECKING:
+    from parkingd.client.interface import *  # noqa: F403
+else:
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.conventions import timeout_s
-from parkingd.adapters.ctl_client.target import Target, find_socket
-from parkingd.adapters.system.text_files import trimmed
-from parkingd.client.answers import KnownPlate, PastCar
-from parkingd.client.awaited import AsyncCarPark
-from parkingd.client.car_park import CarPark
-from parkingd.client.connections import Connections, error_of
-from parkingd.client.errors import Error, NoAnswer, Refused
-from parkingd.errors import LocalError
+    def _names() -> dict[str, object]:
+        interface = import_module("parkingd.client.interface")
+        return globals() | {it: getattr(interface, it) for it in ("__all__", *interface.__all__)}
 
-__all__ = [
-    "AsyncCarPark",
-    "CarPark",
-    "Error",
-    "KnownPlate",
-    "NoAnswer",
-    "PastCar",
-    "Refused",
-    "connect",
-    "connect_async",
-]
+    def __getattr__(name: str) -> object:
+        try:
+            return _names()[name]
+        except KeyError:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}") from None
 
-
-def connect(
-    name: str | None = None,
-    *,
-    cluster: str | None = None,
-    runtime_dir: str | None = None,
-    control: str | None = None,
-    timeout: float | None = None,
-) -> CarPark:
-    """Connect to the car park through the local daemon with this name.
-
-    The daemon is selected as in ``parkingd-ctl``: by these arguments, which match its flags, by the
-    ``PARKINGD_...`` variables, or as the only one running. ``timeout``: the timeout of each call in
-    seconds, 5 by default. Raises `NoAnswer` if there is no such daemon.
-    """
-    return CarPark(*_resolve(Target(name, cluster, runtime_dir, control), timeout))
-
-
-def connect_async(
-    name: str | None = None,
-    *,
-    cluster: str | None = None,
-    runtime_dir: str | None = None,
-    control: str | None = None,
-    timeout: float | None = None,
-) -> AsyncCarPark:
-    """Like `connect`, for asyncio. Only the methods are coroutines; this function is not."""
-    return AsyncCarPark(*_resolve(Target(name, cluster, runtime_dir, control), timeout))
-
-
-def _resolve(given: Target, timeout: float | None) -> tuple[Connections, float]:
-    """The connection pool for the selected daemon, and the timeout of a call."""
-    environ = trimmed(os.environ)
-    try:
-        seconds = timeout_s(timeout, environ)
-        socket = find_socket(given, environ)
-    except LocalError as error:
-        hint = error.hint.replace("--", "").replace("runtime-dir", "runtime_dir")  # Not flags here.
-        raise NoAnswer("usage", str(error), hint) from None
-    if isinstance(socket, Trouble):
-        raise error_of(socket)
-    return Connections(socket), seconds
+    def __dir__() -> list[str]:
+        return sorted(_names())

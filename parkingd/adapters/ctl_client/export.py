@@ -12,13 +12,10 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.asking import Ask
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.documents.spreadsheet import csv_line
+from parkingd.adapters.documents.spreadsheet import LIST_COLUMNS, csv_line
 
 VEHICLE_COLUMNS: Final = ("plate", "gate", "time")
 EVENT_COLUMNS: Final = ("time", "type", "plate", "gate", "replica", "seq", "detail")
-LIST_COLUMNS: Final = (
-    "plate", "access", "group", "permit", "valid_from", "until", "days", "hours", "zone", "reason",
-)  # fmt: skip
 
 
 def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document | Trouble:

@@ -13,6 +13,11 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
+LIST_COLUMNS: Final = (
+    "plate", "access", "group", "permit", "valid_from", "until", "days", "hours", "zone", "reason",
+)  # fmt: skip
+"""The header of an exported list of known plates, by which an import recognises the guard."""
+
 _START: Final = r"(?:^|(?<=;))"
 _FORMULA: Final = r"(?=[ '\"]*[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])"
 _UNESCAPED: Final = re.compile(_START + _FORMULA)

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.adapters.ctl_client.export import LIST_COLUMNS
+from parkingd.adapters.documents.spreadsheet import LIST_COLUMNS
 from parkingd.adapters.lists.access_words import NO, YES, Access, access_of, codes_of, denial_in
 from parkingd.adapters.lists.choices import IGNORE, Choices, unclear_column, unclear_header
 from parkingd.adapters.lists.column_names import Name, name_of, names_of, plain

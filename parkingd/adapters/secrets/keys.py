@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.storage.data_dir import make_directory
+from parkingd.adapters.system.directories import make_directory
 from parkingd.adapters.system.permissions import require_writable_directory
 from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import KeyPair, key_pair

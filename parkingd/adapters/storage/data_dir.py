@@ -40,6 +40,7 @@ from random import SystemRandom
 from typing import Final
 from zlib import crc32
 
+from parkingd.adapters.system.directories import make_directory
 from parkingd.adapters.system.permissions import require_writable_directory, require_writable_file
 from parkingd.core.time.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
 from parkingd.errors import ConfigError, StorageError
@@ -98,17 +99,6 @@ def _replace_file(path: Path, content: bytes) -> None:
         os.fsync(file.fileno())
     os.replace(temporary, path)
     fsync_directory(path.parent)
-
-
-def make_directory(path: Path) -> None:
-    """Create a directory and its missing parents, all with mode 0700. Existing ones are not
-    changed."""
-    missing = []
-    while not path.exists():
-        missing.append(path)
-        path = path.parent
-    for directory in reversed(missing):
-        directory.mkdir(mode=0o700, exist_ok=True)
 
 
 def _read_file(path: Path) -> bytes:

@@ -7,8 +7,7 @@ from datetime import datetime
 
 import pytest
 
-from parkingd.adapters.ctl_client.export import LIST_COLUMNS
-from parkingd.adapters.documents.spreadsheet import csv_line
+from parkingd.adapters.documents.spreadsheet import LIST_COLUMNS, csv_line
 from parkingd.adapters.lists.known_conflicts import resolve
 from parkingd.adapters.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
 from parkingd.adapters.lists.records import BadRow, SkippedRow
