@@ -19,7 +19,7 @@ COPY LICENSE README.md pyproject.toml setup.cfg ./
 COPY docs/man ./docs/man
 COPY parkingd ./parkingd
 # setuptools is in the lock only to build this package; neither it nor pip is needed at run time.
-RUN /opt/parkingd/bin/pip install --no-deps --no-index --no-build-isolation '.[mqtt,ops]' \
+RUN /opt/parkingd/bin/pip install --no-deps --no-index --no-build-isolation . \
     && /opt/parkingd/bin/pip check \
     && /opt/parkingd/bin/parkingd --version \
     && /opt/parkingd/bin/pip uninstall --yes setuptools \

@@ -89,7 +89,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 128Mi
             # No CPU limit: a throttled node looks dead to the others.
             limits:
               memory: 256Mi

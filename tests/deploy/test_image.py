@@ -66,11 +66,10 @@ def locked() -> dict[str, Version]:
 
 
 def declared() -> list[Requirement]:
-    """The requirements of the package, of the image's extras, and of its build."""
+    """The requirements of the package and of its build."""
     setup = configparser.ConfigParser()
     setup.read(ROOT / "setup.cfg", encoding="utf-8")
-    extras = setup["options.extras_require"]
-    lines = setup["options"]["install_requires"] + extras["ops"] + extras["mqtt"]
+    lines = setup["options"]["install_requires"]
     return [Requirement(line) for line in lines.split("\n") if line] + [Requirement("setuptools")]
 
 

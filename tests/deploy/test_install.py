@@ -54,7 +54,7 @@ ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels
 """
 PREPARED = """\
 FROM parkingd-test-blank
-RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv && .venv/bin/pip install '.[ops]'"
+RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv && .venv/bin/pip install ."
 """  # noqa: E501
 PACKAGE = ".venv/lib/python3*/site-packages/parkingd"
 FILES = "sudo find /etc /opt /usr/local /var/lib /home/tech/.local -name '*parkingd*' | sort"

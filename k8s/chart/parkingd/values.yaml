@@ -67,7 +67,7 @@ persistence:
 resources:
   requests:
     cpu: 50m
-    memory: 64Mi
+    memory: 128Mi
   limits:
     memory: 256Mi
 

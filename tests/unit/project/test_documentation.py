@@ -226,10 +226,10 @@ def test_the_install_commands_of_the_readme_provide_the_programs_that_they_run()
     declared = configparser.ConfigParser()
     declared.read(ROOT / "setup.cfg", encoding="utf-8")
     scripts = declared["options.entry_points"]["console_scripts"].split()
-    installs = re.findall(r"pip install .*'\.\[(\w+)\]' && (.*)", first_screen())
+    installs = re.findall(r"pip install (?:\.|-e '\.\[(\w+)\]') && (.*)", first_screen())
     programs = set()
     for extra, command in installs:
-        packages = declared["options.extras_require"][extra].split()
+        packages = declared["options.extras_require"].get(extra, "").split()
         program, *arguments = words(command)
         if arguments[:1] == ["-m"]:
             program = arguments[1]
