@@ -120,7 +120,7 @@ def main() -> int:
             figures += ROWS[name](1 if args.quick else args.runs, quick=args.quick)
         except Unavailable as reason:
             missing.append({"row": name, "not_measured": str(reason)})
-        except BenchError as error:
+        except (BenchError, AssertionError, OSError) as error:
             failed = True
             missing.append({"row": name, "failed": str(error)})
         except KeyboardInterrupt:

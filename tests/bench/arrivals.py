@@ -124,7 +124,7 @@ def _all_at_once(nodes: Sequence[Node], arrivals: Sequence[Car]) -> list[tuple[C
         poller = zmq.Poller()
         for car in arrivals:
             socket = context.socket(zmq.DEALER)
-            socket.connect(f"ipc://{nodes[car.node].socket}")
+            socket.connect(f"ipc://{nodes[car.node].control}")
             poller.register(socket, zmq.POLLIN)
             waiting[socket] = car
         hello = encode_request(Request(1, "version", {}, ENTER_MS))

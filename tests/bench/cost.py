@@ -13,10 +13,9 @@ request id expires meanwhile. The values of a figure are those of the three node
 
 from __future__ import annotations
 
-import http.client
 import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from itertools import pairwise
 from operator import add
 from random import Random
@@ -24,15 +23,16 @@ from statistics import mean, median
 from typing import Final
 
 from tests.bench.cars import ask, cars
-from tests.bench.figures import BenchError, Figure, shown
+from tests.bench.figures import Figure, shown
 from tests.bench.gates import arrival, until_shared
-from tests.bench.lane_site import GATE, PATH, TOKEN, Lane, lane
+from tests.bench.lane_site import PATH, TOKEN, Lane, lane
 from tests.bench.office import sign_in
 from tests.bench.past import COPY_S, DAYS, GATES, start_with_past
 from tests.bench.processes import Lot, Node, processor_s, status_bytes, written_bytes
 from tests.bench.strong_site import NAMES, etcd_cluster
 from tests.polling import until
 from tests.strong.etcd import EtcdCluster
+from tests.support.http import fetch, json_headers
 
 CARS_A_DAY: Final = 2_000
 GAP_S: Final = 6.0
@@ -101,11 +101,7 @@ def _use(gate: Lane) -> list[Node]:
     """Send one reading to each node, and sign in to its office, so that it has loaded that code."""
     for name in NAMES:
         sign_in(gate.site.nodes[name].connect())
-        with closing(http.client.HTTPConnection(gate.api(name), timeout=10)) as camera:
-            headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
-            camera.request("POST", PATH, gate.reading(), headers)
-            if (status := camera.getresponse().status) >= 300:
-                raise BenchError(f"{name} has refused a reading of gate {GATE}: status {status}")
+        fetch(gate.api(name), PATH, gate.reading().encode(), json_headers(TOKEN)).checked()
     return list(gate.site.nodes.values())
 
 

@@ -90,7 +90,7 @@ class Dashboard:
         self._leader, follower = pty.openpty()
         fcntl.ioctl(self._leader, termios.TIOCSWINSZ, struct.pack("HHHH", HEIGHT, WIDTH, 0, 0))
         self._process = subprocess.Popen(
-            [sys.executable, "-c", COMMAND, "top", "--control", f"ipc://{node.socket}"],
+            [sys.executable, "-c", COMMAND, "top", "--control", f"ipc://{node.control}"],
             cwd=ROOT,
             env=lot.environment() | {"TERM": "xterm-256color", "LANG": "C.UTF-8"},
             stdin=follower,

@@ -24,7 +24,8 @@ from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import View, arrival, gates_of, is_served, owned_by
 from tests.bench.processes import Lot, root_of
 from tests.bench.site import FLAGS, NAMES, POLL_S, Site
-from tests.bench.traffic import Traffic, under_way
+from tests.bench.traffic import LatencyProbe, under_way
+from tests.daemon.harness import frozen
 
 KILLS: Final = 6
 """Kills per lot: each node twice."""
@@ -99,12 +100,12 @@ def measure_freeze(runs: int, *, quick: bool) -> list[Figure]:
                 view = site.shared_out()
                 elsewhere = [gate for gate in view if view[gate].owner != victim]
                 traffic = [
-                    Traffic(node, elsewhere, cars(100 + 10 * run + index), seed=index)
+                    LatencyProbe(node, elsewhere, cars(100 + 10 * run + index), seed=index)
                     for index, node in enumerate(site.others(victim))
                 ]
                 epochs = Epochs()
                 begun = Moment.now()
-                with site.nodes[victim].frozen(), under_way(*traffic):
+                with frozen(site.nodes[victim]), under_way(*traffic):
                     taken.append(_take_over(site, victim, owned_by(view, victim), begun))
                     time.sleep(STAY_FROZEN_S)
                     for node in site.others(victim):

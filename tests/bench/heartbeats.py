@@ -104,7 +104,7 @@ def _deaths(
 
 
 def _events(nodes: list[Node]) -> Counter[str]:
-    return sum((node.events() for node in nodes), Counter[str]())
+    return Counter(record["event"] for node in nodes for record in node.records())
 
 
 @contextmanager

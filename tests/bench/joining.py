@@ -9,6 +9,7 @@ payload that the joiner has received by then, including handshakes and unsolicit
 from __future__ import annotations
 
 import time
+from datetime import datetime
 from typing import Final
 
 from tests.bench import sockets
@@ -77,4 +78,5 @@ def _join(lot: Lot, name: str, held: list[Node], probe: Row) -> tuple[float, int
     ask(client, "track", {"plate": probe[1], "gate": probe[2], "request": probe[4]})
     ended_s = time.time()
     payload = sockets.received(sockets.ends(), joiner)
-    return ended_s - joiner.wall_s_of("member_found"), payload, joiner
+    found = datetime.fromisoformat(joiner.wait_for_events("member_found")[0]["ts"])
+    return ended_s - found.timestamp(), payload, joiner

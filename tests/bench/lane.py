@@ -13,8 +13,6 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
-from http import HTTPStatus
-from http.client import HTTPConnection
 from itertools import combinations
 from random import Random
 from statistics import median, quantiles
@@ -29,7 +27,9 @@ from tests.bench.list_forms import BASIC_FORM, write_list
 from tests.bench.list_import import CARS, CARS_QUICK
 from tests.bench.processes import ctl_command
 from tests.bench.site import NAMES
+from tests.daemon.harness import frozen
 from tests.net.network import Machine, Network, refusal
+from tests.support.http import Connection, fetch
 
 POSTS: Final = 200
 POSTS_QUICK: Final = 30
@@ -84,7 +84,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
             write_list(path, BASIC_FORM, run, CARS_QUICK if quick else CARS)
             command = [ctl_command(), "--name", node.name, "--timeout", "120", "import", str(path)]
             with (
-                _open_pages(node.value_of("ops_listening", "address")),
+                _open_pages(str(node.address("ops"))),
                 subprocess.Popen(
                     command, env=lot.environment(), stdout=DEVNULL, stderr=DEVNULL
                 ) as job,
@@ -133,12 +133,10 @@ def _post_ms(it: Lane, address: str, rng: Random) -> float:
     time.sleep(rng.uniform(*GAP_S))
     body = it.reading().encode()
     headers = {"Authorization": f"Token {TOKEN}", "Content-Type": "application/json"}
-    with closing(HTTPConnection(address, timeout=ANSWER_S)) as connection:
-        begun_s = time.time()
-        connection.request("POST", PATH, body, headers)
-        answer = connection.getresponse().read()
+    begun_s = time.time()
+    answer = fetch(address, PATH, body, headers, timeout_s=ANSWER_S).text
     if answer and json.loads(answer).get("barrier") != "opened":
-        raise BenchError(f"the barrier did not open: {answer.decode()}")
+        raise BenchError(f"the barrier did not open: {answer}")
     return it.pulse_after_s(begun_s) * 1000
 
 
@@ -149,15 +147,11 @@ def _open_pages(address: str) -> Iterator[None]:
 
     def poll(number: int) -> None:
         wait_s = PAGE_EVERY_S * number / PAGES
-        with closing(HTTPConnection(address, timeout=ANSWER_S)) as connection:
+        with Connection(address, timeout_s=ANSWER_S) as connection:
             while not closed.wait(wait_s):
                 wait_s = PAGE_EVERY_S
                 for path in PAGE_PATHS:
-                    connection.request("GET", path)
-                    answer = connection.getresponse()
-                    answer.read()
-                    if answer.status != HTTPStatus.OK:
-                        raise BenchError(f"{path} returned {answer.status}")
+                    connection.ask(path).checked()
 
     with ThreadPoolExecutor(PAGES) as threads:
         pages = threads.map(poll, range(PAGES))
@@ -181,7 +175,7 @@ def _fault_s(
         if fault == "killed":
             owner.stop(signal.SIGKILL)
         elif fault == "frozen":
-            struck.enter_context(owner.frozen())
+            struck.enter_context(frozen(owner))
         else:
             far = (machines[name] for name in machines if name not in (owner.name, "camera"))
             network.cut([machines[owner.name]], far)

@@ -45,7 +45,7 @@ class Lane:
 
     def api(self, name: str) -> str:
         """The address of this node's HTTP API."""
-        return self.site.nodes[name].value_of("api_listening", "address")
+        return str(self.site.nodes[name].address("api"))
 
     def reading(self) -> str:
         """The camera's message about a new car."""

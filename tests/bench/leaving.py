@@ -16,7 +16,7 @@ from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import owned_by
 from tests.bench.processes import Lot
 from tests.bench.site import FLAGS, NAMES, Site
-from tests.bench.traffic import Traffic, under_way
+from tests.bench.traffic import LatencyProbe, under_way
 
 LEAVES: Final = 3
 """Leaves per lot: each node once."""
@@ -41,11 +41,11 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 view = site.shared_out(evenly=not quick)
                 leaver = name if owned_by(view, name) else str(view[1].owner)
                 others = [
-                    Traffic(node, list(view), cars(200 + 10 * run + index), seed=index)
+                    LatencyProbe(node, list(view), cars(200 + 10 * run + index), seed=index)
                     for index, node in enumerate(site.others(leaver))
                 ]
                 own = owned_by(view, leaver)
-                at_leaver = Traffic(site.nodes[leaver], own, cars(300 + run), seed=run)
+                at_leaver = LatencyProbe(site.nodes[leaver], own, cars(300 + run), seed=run)
                 with under_way(*others, at_leaver):
                     time.sleep(RAMP_S)
                     drained_s, ended_s = _leave(site, leaver)

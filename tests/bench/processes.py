@@ -1,13 +1,11 @@
-"""Starts, queries, inspects and stops real daemon processes.
+"""The daemons of the benchmark: those of the tests' harness, with measurements.
 
-Each lot has its own temporary directory with one HOME (hence one cookie), one runtime directory and
-one data directory per node. Nodes bind to loopback, or each to the address of its own machine, and
+Nodes bind to their default ports on loopback, or each to the address of its own machine, and
 discover each other through the runtime directory. Multicast DNS is off by default.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -15,23 +13,19 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
-from datetime import datetime
+from contextlib import suppress
 from pathlib import Path
-from types import TracebackType
 from typing import Any, Final
 
 from parkingd.adapters.client import ControlClient, Trouble
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Unavailable
+from tests.daemon.harness import Cluster, Daemon
 from tests.net.network import Machine
 
 ROOT: Final = Path(__file__).parents[2]
 CLUSTER: Final = "default"
 START_S: Final = 20.0
-STOP_S: Final = 15.0
 POLL_S: Final = 0.02
 TICK_S: Final = 1 / os.sysconf("SC_CLK_TCK")
 
@@ -65,14 +59,11 @@ def ctl_command() -> str:
     return command
 
 
-class Node:
-    """One running daemon."""
+class Node(Daemon):
+    """A daemon whose use of the machine is measured."""
 
-    def __init__(self, name: str, process: subprocess.Popen[bytes], socket: Path, log: Path):
-        self.name = name
-        self.process = process
-        self.socket = socket
-        self.log = log
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
         self._clients: list[ControlClient] = []
 
     @property
@@ -84,13 +75,13 @@ class Node:
         """Open a connection, which is closed when the node stops."""
         until_s = time.monotonic() + wait_s
         while True:
-            client = ControlClient.connect(self.socket, START_S)
+            client = ControlClient.connect(self.control, START_S)
             if not isinstance(client, Trouble):
                 self._clients.append(client)
                 return client
-            if self.process.poll() is not None or time.monotonic() > until_s:
+            if not self.is_running or time.monotonic() > until_s:
                 raise BenchError(
-                    f"{self.name} did not start: {client.reason}\n{self._last_lines()}"
+                    f"{self.name} did not start: {client.reason}\n{self.stderr()[-1000:]}"
                 )
             time.sleep(POLL_S)
 
@@ -108,62 +99,19 @@ class Node:
         """Peak resident memory."""
         return status_bytes(self.pid, "VmHWM")
 
-    def wall_s_of(self, event: str) -> float:
-        """When this event was first logged. Raises BenchError if it never was."""
-        for entry in self._entries():
-            if entry.get("event") == event:
-                return datetime.fromisoformat(entry["ts"]).timestamp()
-        raise BenchError(f"the log of {self.name} has no event {event}")
-
-    def value_of(self, event: str, key: str) -> str:
-        """A value of this event's first log line. Raises BenchError if there is none."""
-        for entry in self._entries():
-            if entry.get("event") == event:
-                return str(entry[key])
-        raise BenchError(f"the log of {self.name} has no event {event}")
-
-    def events(self) -> Counter[str]:
-        """How often each event was logged."""
-        return Counter(str(entry.get("event")) for entry in self._entries())
-
-    def _entries(self) -> Iterator[dict[str, Any]]:
-        for line in self.log.read_text().splitlines():
-            try:
-                entry = json.loads(line)
-            except ValueError:
-                continue
-            if isinstance(entry, dict):
-                yield entry
-
-    @contextmanager
-    def frozen(self) -> Iterator[None]:
-        """Freeze the process with SIGSTOP, and always resume it with SIGCONT."""
-        self.process.send_signal(signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            self.process.send_signal(signal.SIGCONT)
-
     def stop(self, number: int = signal.SIGTERM) -> None:
         """Stop the daemon, and kill it if that takes too long."""
-        for client in self._clients:
-            client.close()
-        self._clients.clear()
-        if self.process.poll() is None:
-            self.process.send_signal(number)
-            try:
-                self.process.wait(STOP_S)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
-
-    def _last_lines(self) -> str:
-        return "\n".join(self.log.read_text().splitlines()[-5:])
+        while self._clients:
+            self._clients.pop().close()
+        with suppress(subprocess.TimeoutExpired):
+            self.end(number)
+        self.end()
 
 
-class Lot:
+class Lot(Cluster):
     """The daemons of one run. Leaving the context stops them and removes their files."""
 
+    daemon_type = Node
     directory: Path | None = None
     """The parent of the lots' temporary directories; None for the system default."""
     profile: Path | None = None
@@ -171,31 +119,20 @@ class Lot:
 
     def __init__(self, *flags: str) -> None:
         """``flags`` are passed to every daemon of this lot."""
+        super().__init__(Path(tempfile.mkdtemp(prefix="pkb", dir=self.directory)))
         self.flags = flags
-        self.home = Path(tempfile.mkdtemp(prefix="pkb", dir=self.directory))
         self.nodes: dict[str, Node] = {}
 
-    def __enter__(self) -> Lot:
-        return self
-
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
-        for node in self.nodes.values():
-            if node.process.poll() is None:
-                # Stop all at once. In sequence, each would wait to hand its gates over.
-                node.process.send_signal(signal.SIGTERM)
+    def close(self) -> None:
+        # Stop all at once. In sequence, each would wait to hand its gates over.
+        for node in self.running():
+            node.process.terminate()
         for node in self.nodes.values():
             node.stop()
-        shutil.rmtree(self.home, ignore_errors=True)
-
-    def environment(self) -> dict[str, str]:
-        """The environment of the lot's processes, without the caller's parkingd settings."""
-        kept = {k: v for k, v in os.environ.items() if not k.startswith(("PARKINGD_", "XDG_"))}
-        return kept | {"HOME": str(self.home), "XDG_RUNTIME_DIR": str(self.home)}
+        try:
+            super().close()
+        finally:
+            shutil.rmtree(self.root, ignore_errors=True)
 
     def start(self, name: str, *, mdns: bool = False, machine: Machine | None = None) -> Node:
         """Start or restart a daemon without waiting for it. With ``machine``, it runs there instead
@@ -206,23 +143,12 @@ class Lot:
             assert machine.address is not None, "the machine has no address"
             host, interpreter = machine.address, [*machine.prefix, sys.executable]
         if self.profile is not None:
-            out = self.profile / f"{self.home.name}-{name}.prof"
+            out = self.profile / f"{self.root.name}-{name}.prof"
             interpreter += ["-m", "cProfile", "-o", str(out)]
         command = [*interpreter, "-m", "parkingd", "--name", name, "--host", host]
         command += ["--log-format", "json", *(() if mdns else ("--no-mdns",))]
-        command += self.flags
-        log = self.home / f"{name}.log"
-        with log.open("ab") as stream:
-            process = subprocess.Popen(
-                command,
-                cwd=ROOT,
-                env=self.environment(),
-                stdin=subprocess.DEVNULL,
-                stdout=stream,
-                stderr=stream,
-            )
-        socket = self.home / "parkingd" / CLUSTER / f"{name}.ctl"
-        node = self.nodes[name] = Node(name, process, socket, log)
+        control = self.runtime / "parkingd" / CLUSTER / f"{name}.ctl"
+        node = self.nodes[name] = self._launch(name, [*command, *self.flags], control)
         return node
 
     def start_all(self, *names: str, mdns: bool = False) -> list[Node]:
@@ -234,7 +160,7 @@ class Lot:
 
     def running(self) -> list[Node]:
         """The nodes that have not ended."""
-        return [node for node in self.nodes.values() if node.process.poll() is None]
+        return [node for node in self.nodes.values() if node.is_running]
 
 
 def in_sync(client: ControlClient, members: int, timeout_s: float = 60.0) -> None:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import http.client
 import time
 from typing import Final
 
-from tests.bench.figures import BenchError, Figure
+from tests.bench.figures import Figure
 from tests.bench.processes import Lot
+from tests.support.http import Connection
 
 NAMES: Final = ("n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8")
 SCRAPES: Final = 200
@@ -22,18 +22,12 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     took, size = [], 0
     with Lot("--ops", "0") as lot:
         nodes = lot.start_all(*NAMES)
-        host, _, port = nodes[0].value_of("ops_listening", "address").rpartition(":")
-        connection = http.client.HTTPConnection(host, int(port), timeout=ANSWER_S)
-        for _ in range(SCRAPES_QUICK if quick else SCRAPES):
-            begun = time.perf_counter()
-            connection.request("GET", "/metrics")
-            answer = connection.getresponse()
-            size = len(answer.read())
-            took.append((time.perf_counter() - begun) * 1000)
-            if answer.status != http.HTTPStatus.OK:
-                raise BenchError(f"/metrics returned {answer.status}")
-            time.sleep(PAUSE_S)
-        connection.close()
+        with Connection(nodes[0].address("ops"), timeout_s=ANSWER_S) as connection:
+            for _ in range(SCRAPES_QUICK if quick else SCRAPES):
+                begun = time.perf_counter()
+                size = len(connection.ask("/metrics").checked().text)
+                took.append((time.perf_counter() - begun) * 1000)
+                time.sleep(PAUSE_S)
     note = f"from the request to the last byte of {size:,}, over a persistent connection"
     return [
         Figure("scrape", "`/metrics` of one node of 8, read", "ms", tuple(took), must=5, note=note)

@@ -7,6 +7,7 @@ one lot. Transient anomalies are reported but have no target.
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
@@ -124,7 +125,7 @@ def _start(gap_s: float, *, quick: bool) -> Start:
                 break
             time.sleep(POLL_S)
         lots = {ask(client, "lot")["lot"] for client in clients}
-        events = [node.events() for node in nodes]
+        events = [Counter(record["event"] for record in node.records()) for node in nodes]
     return Start(
         SETTLE_S if served_s is None else served_s,
         any(_is_lost(view) for view in views),

@@ -7,8 +7,6 @@ anything built on etcd.
 
 from __future__ import annotations
 
-import http.client
-import json
 import time
 from base64 import b64encode
 from collections import defaultdict
@@ -22,6 +20,7 @@ from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import arrival, gates_of, owned_by
 from tests.bench.processes import Node
 from tests.bench.strong_site import both_modes
+from tests.support.http import Connection
 
 CARS: Final = 150
 CARS_QUICK: Final = 30
@@ -75,8 +74,10 @@ def _delays(run: int, count: int) -> dict[str, list[float]]:
         request()
         found[what].append((time.perf_counter() - begun_s) * 1_000)
 
-    with both_modes("--spaces", "100000") as (etcd, lots):
-        bare = http.client.HTTPConnection("127.0.0.1", etcd.members[0].port, timeout=10)
+    with (
+        both_modes("--spaces", "100000") as (etcd, lots),
+        Connection(f"127.0.0.1:{etcd.members[0].port}") as bare,
+    ):
         lanes = {mode: _lane(nodes[0]) for mode, nodes in lots.items()}
         for _ in range(count):
             car = next(rows)
@@ -88,7 +89,6 @@ def _delays(run: int, count: int) -> dict[str, list[float]]:
             for mode, (client, _) in lanes.items():
                 args = {"plate": car[1]}
                 timed(f"where, {mode}", lambda c=client, a=args: ask(c, "where", a))  # type: ignore[misc]
-        bare.close()
     return found
 
 
@@ -98,9 +98,7 @@ def _lane(node: Node) -> tuple[Any, int]:
     return client, owned_by(gates_of(client), node.name)[0]
 
 
-def _transact(etcd: http.client.HTTPConnection, operation: dict[str, Any]) -> None:
-    body = json.dumps({"success": [operation]})
-    etcd.request("POST", "/v3/kv/txn", body, {"Content-Type": "application/json"})
-    answer = etcd.getresponse()
-    if b'"succeeded":true' not in answer.read():
+def _transact(etcd: Connection, operation: dict[str, Any]) -> None:
+    answer = etcd.ask("/v3/kv/txn", {"success": [operation]}, Content_Type="application/json")
+    if '"succeeded":true' not in answer.text:
         raise BenchError(f"etcd has refused a transaction: HTTP status {answer.status}")

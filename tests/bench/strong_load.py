@@ -32,7 +32,7 @@ BEFORE_S, AFTER_S = 1.0, 6.0
 CARS_MAX: Final = 100_000
 
 
-class Load(AbstractContextManager["Load"]):
+class Rush(AbstractContextManager["Rush"]):
     """Clients that request entries until no car is left or the context ends."""
 
     def __init__(self, nodes: Sequence[Node], rows: Iterable[Row]) -> None:
@@ -83,7 +83,7 @@ def _arrivals(runs: int) -> list[Figure]:
 
     def arrive(mode: str, nodes: list[Node], run: int) -> None:
         begun_s = time.monotonic()
-        load = Load(nodes, islice(cars(run), ARRIVALS))
+        load = Rush(nodes, islice(cars(run), ARRIVALS))
         load.finish()
         took_ms[mode].append((load.answers[-1][0] - begun_s) * 1_000)
         inside[mode].append(float(ask(nodes[0].connect(), "lot")["inside"]))
@@ -125,7 +125,7 @@ def measure_load(runs: int, *, quick: bool) -> list[Figure]:
     rates: dict[str, list[float]] = defaultdict(list)
 
     def drive(mode: str, nodes: list[Node], run: int) -> None:
-        with Load(nodes, islice(cars(run), CARS_MAX)) as load:
+        with Rush(nodes, islice(cars(run), CARS_MAX)) as load:
             time.sleep(lasts_s)
             rates[mode].append(len(load.answers) / lasts_s)
 
@@ -153,7 +153,7 @@ def measure_leader(runs: int, *, quick: bool) -> list[Figure]:
         with both_modes("--spaces", str(CARS_MAX)) as (etcd, lots):
             for mode, nodes in lots.items():
                 leader = etcd.leader()
-                with Load(nodes, islice(cars(run), CARS_MAX)) as load:
+                with Rush(nodes, islice(cars(run), CARS_MAX)) as load:
                     time.sleep(BEFORE_S)
                     killed_s = time.monotonic()
                     if mode == "strong":
@@ -171,7 +171,7 @@ def measure_leader(runs: int, *, quick: bool) -> list[Figure]:
     ]  # fmt: skip
 
 
-def _silence(load: Load, begun_s: float, ended_s: float) -> float:
+def _silence(load: Rush, begun_s: float, ended_s: float) -> float:
     """The longest time between two replies."""
     times = [begun_s, *sorted(at for at, _ in load.answers if begun_s < at < ended_s), ended_s]
     if len(times) == 2:

@@ -26,7 +26,7 @@ PAUSE_S: Final = 0.005
 GONE: Final = (CODE_NO_DAEMON, CODE_DAEMON_STOPPED)
 
 
-class Traffic:
+class LatencyProbe:
     """The requests to one node, and their latencies."""
 
     def __init__(self, node: Node, gates: Sequence[int], rows: Iterator[Row], seed: int) -> None:
@@ -64,7 +64,7 @@ class Traffic:
 
 
 @contextmanager
-def under_way(*traffic: Traffic) -> Iterator[None]:
+def under_way(*traffic: LatencyProbe) -> Iterator[None]:
     """Run the traffic during the context, and wait for the last replies at its end."""
     stop = Event()
     with ThreadPoolExecutor(max_workers=len(traffic)) as pool:

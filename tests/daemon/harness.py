@@ -18,14 +18,15 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Self
 
 from parkingd.adapters.client import ControlClient
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.parkingd import main as daemon_main
 from tests.polling import until
+from tests.support.http import Address
 
 COMMAND = (sys.executable, "-m", "parkingd")
 CTL_COMMAND = (
@@ -123,14 +124,17 @@ class Daemon:
         """Everything on standard error so far."""
         return self.log.read_text()
 
+    def records(self) -> list[dict[str, Any]]:
+        """The complete log records so far."""
+        lines = self.stderr().splitlines()
+        return [json.loads(line) for line in lines if line.startswith("{") and line.endswith("}")]
+
     def events(self, event: str, **fields: str) -> list[dict[str, Any]]:
         """The log records of this event so far, whose ``fields`` contain these texts. The log lags
         behind the responses, so a test that expects a record uses `wait_for_events`."""
-        lines = [line for line in self.stderr().splitlines() if line.startswith("{")]
-        records = [json.loads(line) for line in lines if line.endswith("}")]
         return [
             record
-            for record in records
+            for record in self.records()
             if record["event"] == event
             and all(text in str(record.get(field, "")) for field, text in fields.items())
         ]
@@ -142,6 +146,11 @@ class Daemon:
             lambda: f"{number} times {event} with {fields} among {self.events(event)}",
         )
         return self.events(event, **fields)
+
+    def address(self, service: str) -> Address:
+        """Where the HTTP port ``api``, ``ops`` or ``office`` listens."""
+        host, _, port = self.wait_for_events(f"{service}_listening")[0]["address"].rpartition(":")
+        return Address(host, int(port))
 
     def ctl(self, *words: str | int, timeout_s: float = TIMEOUT_S) -> Answer:
         """Run parkingd-ctl in this process, with JSON output."""
@@ -224,6 +233,8 @@ class Daemon:
 class Cluster:
     """Daemons of one user on one machine."""
 
+    daemon_type = Daemon
+
     def __init__(self, root: Path) -> None:
         self.root = root
         self.home = root / "home"
@@ -231,7 +242,7 @@ class Cluster:
         self.runtime = Path(tempfile.mkdtemp(prefix="pk-", dir="/tmp"))
         self.daemons: list[Daemon] = []
 
-    def __enter__(self) -> Cluster:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -270,20 +281,24 @@ class Cluster:
             words.append("--no-mdns")
         words += [str(flag) for flag in flags]
         cluster = words[words.index("--cluster") + 1] if "--cluster" in words else "default"
+        control = runtime / cluster / f"{name}.ctl"
+        daemon = self._launch(name, words, control, **(environment or {}))
+        if answers:
+            until(daemon.is_ready if lot else daemon.answers, f"{name} answers")
+        return daemon
+
+    def _launch(self, name: str, words: Sequence[str], control: Path, **environment: str) -> Daemon:
         log = self.root / f"{name}-{len(self.daemons)}.log"
         with log.open("wb") as stderr:
             process = subprocess.Popen(
                 words,
-                env=self.environment(**(environment or {})),
+                env=self.environment(**environment),
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=stderr,
             )
         _living.add(process)
-        daemon = Daemon(name, process, log, runtime / cluster / f"{name}.ctl")
-        self.daemons.append(daemon)
-        if answers:
-            until(daemon.is_ready if lot else daemon.answers, f"{name} answers")
+        self.daemons.append(daemon := self.daemon_type(name, process, log, control))
         return daemon
 
     def start_all(self, *names: str) -> list[Daemon]:
@@ -344,6 +359,16 @@ class Cluster:
             said = daemon.stderr()
             assert "Traceback" not in said, said
             assert '"level": "critical"' not in said, said
+
+
+@contextmanager
+def frozen(server: Any) -> Iterator[None]:
+    """Suspend the ``process`` of a daemon or another server, as a VM migration would."""
+    server.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        server.process.send_signal(signal.SIGCONT)
 
 
 def run_here(*flags: str | int | Path) -> Ended:

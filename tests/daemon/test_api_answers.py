@@ -6,7 +6,6 @@ Every plate of the record contains `MARK`, except those that the lane itself sen
 from __future__ import annotations
 
 import json
-import urllib.request
 from base64 import b64encode
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
@@ -24,6 +23,7 @@ from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.schemas import DOCUMENT, errors
 from tests.support.api import CAMERAS, Api, tokens
+from tests.support.ops import get
 
 MARK = "ZQX"
 LONG_AGO = (datetime.now(UTC) - timedelta(days=2)).strftime("%Y-%m-%dT%H:%M:%SZ")
@@ -98,12 +98,11 @@ def test_a_lane_and_the_ops_port_get_no_other_plate(gary: Daemon) -> None:
     )
     seen.append(car(lane, "exit", "2QXTWICE"))
     seen += [checked(lane, it.name, {} if it.changes else None) for it in PATH_VERBS.values()]
-    (record,) = gary.wait_for_events("ops_listening")
     for path in ("v1/lot", "v1/status", "v1/gates", "v1/day", "metrics", "readyz?verbose"):
-        with urllib.request.urlopen(f"http://{record['address']}/{path}", timeout=15) as response:
-            seen.append(response.read().decode())
-            origin = response.headers["Access-Control-Allow-Origin"]
-            assert origin == ("*" if path == "v1/lot" else None)
+        response = get(gary, f"/{path}").checked()
+        seen.append(response.text)
+        origin = response.headers["Access-Control-Allow-Origin"]
+        assert origin == ("*" if path == "v1/lot" else None)
     assert [each for each in seen if MARK in json.dumps(each)] == []
 
 

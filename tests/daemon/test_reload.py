@@ -1,13 +1,12 @@
 """A real daemon reads its tokens and its certificate again."""
 
-import http.client
 import signal
 import ssl
 
 from tests.certificates import make_certificate
 from tests.daemon.harness import TIMEOUT_S
 from tests.polling import until
-from tests.support.api import TOKENS, Api, address, tokens
+from tests.support.api import TOKENS, Api, tokens
 
 
 def reload(daemon):
@@ -23,14 +22,12 @@ def until_warnings(daemon, *codes):
 def test_a_revoked_token_is_refused_and_its_stream_ends(cluster):
     path = tokens(cluster)
     gary = cluster.start("gary", "--api", 0, "--api-tokens", path)
-    connection = http.client.HTTPConnection(*address(gary), timeout=TIMEOUT_S)
-    connection.request("GET", "/v1/events", headers=Api(gary, "read").headers)
-    stream = connection.getresponse()
-    path.write_text(f"lane {TOKENS['lane']}\n")
-    until(lambda: Api(gary, "read").ask("GET", "/v1/lot")[0] == 401, "the token is revoked")
-    assert Api(gary, "lane").ask("POST", "/v1/track", {"plate": "KA1", "gate": 1})[0] == 200
-    assert b"KA1" not in stream.read()
-    connection.close()
+    with Api(gary, "read").connect() as connection:
+        stream = connection.stream("/v1/events")
+        path.write_text(f"lane {TOKENS['lane']}\n")
+        until(lambda: Api(gary, "read").ask("GET", "/v1/lot")[0] == 401, "the token is revoked")
+        assert Api(gary, "lane").ask("POST", "/v1/track", {"plate": "KA1", "gate": 1})[0] == 200
+        assert b"KA1" not in stream.read()
 
 
 def test_an_expired_certificate_warns_until_a_usable_one_replaces_it(cluster):
@@ -41,7 +38,7 @@ def test_an_expired_certificate_warns_until_a_usable_one_replaces_it(cluster):
     gary = cluster.start("gary", *flags)
 
     def served():
-        return ssl.get_server_certificate(address(gary), timeout=TIMEOUT_S)
+        return ssl.get_server_certificate(gary.address("api"), timeout=TIMEOUT_S)
 
     until_warnings(gary, "certificate_expired")
     renewed = make_certificate(cluster.root, "gary", days=29).path.read_text()

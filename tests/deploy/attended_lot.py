@@ -18,13 +18,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
-from urllib.request import Request, urlopen
 
 from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from tests.daemon.harness import Cluster, Daemon
 from tests.deploy.desk import Desk
 from tests.deploy.office import SPACES, day_of_cars
 from tests.polling import until
+from tests.support.http import fetch, json_headers
 
 GATES: Final = {1: "North, in", 2: "North, out", 3: "River, in", 4: "River, out"}
 PASSWORD: Final = "three plain words"
@@ -70,10 +70,8 @@ class AttendedLot:
 
     def arrive(self, plate: str, gate: int) -> None:
         """The camera of a gate reads a plate."""
-        (listening,) = self.last.wait_for_events("api_listening")
-        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
-        url = f"http://{listening['address']}/v1/gates/{gate}/plates"
-        urlopen(Request(url, f'{{"plate": "{plate}"}}'.encode(), headers), timeout=20).close()
+        path, headers = f"/v1/gates/{gate}/plates", json_headers(self.token)
+        fetch(self.last.address("api"), path, {"plate": plate}, headers).checked()
 
     def pulses_at(self, gate: int) -> int:
         """How many pulses the barrier of this gate has got."""

@@ -17,7 +17,6 @@ from typing import Final
 
 from tests.daemon.harness import Cluster, Daemon
 from tests.deploy.browser import Browser
-from tests.support.ops import ops_address
 
 SPACES: Final = 180
 CARS: Final = 900
@@ -65,7 +64,7 @@ def open_office(cluster: Cluster) -> list[Daemon]:
 
 def url(daemon: Daemon) -> str:
     """The URL of the page that this daemon serves."""
-    host, port = ops_address(daemon)
+    host, port = daemon.address("ops")
     return f"http://{host}:{port}/"
 
 

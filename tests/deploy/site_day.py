@@ -5,14 +5,12 @@ A real Prometheus (Debian's package) scrapes them; everything is on loopback and
 
 from __future__ import annotations
 
-import json
 import random
 import signal
 import subprocess
 import time
 import urllib.error
 import urllib.parse
-import urllib.request
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -23,6 +21,7 @@ from parkingd.adapters.client import ControlClient
 from tests.bench.cars import GATES, ask
 from tests.bench.processes import Lot, Node, in_sync
 from tests.ports import free_port
+from tests.support.http import fetch
 
 NAMES: Final = ("lane-1", "lane-2", "lane-3")
 VICTIM: Final = "lane-2"
@@ -33,7 +32,6 @@ PAUSE_S: Final = 0.1
 ENTERS_S: Final = 5.0
 JOIN_S: Final = 30.0
 SCRAPE_S: Final = 2
-ANSWER_S: Final = 10.0
 START_S: Final = 30.0
 
 CONFIG: Final = """\
@@ -68,9 +66,7 @@ class Prometheus:
     def ask(self, path: str, **arguments: object) -> Any:
         """Query its API, and return the data. Raises OSError on failure."""
         query = urllib.parse.urlencode(arguments)
-        url = f"http://{self._address}/api/v1/{path}?{query}"
-        with urllib.request.urlopen(url, timeout=ANSWER_S) as answer:
-            return json.load(answer)["data"]
+        return fetch(self._address, f"/api/v1/{path}?{query}").checked().document["data"]
 
     def wait(self) -> None:
         """Wait until it responds. Raises OSError on timeout."""
@@ -96,7 +92,7 @@ def day() -> Iterator[tuple[Prometheus, float, float]]:
     """Yield the Prometheus that scraped the run, and the run's start and end as `time.time`."""
     with Lot("--ops", "0", "--spaces", "60") as lot:
         nodes = lot.start_all(*NAMES)
-        ports = {node.name: node.value_of("ops_listening", "address") for node in nodes}
+        ports = {node.name: str(node.address("ops")) for node in nodes}
         prometheus = Prometheus(lot.home, ports)
         try:
             prometheus.wait()

@@ -10,7 +10,7 @@ import pytest
 
 from parkingd.protocol.api.commands import OPERATOR
 from tests.daemon.harness import Cluster
-from tests.support.api import AIMED, TOKENS, address, tokens
+from tests.support.api import AIMED, TOKENS, tokens
 
 CHECKS = (
     "not_a_server_error",
@@ -34,7 +34,7 @@ def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
     (tmp_path / "schemathesis.toml").write_text(SHORT_WAITS, encoding="utf-8")
     with Cluster(tmp_path) as cluster:
         gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
-        host, port = address(gary)
+        host, port = gary.address("api")
         words = (
             f"run http://{host}:{port}/v1/openapi.json --exclude-path /v1/events --no-color"
             f" {' '.join(f'--exclude-path /v1/{verb}' for verb in AIMED)}"

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import itertools
-import threading
+from collections.abc import Generator
 
 import pytest
 
 from tests.deploy.engine import Engine
 from tests.deploy.pods import Pod, Pods
+from tests.net.meanwhile import Workers
 from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)
@@ -19,37 +20,26 @@ DOCKER_STOP_S = 10.0
 """After that Docker sends SIGKILL, and the exit status is 137 instead of 0."""
 
 
-class Load:
-    """Continuous entries, sent to any node that responds."""
+class ExecEntries(Workers):
+    """Continuous entries, each by a parkingd-ctl in the next container."""
 
     def __init__(self, engine: Engine, targets: list[Pod]) -> None:
-        self._engine = engine
         self.targets = targets
         self.acknowledged: list[str] = []
         self.failed = 0
-        self._ended = threading.Event()
-        self._thread = threading.Thread(target=self._drive)
+        super().__init__([self._drive(engine)])
 
-    def __enter__(self) -> Load:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._ended.set()
-        self._thread.join()
-
-    def _drive(self) -> None:
+    def _drive(self, engine: Engine) -> Generator[None, None, None]:
         for number in itertools.count():
-            if self._ended.is_set():
-                return
             plate = f"CAR{number:05}"
             targets = list(self.targets)
             command = ("parkingd-ctl", "--timeout", "2", "track", plate, "1")
             container = targets[number % len(targets)].container
-            if self._engine.attempt("exec", container, *command).returncode == 0:
+            if engine.attempt("exec", container, *command).returncode == 0:
                 self.acknowledged.append(plate)
             else:
                 self.failed += 1
+            yield
 
 
 def all_gates_served(*pods: Pod) -> None:
@@ -163,7 +153,7 @@ def test_a_rolling_restart_under_load_loses_no_acknowledged_car(pods: Pods, engi
     """In the order of a StatefulSet: highest number first, each after the last is ready."""
     trio = pods.start_all(*TRIO, flags=("--env", "PARKINGD_SPACES=100000"))
     running = {pod.name: pod for pod in trio}
-    with Load(engine, trio) as load:
+    with ExecEntries(engine, trio) as load:
         for name in reversed(TRIO):
             until(lambda: len(load.acknowledged) > 5, "cars enter", LOAD_WAIT_S)
             old = running.pop(name)

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import os
 import shutil
-import signal
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from tests.daemon.harness import frozen
 from tests.deploy.attended_lot import PASSWORD, AttendedLot, attended_lot, busy_day, office_url
 from tests.deploy.browser import PROGRAM
 from tests.deploy.desk import Desk
@@ -249,16 +249,13 @@ def test_a_silent_node_turns_the_buttons_off_and_links_the_others(
     lot: AttendedLot, desk: Desk
 ) -> None:
     first, second, _ = lot.daemons
-    first.process.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(first):
         desk.sees("No connection to lane-1")
         assert desk.evaluate("document.querySelector('main button:not([aria-disabled])')") is None
         assert desk.evaluate("document.querySelector('.status a').href").startswith(
             office_url(second)
         )
         assert desk.violations() == []
-    finally:
-        first.process.send_signal(signal.SIGCONT)
     desk.place_of("Open: North, in")
 
 

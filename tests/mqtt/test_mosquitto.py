@@ -9,9 +9,9 @@ from pathlib import Path
 
 from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from tests.certificates import make_certificate
-from tests.daemon.harness import Cluster, Daemon, agree
+from tests.daemon.harness import Cluster, Daemon, agree, frozen
 from tests.mqtt.broker import LANES, Mosquitto
-from tests.net.lab import frozen, last
+from tests.net.lab import last
 from tests.polling import until
 
 PULSE_WINDOW_S = 5.0

@@ -8,11 +8,9 @@ runtime directory and data directory, and every home has a copy of the cookie.
 from __future__ import annotations
 
 import shlex
-import signal
 import time
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final
 
@@ -134,16 +132,6 @@ class NetLab(Cluster):
 def last(seconds: float) -> None:
     """Let a fault last for this time. Not for waiting on a condition."""
     time.sleep(seconds)
-
-
-@contextmanager
-def frozen(daemon: Daemon) -> Iterator[None]:
-    """Suspend the daemon during the block, as a stalled disk or a VM migration would."""
-    daemon.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        daemon.process.send_signal(signal.SIGCONT)
 
 
 # --- what they show ------------------------------------------------------------------------------

@@ -6,12 +6,11 @@ times are wall times in seconds, as in the log of a relay.
 
 from __future__ import annotations
 
-import http.client
 import json
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from typing import Final
 
@@ -19,6 +18,7 @@ from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from tests.daemon.harness import COMMAND
 from tests.net.lab import SPACES, TIMEOUT_S, Document, NetLab, served_once, shared_out, whole
 from tests.polling import until
+from tests.support.http import NO_RESPONSE, Address, Connection, json_headers
 
 IN, OUT = 1, 2
 KINDS: Final = {IN: "shelly", OUT: "waveshare"}
@@ -129,13 +129,11 @@ class Lanes:
         return [(names[it.sender], it.time_s - reading.time_s) for it in later]
 
 
-def _post(address: str, gate: int, body: str) -> Document | None:
-    headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
-    with closing(http.client.HTTPConnection(address, API_PORT, CONNECT_S)) as connection:
-        try:
-            connection.connect()
-            connection.sock.settimeout(RESPONSE_S)
-            connection.request("POST", f"/v1/gates/{gate}/plates", body, headers)
-            return dict(json.load(connection.getresponse()))
-        except (OSError, http.client.HTTPException):
-            return None
+def _post(host: str, gate: int, body: str) -> Document | None:
+    address, headers = Address(host, API_PORT), json_headers(TOKEN)
+    with (
+        suppress(*NO_RESPONSE),
+        Connection(address, headers, timeout_s=RESPONSE_S, connect_s=CONNECT_S) as camera,
+    ):
+        return camera.ask(f"/v1/gates/{gate}/plates", body.encode()).document
+    return None

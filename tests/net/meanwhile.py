@@ -9,8 +9,10 @@ from __future__ import annotations
 import os
 import threading
 import time
-from collections.abc import Generator, Iterable, Sequence
-from contextlib import ExitStack, closing
+from collections import deque
+from collections.abc import Generator, Iterable, Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from math import inf
 from pathlib import Path
 from typing import Any, Final, Self
 
@@ -103,45 +105,62 @@ class Watch(Workers):
                 time.sleep(LOOK_S)
 
 
-class Load(Workers):
-    """Sends `enter` requests for every gate in turn.
+class Cars(Workers):
+    """Cars that ask to enter at every gate in turn.
 
     Each daemon has a lane. If the daemon does not respond, the lane retries on the next one with
-    the same request id.
+    the same request id, so the responses determine which cars must be inside.
     """
 
-    def __init__(self, daemons: Sequence[Daemon], gate_count: int, prefix: str) -> None:
-        self.decisions: list[Document] = []
+    def __init__(
+        self, daemons: Sequence[Daemon], gate_count: int, prefix: str, parked_max: float = inf
+    ) -> None:
+        """``parked_max``: the cars that a lane keeps inside; beyond that, the oldest leaves."""
+        self.refusals: list[Document] = []
         self.troubles: list[Trouble] = []
+        self._answered = 0
         self._controls = [daemon.control for daemon in daemons]
-        self._gate_count = gate_count
-        super().__init__(self._lane(number, prefix) for number in range(len(daemons)))
+        self._parked: list[deque[str]] = [deque() for _ in daemons]
+        self._at_work = [threading.Lock() for _ in daemons]
+        super().__init__(
+            self._lane(lane, gate_count, prefix, parked_max) for lane in range(len(daemons))
+        )
 
     def passed(self, more: int) -> None:
         """Wait until ``more`` further requests have completed."""
-        wanted = len(self.decisions) + more
-
-        def is_enough() -> bool:
-            return self.have_failed or len(self.decisions) >= wanted
-
-        until(is_enough, f"{more} more cars", TIMEOUT_S)
+        wanted = self._answered + more
+        until(lambda: self.have_failed or self._answered >= wanted, f"{more} more cars", TIMEOUT_S)
 
     def plates(self) -> list[str]:
-        """The plates of all admitted cars, sorted."""
-        return sorted(doc["plate"] for doc in self.decisions if doc["decision"] == "admitted")
+        """The sorted plates inside. The lanes must be paused or have ended."""
+        return sorted(plate for parked in self._parked for plate in parked)
 
-    def refusals(self) -> list[tuple[str, int, str]]:
-        """Node, gate and reason of every refusal."""
-        return [
-            (doc["node"], doc["gate"], doc["reason"])
-            for doc in self.decisions
-            if doc["decision"] != "admitted"
-        ]
+    @contextmanager
+    def paused(self) -> Iterator[list[str]]:
+        """Pause the lanes, with no request in flight, and yield the `plates`."""
+        with ExitStack() as locks:
+            for lock in self._at_work:
+                locks.enter_context(lock)
+            yield self.plates()
 
-    def _lane(self, lane: int, prefix: str) -> Generator[None, None, None]:
+    def _lane(
+        self, lane: int, gate_count: int, prefix: str, parked_max: float
+    ) -> Generator[None, None, None]:
+        parked, cars = self._parked[lane], enumerate(plate_numbers(f"{prefix}{lane}X"))
+        car = 0
         with closing(Caller(self._controls, lane, self.troubles)) as caller:
-            for car, plate in enumerate(plate_numbers(f"{prefix}{lane}X")):
-                self.decisions.append(caller.ask("enter", plate, 1 + car % self._gate_count))
+            while True:
+                with self._at_work[lane]:
+                    if len(parked) > parked_max:
+                        caller.ask("exit", parked.popleft(), 1 + (car + 1) % gate_count)
+                    else:
+                        car, plate = next(cars)
+                        decision = caller.ask("enter", plate, 1 + car % gate_count)
+                        if decision["decision"] == "admitted":
+                            parked.append(plate)
+                        else:
+                            self.refusals.append(decision)
+                    self._answered += 1
                 yield
                 time.sleep(CAR_S)
 

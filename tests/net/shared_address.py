@@ -13,7 +13,8 @@ from itertools import count
 from pathlib import Path
 from typing import Final
 
-from tests.net.lab import TIMEOUT_S, TRIO, NetLab, frozen
+from tests.daemon.harness import frozen
+from tests.net.lab import TIMEOUT_S, TRIO, NetLab
 from tests.net.network import SUBNET, run
 from tests.polling import until
 

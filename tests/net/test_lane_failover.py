@@ -14,7 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.net.lab import TIMEOUT_S, NetLab, frozen, last, whole
+from tests.daemon.harness import frozen
+from tests.net.lab import TIMEOUT_S, NetLab, last, whole
 from tests.net.lanes import IN, OUT, PROMISED_S, Lanes, Reading
 from tests.polling import until
 

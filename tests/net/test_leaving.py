@@ -15,7 +15,7 @@ from tests.net.lab import (
     taken_over,
     whole,
 )
-from tests.net.meanwhile import Load, Watch
+from tests.net.meanwhile import Cars, Watch
 
 CARS = 60
 """The number of cars before, during and after each change."""
@@ -28,14 +28,14 @@ def test_a_leaving_node_hands_over_its_gates_and_no_car_finds_a_gate_unowned(
     shared_out(trio.all(), GATES)
     leaver, rest = trio.nodes["joe"], trio.others("joe")
     assert gates_of(leaver, "joe")
-    with Watch(rest, "gates") as watched, Load(rest, GATES, "LEAVE") as load:
+    with Watch(rest, "gates") as watched, Cars(rest, GATES, "LEAVE") as load:
         load.passed(CARS)
         leaver.read("leave")
         load.passed(CARS)
         taken_over(rest, "joe", GATES)
     assert leaver.wait() == 0
     assert watched.items("state") <= {"served", "moving"}
-    assert load.refusals() == []
+    assert load.refusals == []
     assert load.troubles == []
     states = {item["name"]: item["state"] for item in rest[0].read("members")["items"]}
     assert states["joe"] == "left"
@@ -53,7 +53,7 @@ def test_a_rolling_restart_under_load_loses_no_admitted_car(
 ) -> None:
     """No car is admitted twice either, because retries use the same request id."""
     shared_out(trio.all(), GATES)
-    with Load(trio.all(), GATES, number.name[3:]) as load:
+    with Cars(trio.all(), GATES, number.name[3:]) as load:
         load.passed(CARS)
         for name in list(trio.nodes):
             status = trio.nodes[name].end(number)
@@ -62,7 +62,7 @@ def test_a_rolling_restart_under_load_loses_no_admitted_car(
             trio.boot(name)
             trio.until_together()
             served_once(trio.all(), GATES)
-    reasons = {reason for _, _, reason in load.refusals()}
+    reasons = {refusal["reason"] for refusal in load.refusals}
     if number is signal.SIGTERM:
         assert reasons <= {"draining", "not_ready"}
     else:

@@ -10,14 +10,13 @@ from contextlib import closing
 import pytest
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import agree
+from tests.daemon.harness import agree, frozen
 from tests.net.lab import (
     GATES,
     TIMEOUT_S,
     NetLab,
     admitted,
     epochs,
-    frozen,
     gates_of,
     last,
     served_once,

@@ -27,7 +27,8 @@ from typing import Final
 
 import pytest
 
-from tests.net.lab import TRIO, NetLab, frozen, last, whole
+from tests.daemon.harness import frozen
+from tests.net.lab import TRIO, NetLab, last, whole
 from tests.net.lanes import IN, OUT, PROMISED_S, Lanes, Reading
 
 CARS: Final = 1_000
@@ -42,7 +43,7 @@ SECONDS: Final = (1, 3, 6, 8, 10, 18)
 """How long a fault lasts. It ends at its first car, within the convoy, or at the refused cars."""
 
 
-class Traffic:
+class Convoys:
     """Drives the cars and the faults, and keeps the readings."""
 
     def __init__(self, lanes: Lanes, rng: random.Random) -> None:
@@ -114,7 +115,7 @@ class Traffic:
         self._unresponsive = set()
 
 
-def violations(lanes: Lanes, traffic: Traffic, gate: int) -> Iterator[str]:
+def violations(lanes: Lanes, traffic: Convoys, gate: int) -> Iterator[str]:
     """Compare the log of one relay with the readings of its lane, and print the figures."""
     times_s = [it.time_s for it in lanes.logs[gate]]
     cars = sorted((it for it in traffic.passed if it.gate == gate), key=lambda it: it.time_s)
@@ -153,7 +154,7 @@ def test_each_admitted_car_gets_a_pulse_in_time_and_no_other_gets_one(lab: NetLa
         for plate in DENIED:
             lab.all()[0].read("list", "add", plate, "--deny")
         whole(lab.all())
-        traffic = Traffic(lanes, rng)
+        traffic = Convoys(lanes, rng)
         for entering, leaving, fault in zip(convoys, [[], *convoys], faults, strict=False):
             traffic.convoy({IN: entering, OUT: leaving}, fault)
     print(dict(Counter(faults)))

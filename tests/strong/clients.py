@@ -6,12 +6,10 @@ barrier has to.
 
 from __future__ import annotations
 
-import json
 import threading
 import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
-from http.client import HTTPConnection, HTTPException
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 from uuid import uuid4
@@ -19,7 +17,8 @@ from uuid import uuid4
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.protocol.api.commands import VERBS
 from tests.daemon.harness import Daemon
-from tests.support.api import TOKENS, address
+from tests.support.api import TOKENS
+from tests.support.http import NO_RESPONSE, fetch
 
 ANSWER_S = 5.0
 GIVE_UP_S = 60.0
@@ -59,18 +58,15 @@ def by_http(
     headers = {"Authorization": f"Bearer {TOKENS['operator']}"}
     if "request" in fields:
         headers["Idempotency-Key"] = fields.pop("request").hex()
-    with closing(HTTPConnection(*address(daemon), timeout=answer_s)) as connection:
-        try:
-            if VERBS[verb].changes:
-                connection.request("POST", f"/v1/{verb}", json.dumps(fields), headers)
-            else:
-                connection.request("GET", f"/v1/{verb}?{urlencode(fields)}", headers=headers)
-            response = connection.getresponse()
-            body = response.read()
-        except (OSError, HTTPException):
-            return None
-    assert response.status == 200 or response.status > 500, body
-    return json.loads(body) if response.status == 200 else None
+    query, body = ("", fields) if VERBS[verb].changes else (f"?{urlencode(fields)}", None)
+    try:
+        response = fetch(
+            daemon.address("api"), f"/v1/{verb}{query}", body, headers, timeout_s=answer_s
+        )
+    except NO_RESPONSE:
+        return None
+    assert response.status == 200 or response.status > 500, response.text
+    return response.document if response.status == 200 else None
 
 
 def persist(

@@ -6,7 +6,6 @@ import atexit
 import json
 import signal
 import subprocess
-import urllib.request
 from base64 import b64encode
 from pathlib import Path
 from typing import Any
@@ -14,6 +13,7 @@ from typing import Any
 from tests.net.network import Machine, run
 from tests.polling import until
 from tests.ports import free_port
+from tests.support.http import fetch
 
 ELECTION_S = 40.0
 """On a busy machine etcd may need several elections, and it retries a lost read after 7 s."""
@@ -70,9 +70,7 @@ class EtcdMember:
             _living.discard(self.process)
 
     def post(self, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        request = urllib.request.Request(f"{self.url}{path}", json.dumps(body).encode())
-        with urllib.request.urlopen(request, timeout=5) as answer:
-            return dict(json.load(answer))
+        return fetch(f"127.0.0.1:{self.port}", path, body, timeout_s=5).checked().document
 
     def answers(self) -> bool:
         """Whether it reaches a quorum."""

@@ -11,8 +11,7 @@ from pathlib import Path
 
 from parkingd.adapters.client import Trouble
 from tests.certificates import make_certificate
-from tests.daemon.harness import Cluster, Daemon
-from tests.net.lab import frozen
+from tests.daemon.harness import Cluster, Daemon, frozen
 from tests.polling import until
 from tests.strong.clients import persist
 from tests.strong.etcd import EtcdCluster, EtcdMember

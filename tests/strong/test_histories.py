@@ -11,8 +11,8 @@ from uuid import uuid4
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
-from tests.net.lab import frozen, last
+from tests.daemon.harness import Cluster, Daemon, frozen, with_clock_ahead
+from tests.net.lab import last
 from tests.strong.clients import by_http, persist
 from tests.strong.etcd import EtcdCluster
 from tests.strong.far_away import far_away

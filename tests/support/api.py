@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from parkingd.protocol.api.commands import ROLES
-from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
+from tests.daemon.harness import Cluster, Daemon
+from tests.support.http import Connection
 
 TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}
 
@@ -20,12 +21,6 @@ def tokens(cluster: Cluster) -> Path:
     path.write_text("".join(lines), encoding="utf-8")
     path.chmod(0o600)
     return path
-
-
-def address(daemon: Daemon) -> tuple[str, int]:
-    (record,) = daemon.wait_for_events("api_listening")
-    host, _, port = record["address"].rpartition(":")
-    return host, int(port)
 
 
 CAMERAS = """
@@ -54,22 +49,17 @@ class Api:
     """A program that uses the API."""
 
     def __init__(self, daemon: Daemon, role: str = "operator") -> None:
-        self.place = address(daemon)
+        self.place = daemon.address("api")
         self.headers = {"Authorization": f"Bearer {TOKENS[role]}"} if role else {}
 
     def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
         """Send a request, and return its status and document."""
-        connection = http.client.HTTPConnection(*self.place, timeout=TIMEOUT_S)
-        data = body if isinstance(body, bytes) or body is None else json.dumps(body).encode()
-        more = {name.replace("_", "-"): value for name, value in headers.items()}
-        try:
-            connection.request(method, path, data, self.headers | more)
-            response = connection.getresponse()
-            text = response.read().decode()
-            is_json = response.headers["Content-Type"] == "application/json"
-            return response.status, json.loads(text) if is_json else text
-        finally:
-            connection.close()
+        with self.connect() as connection:
+            response = connection.ask(path, body, method, **headers)
+        return response.status, response.body
+
+    def connect(self, **options: Any) -> Connection:
+        return Connection(self.place, self.headers, **options)
 
 
 def blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, dict[str, Any] | None]]:
@@ -93,3 +83,7 @@ AIMED = ("join", "leave")
 def status(daemon: Daemon, token: str, verb: str = "lot", body: object = None) -> int:
     method = "GET" if body is None else "POST"
     return Api(daemon, "").ask(method, f"/v1/{verb}", body, Authorization=f"Bearer {token}")[0]
+
+
+def address(daemon: Daemon) -> tuple[str, int]:
+    return daemon.address("api")

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import http.client
-import json
-from typing import Any
-
-from tests.daemon.harness import TIMEOUT_S, Daemon
+from tests.daemon.harness import Daemon
+from tests.support.http import Response, fetch
 
 LABELS = {
     "camera_state": {"camera", "state"},
@@ -50,30 +47,5 @@ LABELS = {
 """The label names of every metric that has labels."""
 
 
-class Seen:
-    """A response."""
-
-    def __init__(self, response: http.client.HTTPResponse) -> None:
-        self.status = response.status
-        self.degraded = response.headers.get("X-Parkingd-Degraded", "").split(", ")
-        self.text = response.read().decode()
-
-    @property
-    def document(self) -> dict[str, Any]:
-        return dict(json.loads(self.text))
-
-
-def ops_address(daemon: Daemon) -> tuple[str, int]:
-    (record,) = daemon.wait_for_events("ops_listening")
-    host, _, port = record["address"].rpartition(":")
-    return host, int(port)
-
-
-def get(daemon: Daemon, target: str) -> Seen:
-    host, port = ops_address(daemon)
-    connection = http.client.HTTPConnection(host, port, timeout=TIMEOUT_S)
-    try:
-        connection.request("GET", target)
-        return Seen(connection.getresponse())
-    finally:
-        connection.close()
+def get(daemon: Daemon, target: str, **headers: str) -> Response:
+    return fetch(daemon.address("ops"), target, None, headers)

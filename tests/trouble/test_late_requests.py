@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from parkingd.protocol.late_requests import UNATTENDED_MS
-from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree
-from tests.net.lab import frozen, last
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree, frozen
+from tests.net.lab import last
 from tests.polling import until
-from tests.support.api import TOKENS, address, tokens
+from tests.support.api import TOKENS, tokens
 
 CAMERAS = """
 [cameras.yard]
@@ -42,7 +42,7 @@ def start_pair(cluster: Cluster, *flags: object) -> tuple[Daemon, Daemon]:
 
 
 def connect(daemon: Daemon) -> socket.socket:
-    return socket.create_connection(address(daemon), TIMEOUT_S)
+    return socket.create_connection(daemon.address("api"), TIMEOUT_S)
 
 
 def post(client: socket.socket, path: str, **fields: object) -> socket.socket:

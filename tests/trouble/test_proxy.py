@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
-from contextlib import closing
 
 import pytest
 
 from tests.daemon.harness import TIMEOUT_S, Cluster
 from tests.polling import until
-from tests.support.api import ALERT, CAMERAS, TOKENS, address, blocks, tokens
+from tests.support.api import ALERT, CAMERAS, TOKENS, blocks, tokens
+from tests.support.http import Connection
 
 NGINX = shutil.which("nginx")
 pytestmark = pytest.mark.skipif(NGINX is None, reason="needs nginx")
@@ -43,8 +42,10 @@ def proxy(shared_cluster: Cluster) -> Iterator[int]:
     gary = shared_cluster.start("gary", *flags, "--config", root / "api.toml", "--cluster", "proxy")
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
-    ops = gary.wait_for_events("ops_listening", 1)[0]["address"]
-    (root / "nginx.conf").write_text(CONFIGURATION.format(port=port, api=address(gary)[1], ops=ops))
+    ops = str(gary.address("ops"))
+    (root / "nginx.conf").write_text(
+        CONFIGURATION.format(port=port, api=gary.address("api")[1], ops=ops)
+    )
 
     def listens() -> bool:
         with socket.socket() as probe:
@@ -59,23 +60,21 @@ def proxy(shared_cluster: Cluster) -> Iterator[int]:
     gary.stop()
 
 
-def send(port: int, path: str, body: bytes | None = None) -> http.client.HTTPConnection:
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S + 30)
+def connect(port: int) -> Connection:
     headers = {"Authorization": f"Bearer {TOKENS['operator']}", "Accept": "text/html, */*"}
-    connection.request("GET" if body is None else "POST", path, body, headers)
-    return connection
+    return Connection(f"127.0.0.1:{port}", headers, timeout_s=TIMEOUT_S + 30)
 
 
-def ask(port: int, path: str, body: bytes | None = None) -> bytes:
-    with closing(send(port, path, body)) as connection:
-        response = connection.getresponse()
-        assert response.status == 200
-        return response.read()
+def ask(port: int, path: str, body: bytes | None = None) -> str:
+    with connect(port) as connection:
+        response = connection.ask(path, body)
+    assert response.status == 200
+    return response.text
 
 
 def test_a_stream_delivers_each_event_and_its_keepalives(proxy: int) -> None:
-    with closing(send(proxy, "/parking/v1/events?types=entered")) as connection:
-        stream = blocks(connection.getresponse())
+    with connect(proxy) as connection:
+        stream = blocks(connection.stream("/parking/v1/events?types=entered"))
         assert next(stream)[1] is None
         ask(proxy, "/parking/v1/cameras/north", ALERT)
         assert next(event for _, event in stream if event)["plate"] == "CAM7"
@@ -88,6 +87,6 @@ def test_the_longest_poll_ends_before_the_timeout_of_the_proxy(proxy: int) -> No
 
 def test_the_status_page_asks_for_its_data_under_the_sub_path(proxy: int) -> None:
     page = ask(proxy, "/status/")
-    assert b'"v1/status"' in page
-    assert b'"/v1/' not in page
+    assert '"v1/status"' in page
+    assert '"/v1/' not in page
     assert json.loads(ask(proxy, "/status/v1/status"))["kind"] == "Status"

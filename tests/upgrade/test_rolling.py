@@ -9,9 +9,9 @@ import pytest
 
 from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.net.lab import TIMEOUT_S, served_once, whole
+from tests.net.meanwhile import Cars
 from tests.polling import until
 from tests.upgrade.release import Release
-from tests.upgrade.traffic import Traffic
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -34,7 +34,7 @@ def test_a_rolling_upgrade_and_downgrade_under_load_loses_nothing(
     for node in nodes.values():
         until(node.is_ready, f"{node} is ready")
     holds(list(nodes.values()), [])
-    with Traffic(list(nodes.values()), GATES, "ROLL") as traffic:
+    with Cars(list(nodes.values()), GATES, "ROLL", parked_max=10) as traffic:
         for command, number in ((COMMAND, signal.SIGTERM), (release.daemon, signal.SIGKILL)):
             for name in NAMES:
                 traffic.passed(CARS)

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import http.client
 import shutil
 import ssl
 from contextlib import closing
 
 from tests.certificates import make_certificate
 from tests.daemon.harness import TIMEOUT_S, Cluster
-from tests.daemon.office_client import PASSWORD, Answer, Page, signed_in
+from tests.daemon.office_client import PASSWORD, Page, signed_in
 from tests.polling import until
+from tests.support.http import Response
 
 
 def test_a_session_continues_over_https_at_another_node_until_the_account_is_removed(
@@ -28,7 +28,7 @@ def test_a_session_continues_over_https_at_another_node_until_the_account_is_rem
     gary.end()
     assert second.ask("/v1/session").body["name"] == "carl"
     at_api = Page(diane, first.cookie)
-    at_api.port = int(diane.events("api_listening")[0]["address"].rpartition(":")[2])
+    at_api.port = diane.address("api").port
     assert at_api.ask("/v1/lot").status == 401
     with closing(diane.client()) as client:
         client.call("user_remove", {"name": "carl"}, TIMEOUT_S)
@@ -54,7 +54,7 @@ def test_an_unknown_name_is_throttled_too_and_not_logged(cluster: Cluster) -> No
     gary = cluster.start("gary", "--office", 0)
     page, body = Page(gary), {"name": "my secret", "password": "\ud800"}
 
-    def refusal() -> Answer | None:
+    def refusal() -> Response | None:
         answer = page.ask("/v1/sign_in", body)
         return None if answer.code == (401, "wrong_password") else answer
 
@@ -67,9 +67,8 @@ def test_an_unknown_name_is_throttled_too_and_not_logged(cluster: Cluster) -> No
 def test_a_sign_out_ends_an_open_stream(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--office", 0)
     page = signed_in(gary, "anna")
-    with closing(http.client.HTTPConnection("127.0.0.1", page.port, timeout=TIMEOUT_S)) as stream:
-        stream.request("GET", "/v1/events", None, {"Parkingd-Page": "1", "Cookie": page.cookie})
-        response = stream.getresponse()
+    with page.connect() as connection:
+        response = connection.stream("/v1/events")
         assert response.status == 200
         assert page.ask("/v1/sign_out", {}).status == 200
         gary.read("track", "LATER1", "--gate", 1)

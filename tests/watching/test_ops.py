@@ -11,7 +11,12 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree
 from tests.polling import until
-from tests.support.ops import get, ops_address
+from tests.support.http import Response
+from tests.support.ops import get
+
+
+def degradations(response: Response) -> list[str]:
+    return response.headers.get("X-Parkingd-Degraded", "").split(", ")
 
 
 def value(daemon: Daemon, name: str, **labels: str) -> float:
@@ -31,10 +36,10 @@ def owners(daemons: tuple[Daemon, ...]) -> list[float]:
 
 def test_a_lone_node_is_live_ready_and_degraded_as_alone(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--ops", 0)
-    assert ops_address(gary)[0] == "127.0.0.1"
+    assert gary.address("ops")[0] == "127.0.0.1"
     assert get(gary, "/livez").text == "ok\n"
     ready = get(gary, "/readyz")
-    assert (ready.status, ready.text, ready.degraded) == (200, "ok\n", ["alone"])
+    assert (ready.status, ready.text, degradations(ready)) == (200, "ok\n", ["alone"])
     verbose = get(gary, "/readyz?verbose").text.splitlines()
     assert verbose == [
         "[+]discovery ok",
@@ -74,7 +79,7 @@ def test_a_node_that_never_reached_its_configured_peers_reports_not_ready_everyw
     assert "[-]met failed: no other node was ever reached" in ready.text
     assert value(gary, "parkingd_ready") == 0
     gary.until_status(lambda status: "no_peer_found" in status["warning_codes"], "a warning")
-    assert until(lambda: "unmet" in get(gary, "/readyz").degraded, "it is a degradation")
+    assert until(lambda: "unmet" in degradations(get(gary, "/readyz")), "it is a degradation")
     assert value(gary, "parkingd_degraded", reason="unmet") == 1
     diane = cluster.start("diane", "--ops", 0)
     gary.wait_for("members=2", "synced")
@@ -96,7 +101,7 @@ def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(
     gary.read("exit", "SEEN2", 1)
     agree((gary, diane))
     for daemon in (gary, diane):
-        assert until(lambda d=daemon: get(d, "/readyz").degraded == [""], "all is well")
+        assert until(lambda d=daemon: degradations(get(d, "/readyz")) == [""], "all is well")
         lot = get(daemon, "/v1/lot").document
         assert (lot["kind"], lot["node"], lot["inside"]) == ("Lot", daemon.name, 1)
         assert value(daemon, "parkingd_lot_vehicles") == 1
@@ -117,7 +122,7 @@ def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(
     diane.end(signal.SIGKILL)
     gary.until_status(lambda status: status["members"]["dead"] == 1, "dead member")
     ready = get(gary, "/readyz")
-    assert (ready.status, ready.degraded[:2]) == (200, ["alone", "members_lost"])
+    assert (ready.status, degradations(ready)[:2]) == (200, ["alone", "members_lost"])
 
 
 @pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="only Linux limits other processes")
@@ -125,7 +130,7 @@ def test_the_ops_port_waits_for_a_free_descriptor_and_shutdown_waits_for_no_clie
     cluster: Cluster,
 ) -> None:
     gary = cluster.start("gary", "--ops", 0, lot=False)
-    address = ops_address(gary)
+    address = gary.address("ops")
     pid = gary.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limits[1]))

@@ -2,36 +2,25 @@
 
 from __future__ import annotations
 
-import http.client
 import re
 
-from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
-from tests.support.ops import get, ops_address
+from tests.daemon.harness import Cluster
+from tests.support.ops import get
 
 CHROMIUM = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8"
 
 
-def ask(daemon: Daemon, accept: str) -> tuple[int, dict[str, str], str]:
-    connection = http.client.HTTPConnection(*ops_address(daemon), timeout=TIMEOUT_S)
-    try:
-        connection.request("GET", "/", headers={"Accept": accept} if accept else {})
-        response = connection.getresponse()
-        return response.status, dict(response.getheaders()), response.read().decode()
-    finally:
-        connection.close()
-
-
 def test_browsers_get_a_page_and_other_clients_the_list_of_the_paths(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--ops", 0)
-    status, headers, page = ask(gary, CHROMIUM)
+    status, headers, page = get(gary, "/", Accept=CHROMIUM)
     assert (status, headers["Content-Type"]) == (200, "text/html; charset=utf-8")
     policy = headers["Content-Security-Policy"]
     assert policy.startswith("default-src 'none'; script-src 'sha256-")
     assert "unsafe" not in policy
     # The page names no other host, except in the SVG namespace.
     assert set(re.findall(r"https?://[^\"' ]+", page)) == {"http://www.w3.org/2000/svg"}
-    for accept in ("", "*/*", "application/json"):
-        status, headers, text = ask(gary, accept)
+    for accept in ({}, {"Accept": "*/*"}, {"Accept": "application/json"}):
+        status, headers, text = get(gary, "/", **accept)
         assert (status, headers["Content-Type"]) == (404, "text/plain; charset=utf-8")
         assert text.startswith("404 Not Found: the paths are /livez, /readyz, /metrics")
 

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import TIMEOUT_S, Answer, Cluster, Daemon
+from tests.daemon.harness import TIMEOUT_S, Answer, Cluster, Daemon, frozen
 from tests.emulator import Emulator
 
 SHELL = """
@@ -207,16 +207,13 @@ def test_a_frozen_daemon_is_shown_as_stale_and_keys_still_work(cluster: Cluster)
     gary = cluster.start("gary")
     with dashboard(cluster, gary, "--interval", "0.2") as window:
         window.until_shown("gary", "inside")
-        gary.process.send_signal(signal.SIGSTOP)
-        try:
+        with frozen(gary):
             window.until_shown("STALE", "gary is running, but has not responded")
             window.type(b"?")
             window.until_shown("mask plates")
             window.type(b"?")
             window.until_shown("q quit", "STALE")
             assert "DISCONNECTED" not in window.screen.text
-        finally:
-            gary.process.send_signal(signal.SIGCONT)
         window.until(lambda: "STALE" not in window.screen.text, "it answers again")
         window.leave()
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import ssl
-import urllib.request
 from typing import Any, Final
+
+from tests.support.http import Connection, json_headers
 
 ANSWER_S: Final = 30.0
 
@@ -18,26 +18,16 @@ class Api:
     """A client of one API server, with administrator rights."""
 
     def __init__(self, url: str, token: str) -> None:
-        self._url = url
-        self._token = token
+        self._address = url.removeprefix("https://")
+        self._headers = json_headers(token) | {"Accept": "application/json"}
         # The server's certificate is self-signed, and the network is isolated.
         self._context = ssl._create_unverified_context()
 
     def ask(self, method: str, path: str, body: Object | None = None) -> Object:
         """Send a request, and return the response. Raises OSError on any failure."""
-        request = urllib.request.Request(
-            self._url + path,
-            method=method,
-            data=None if body is None else json.dumps(body).encode(),
-            headers={
-                "Authorization": f"Bearer {self._token}",
-                "Content-Type": "application/json",
-                "Accept": "application/json",
-            },
-        )
-        with urllib.request.urlopen(request, timeout=ANSWER_S, context=self._context) as answer:
-            said = answer.read()
-        return dict(json.loads(said)) if said.startswith(b"{") else {"text": said.decode()}
+        with Connection(self._address, self._headers, tls=self._context, timeout_s=ANSWER_S) as api:
+            response = api.ask(path, body, method).checked()
+        return response.document if response.text.startswith("{") else {"text": response.text}
 
     def items(self, path: str) -> list[Object]:
         """All objects of one kind."""

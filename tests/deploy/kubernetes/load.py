@@ -51,7 +51,7 @@ def ask(pod: str, verb: str) -> dict[str, Any]:
     return said
 
 
-class Load:
+class PodLanes:
     """Four lanes, one at each gate."""
 
     def __init__(self) -> None:

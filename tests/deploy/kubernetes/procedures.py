@@ -17,7 +17,7 @@ import yaml
 from tests.deploy.kubernetes import programs
 from tests.deploy.kubernetes.api import POLL_S
 from tests.deploy.kubernetes.cluster import NODES, Cluster
-from tests.deploy.kubernetes.load import Load, pods, wait_for_one_record
+from tests.deploy.kubernetes.load import PodLanes, pods, wait_for_one_record
 from tests.deploy.kubernetes.manual import Manual
 from tests.deploy.kubernetes.volumes import VOLUMES
 from tests.deploy.rendering import CHART
@@ -52,7 +52,7 @@ class Procedures:
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         self._cluster = cluster
         self._manual = Manual(folder, cluster.environ)
-        self._load = Load()
+        self._load = PodLanes()
         threading.Thread(target=self._name_images, daemon=True).start()
         self.steps = (
             self._six_commands, self._restart, self._look_inside, self._upgrade, self._scale,

@@ -11,19 +11,18 @@ import pytest
 import parkingd
 from parkingd.adapters.api.arguments import parameters_of
 from parkingd.adapters.api.service import PATHS
+from parkingd.cli.grammar.commands import COMMANDS
 
 NONE = "-"
 
 COUNTERPARTS = {
     # Command or option: HTTP path[.argument], then Python method[.argument]. An entry is needed
-    # only where a name differs.
+    # only where a name differs from the command's ``verb``, or from its name if it has none.
     "import": "import_rows import_cars",
     "back-out": "back_out back_out",
-    "let-in": "let_in let_in",
     "gate": "set_mode set_mode",
     "set": "set_spaces set",
     "list": "list known_plates",
-    "forget": "forget_plate forget_plate",
     "watch": "events watch",
     "log": "journal log",
     "backup": "- backup",  # Over HTTP it would let a token write files on the node's machine.
@@ -95,7 +94,9 @@ def test_the_table_has_only_existing_commands_and_options() -> None:
 def test_a_command_or_option_has_its_counterparts(name: str) -> None:
     command, _, option = name.partition(" --")
     argument = "request" if option == "request-id" else option.replace("-", "_")
-    usual = [f"{it}.{argument}" for it in COUNTERPARTS.get(command, f"{command} {command}").split()]
+    verb_name = COMMANDS[command].verb or command
+    counterparts = COUNTERPARTS.get(command, f"{verb_name} {verb_name}")
+    usual = [f"{it}.{argument}" for it in counterparts.split()]
     http, python = COUNTERPARTS[name].split() if name in COUNTERPARTS else usual
     path, _, argument = http.partition(".")
     if path != NONE:
