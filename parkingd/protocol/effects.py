@@ -68,8 +68,6 @@ class Persist(NamedTuple):
     """Numbers of pending stays (see `StoredState.pending`) that have now been recorded again."""
     meta: tuple[tuple[str, bytes], ...] = ()
     """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
-    level: int = 0
-    """From this batch on, only software of this level reads the data correctly; 0: no change."""
     is_whole_state: bool = False
     """The batch wipes, and holds the whole state and every meta value: the answer to
     `facts.StorageDamaged`."""

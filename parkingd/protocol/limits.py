@@ -10,7 +10,7 @@ FRAME_BYTES_MAX: Final = 64 * 1024
 """One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever its content."""
 
 CHUNK_FRAME_BYTES_MAX: Final = 256 * 1024
-"""The frame of a snapshot chunk, and from level 3 on of a message with a causal context. This is
+"""The frame of a snapshot chunk, and of a message with a causal context. This is
 also MAXMSGSIZE of the sockets."""
 
 EVENT_BYTES_MAX: Final = 24 * 1024

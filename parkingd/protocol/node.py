@@ -459,6 +459,8 @@ class Node:
         else is dropped."""
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
+        if sender.name in self._peering.outdated:
+            return  # It must count as silent, so that its gates fail over.
         self._failure_detector.heard_unknown_node(sender, now)
         if isinstance(message, Pull) and not self._own_id.is_sure:  # The disk may be rolled back.
             self._own_id.on_context(sender.name, from_wire(message.context))
@@ -795,7 +797,6 @@ class Node:
             self._access.housekeep(now)
             self._intake.late_exits.tick(now)
             self._derived_events.tick(now)
-            self._snapshots.server.size.tick()
             self._signs.tick(now)
             self._device_contacts.tick(now)
             self._lanes.housekeep(now)

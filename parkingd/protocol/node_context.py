@@ -8,15 +8,8 @@ from contextlib import AbstractContextManager
 from random import Random
 
 from parkingd.core.events.kinds import Enter, Exit, Removal
-from parkingd.core.lot.goodbyes import LEVEL_OF_GOODBYES, RecordedGoodbye, goodbye_of
-from parkingd.core.lot.levels import (
-    FIRST_LEVEL,
-    LEVEL,
-    LEVEL_OF_ACCESS,
-    LEVEL_OF_STRONG,
-    level_of,
-    registered_level,
-)
+from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
+from parkingd.core.lot.levels import LEVEL, level_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -84,8 +77,6 @@ class NodeContext:
         self.name_refusals: dict[str, int] = {}
         """Members that refuse our name because they know another node by it, or are that node:
         member name -> monotonic milliseconds of the last refusal."""
-        self.levels_as_of_ms = 0
-        """The cluster time at which `levels` reads the lot metadata. `OwnLevel` advances it."""
         self.is_yielding = False
         """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
         self.process = 0
@@ -147,20 +138,6 @@ class NodeContext:
         request on a return route goes to this node's address, where a later process may get it."""
         self._nonce = max(self._nonce, (self.incarnation % 2**42) << 21)
 
-    def levels(self) -> list[int | None]:
-        """The feature levels of the other nodes of the lot; None for one that is not known yet.
-
-        The hello of a live member is current. For any other node the lot metadata decides, because
-        that node may have returned with another version where this node could not hear it.
-        """
-        metadata = self.replica.state.metadata
-        levels: list[int | None] = [member.level for member in self.peers_in_lot()]
-        for replica, name in self.absent_nodes().items():
-            member = self.members.get(name)
-            heard = member.level if member is not None else None
-            levels.append(level_of(metadata, replica, self.levels_as_of_ms) or heard)
-        return levels
-
     def absent_nodes(self) -> dict[ReplicaId, str]:
         """The names of the lot's replicas that are not alive. A replica whose join has not arrived
         is like one that joins a moment later."""
@@ -173,21 +150,22 @@ class NodeContext:
         }
 
     def common_level(self) -> int:
-        """The highest feature level that no node of the lot is known to lack."""
-        lowest = LEVEL_OF_STRONG if self.is_strong else FIRST_LEVEL
-        return max(lowest, min([LEVEL, *filter(None, self.levels())]))
+        """The minimum of the members' feature levels.
+
+        The hello of a live member is current. For any other node the lot metadata decides, because
+        that node may have returned with another version where this node could not hear it.
+        """
+        absent = (level_of(self.replica.state.metadata, it) for it in self.absent_nodes())
+        return min([LEVEL, *(member.level for member in self.peers_in_lot()), *absent])
 
     def reading(self, by: str) -> AbstractContextManager[None]:
-        """`Replica.acting` for a reading. What the node derives from a reading has no author. Nor
-        has a reading beside version 0.2.0, which would store the name with the stay."""
-        is_signed = bool(by) and self.common_level() >= LEVEL_OF_ACCESS
-        return self.replica.acting(by if is_signed else "", (Enter, Exit, Removal))
+        """`Replica.acting` for a reading. What the node derives from a reading has no author."""
+        return self.replica.acting(by, (Enter, Exit, Removal))
 
     def goodbyes(self) -> dict[str, RecordedGoodbye]:
         """The nodes that were stopped on purpose and have not returned, by name. The record keeps
         their goodbyes across restarts, and the address book keeps a return that precedes the
-        withdrawal. A node that was downgraded cannot withdraw its goodbye, so that one does not
-        count."""
+        withdrawal."""
         metadata = self.replica.state.metadata
         found: dict[str, RecordedGoodbye] = {}
         for replica, join in metadata.names.items():
@@ -196,7 +174,7 @@ class NodeContext:
                 continue
             seen = self.whereabouts.get(join.name)
             is_back = seen is not None and seen.incarnation > goodbye.incarnation
-            if not is_back and (registered_level(metadata, replica) or LEVEL) >= LEVEL_OF_GOODBYES:
+            if not is_back:
                 found[join.name] = goodbye
         return found
 

@@ -23,7 +23,6 @@ from parkingd.protocol.members import ALIVE, DEAD, Member, MemberState
 from parkingd.protocol.membership.peering import PeeringListener
 from parkingd.protocol.node_context import from_wire
 from parkingd.protocol.parts import Parts
-from parkingd.protocol.replication.record_size import SnapshotSource
 from parkingd.protocol.replication.replication import ReplicationListener
 from parkingd.protocol.replication.snapshots import SnapshotListener
 from parkingd.protocol.wire.messages import Hello, Sender, Shares
@@ -35,7 +34,6 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
-        self._source = SnapshotSource(parts.shared)
         self._behind_of: str | None = None
         """The member whose log is trimmed beyond our position. It is asked for a snapshot."""
 
@@ -199,10 +197,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         if self._behind_of is not None:
             member = self._parts.shared.members.get(self._behind_of)
             if member is not None and member.state is ALIVE:
-                is_dialling = self._parts.peering.table.is_any_silent
-                source = self._source.choose(member, now, is_dialling=is_dialling)
-                if source is not None:
-                    self._parts.snapshots.request(source, now)
+                self._parts.snapshots.request(member, now)
 
     def on_join_paused(self, is_paused: bool) -> None:
         """See `SnapshotListener`."""
@@ -230,5 +225,4 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.disputed_passages.check_all()
             parts.lot_merge.reconcile(now)
             parts.replication.snapshot_joined()
-            self._source.on_joined()
             parts.replication.pull_soon(member)

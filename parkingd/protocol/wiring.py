@@ -118,7 +118,7 @@ def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, 
 def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
-    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
+    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
     parts.past = PastExchange(
         shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now

@@ -8,7 +8,7 @@ from parkingd.protocol.api.commands import VERBS, Verb
 
 def table() -> str:
     """One row for each verb."""
-    head = ["| verb | purpose | arguments | answer | HTTP | quorum | level |", "|---" * 7 + "|"]
+    head = ["| verb | purpose | arguments | answer | HTTP | quorum |", "|---" * 6 + "|"]
     return "\n".join([*head, *map(_row, VERBS.values())])
 
 
@@ -21,7 +21,6 @@ def _row(verb: Verb) -> str:
         f"`{verb.answer}`",
         f"{method}: {', '.join(verb.roles)}" if verb.roles else "none",
         "yes" if verb.needs_quorum else "no",
-        str(verb.level.number if verb.level else 1),
     )
     return f"| {' | '.join(cells)} |"
 

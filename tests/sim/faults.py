@@ -19,7 +19,6 @@ from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SE
 from parkingd.core.events.terms import Phase
 from parkingd.core.lot import access, gates, texts
 from parkingd.core.lot.gates import Barrier
-from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
@@ -634,8 +633,13 @@ __all__ = ["PLANTS", "SHOWN_IN", "plant", "plant_in", "replaced"]
 @plant_in("broken-links")
 def owner_asked_only_directly() -> Iterator[None]:
     """A request is neither relayed nor is its gate taken over, so one broken link shuts a gate."""
+    hops = forwarding.Forwarding._hops
+
+    def only_owner(self, owner, visited):
+        return [it for it in hops(self, owner, visited) if it.name == owner]
+
     with (
-        replaced(forwarding, "LEVEL_OF_RELAYS", LEVEL_MAX),
+        replaced(forwarding.Forwarding, "_hops", only_owner),
         replaced(Gates, "take_over", lambda *_: False),
     ):
         yield
@@ -644,7 +648,7 @@ def owner_asked_only_directly() -> Iterator[None]:
 @plant_in("disks")
 def readings_refused_at_a_failing_disk() -> Iterator[None]:
     """A node whose disk fails refuses entries and exits, although its members are healthy."""
-    with replaced(delegation, "LEVEL_OF_DELEGATION", LEVEL_MAX):
+    with replaced(delegation.Delegation, "_members", lambda _: []):
         yield
 
 

@@ -15,6 +15,7 @@ import zmq
 
 from parkingd.adapters.secrets.keys import derive_keys
 from parkingd.adapters.transport.curve import KeyPair
+from parkingd.core.lot.levels import LEVEL
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message
 from tests.ports import free_port
@@ -87,7 +88,19 @@ class Impostor:
         """A valid hello from this peer."""
         wall_ms = int(time.time() * 1_000)
         return self.frame(
-            Hello(answer, lot, self.port, self.port + 1, wall_ms, (), True, "handmade", True, ())
+            Hello(
+                answer,
+                lot,
+                self.port,
+                self.port + 1,
+                wall_ms,
+                (),
+                True,
+                "handmade",
+                True,
+                (),
+                LEVEL,
+            )
         )
 
     def decode(self, frame: bytes) -> Decoded:

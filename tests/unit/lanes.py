@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random
 
+from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
@@ -112,7 +113,9 @@ class Lane:
 
     def hello(self) -> Hello:
         context, replica = to_wire(self.context), self.replica
-        return Hello(False, replica.lot, 1, 2, self.now.wall_ms, context, False, "0", True, ())
+        return Hello(
+            False, replica.lot, 1, 2, self.now.wall_ms, context, False, "0", True, (), LEVEL
+        )
 
 
 def take(lane: Lane, source: Lane, *, only: ReplicaId | None = None) -> None:

@@ -62,8 +62,6 @@ from parkingd.adapters.storage.columns import (
 from parkingd.adapters.storage.damage import decoding
 from parkingd.adapters.storage.database_format import (
     create_or_migrate,
-    require_level,
-    set_incomplete,
 )
 from parkingd.adapters.storage.history import History
 from parkingd.adapters.storage.integrity import (
@@ -88,7 +86,6 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.replica.saved_values import META_INCOMPLETE
 from parkingd.protocol.wire.messages import Run
 
 ROWS_WAITING_MAX: Final = 1_024
@@ -329,7 +326,6 @@ class Database:
             for table in ("run", "record", "request"):
                 self.connection.execute(f"DELETE FROM {table}")
                 self._checksums.clear(table)
-        require_level(self.connection, batch.level)
         for run in batch.runs:
             self._runs[signed(run.origin), run.first] = (run.last, pack_events(run.events))
         if batch.floors:
@@ -377,8 +373,6 @@ class Database:
             self._write_lines(len(self._lines))
         if self._pending_done:
             self._delete("pending", self._pending_done)
-        if META_INCOMPLETE in self._meta:
-            set_incomplete(self.connection, is_incomplete=bool(self._meta[META_INCOMPLETE]))
         for key, value in self._meta.items():
             self._checksums.meta[key] = crc_of_meta(key, value)
 

@@ -29,7 +29,6 @@ from parkingd.adapters.storage.checksums import (
 from parkingd.adapters.storage.columns import unpack_run, unsigned
 from parkingd.adapters.storage.counts_table import COUNT_TABLES, META_COUNTED, restore_progress
 from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.database_format import inherit_previous_version
 from parkingd.adapters.storage.files import (
     make_room_for_damaged,
     next_path,
@@ -58,7 +57,6 @@ _TABLES_BY_TYPES: Final[dict[tuple[type, ...], str]] = {
     (int,) * 6 + (str,): "quarter",
     (int, str): "anchor",
     (int, int): "journal_time",
-    (int, str, int): "previous_version",
 }
 
 _IN_MEMORY: Final = frozenset(("run", "record", "request", "journal_time"))
@@ -135,7 +133,6 @@ def _copy_history(path: Path, database: Database, *, with_state: bool) -> dict[s
                 database.put_rows(table, rows.pop(table))
     for table in _HISTORY_TABLES:
         database.put_rows(table, rows.pop(table, []))
-    inherit_previous_version(database.connection, path, rows["previous_version"])
     pending = {row[0]: row for row in rows["pending"] if decodes_as_record(row[1])}
     database.put_rows("pending", list(pending.values()))
     meta = dict[str, bytes](rows["meta"])

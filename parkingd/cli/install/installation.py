@@ -64,6 +64,8 @@ class Installation:
         self._is_new_program = not self._program.folder.exists()
         self._kept = {self._program.folder, CURRENT.resolve()}
         self._format = _database_format()
+        # The earlier program is at least 0.3.0, which reads format 3, if `install` has set it up.
+        self._format_max = max(self._format, 3 if CURRENT.exists() else 0)
 
     def plan(self) -> Iterator[Step]:
         """The steps. The later ones depend on what the earlier ones have brought, so a dry run
@@ -165,7 +167,7 @@ class Installation:
         if self._is_take_over or not self._changes:
             return f"the record is in {DATA}: {again}"
         service.stop()
-        if self._format not in (0, _database_format()):
+        if self._format and _database_format() > self._format_max:
             return f"the earlier version cannot read the database's new format: {again}"
         if not self._was_active:
             run("systemctl", "disable", SERVICE, check=False)

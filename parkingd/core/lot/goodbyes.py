@@ -16,9 +16,6 @@ from parkingd.core.lot.levels import KEYS_MAX
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.ids import HybridTime, ReplicaId, replica_base32
 
-LEVEL_OF_GOODBYES: Final = 3
-"""Members of a lower level would show the register as a setting."""
-
 _GOODBYE: Final = "b"
 """The prefix of the register key. The id of the replica follows."""
 

@@ -27,7 +27,6 @@ ESTIMATING: Final = "estimating"
 counts as version 0.3.0 does. The value is the count that the view takes over, if any."""
 HAND_COUNT_KEYS: Final = (COUNTED, REMAINING, ESTIMATING)
 
-LEVEL_OF_HAND_COUNTS: Final = 3
 
 _VALUE: Final = re.compile(r"([0-9]{1,8})/([0-9]{1,20})/(-?[0-9]{1,8})/(-?[0-9]{1,8})", re.ASCII)
 

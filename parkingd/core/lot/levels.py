@@ -2,13 +2,11 @@
 
 A *level* stands for the messages, events and registers that a version understands. Level 1 is
 version 0.1.0, and each level includes all lower ones. A node uses the features of a level only
-while every node of the roster has that level. From level 2 on, a node stores and forwards events of
-kinds that it does not know: see `unknown`.
+while every node of the roster has that level. It admits no node below `LEVEL_MIN`.
 
-A level belongs to a node, and the lot metadata keeps it while that node is down. From level 3 on,
-the join event of each replica id carries it, so no id exists without its level. A register keyed by
-the id overrides the join after an upgrade or a downgrade; version 0.2.0 has only this register, and
-writes it a moment after its join. Version 0.1.0 records no level at all.
+A level belongs to a node, and the lot metadata keeps it while that node is down. The join event of
+each replica id carries it. A register keyed by the id overrides the join after an upgrade or a
+downgrade.
 """
 
 from __future__ import annotations
@@ -19,32 +17,19 @@ from typing import Final
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
-from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
 LEVEL: Final = 4
 """The level of this version. A feature compares with its own constant, never with this one."""
+LEVEL_MIN: Final = 3
+"""The level of the previous release, 0.3.0, which is the oldest that runs beside this one."""
 FIRST_LEVEL: Final = 1
-"""The level of version 0.1.0."""
-LEVEL_OF_STRONG: Final = 2
-"""Nodes of a lower level stay out of a lot in the mode strong."""
-LEVEL_OF_LIST_RULES: Final = 3
-"""Nodes of a lower level ignore the settings `admit` and `near-match`, and the terms of entries."""
-LEVEL_OF_DEVICES: Final = 3
-"""Nodes of a lower level know neither the tables of devices nor the reports about them."""
-LEVEL_OF_PAST: Final = 3
-"""Nodes of a lower level neither copy journal lines nor send them."""
-LEVEL_OF_ACCESS: Final = 3
-"""Nodes of a lower level ignore replicated tokens and accounts, and their removal."""
+"""The level of version 0.1.0, which neither sends nor records one."""
 LEVEL_OF_EXPIRY: Final = 4
 """Nodes of a lower level count a stay for ever, and take the policy `forgiving` for `soft`."""
 LEVEL_OF_APPROACHES: Final = 4
 """Nodes of a lower level do not know the message `ApproachSeen`."""
 LEVEL_MAX: Final = 1_000_000
-
-RECORDED_WITHIN_MS: Final = 5_000
-"""Version 0.2.0 records its level within this time of its join. Half: a node with a slow disk is
-taken for version 0.1.0. Double: after a join, requests that need a level wait longer."""
 
 KEYS_MAX: Final = 1_024
 """The size of the cache of register keys. Every node reads those of its members each second."""
@@ -72,27 +57,7 @@ def registered_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
     return clamped(event.body.value, FIRST_LEVEL, LEVEL_MAX, FIRST_LEVEL)
 
 
-def level_of(metadata: LotMetadata, replica: ReplicaId, now_ms: int) -> int | None:
-    """The level of the node that mints under this id, according to the lot metadata; None if it is
-    not known yet. ``now_ms`` is the cluster time.
-
-    An id without a level inherits that of the node's previous id. A node has version 0.1.0 only if
-    it has had time to record a level and has not done so.
-    """
-    level = _own_level(metadata, replica)
-    joined = metadata.join_event(replica)
-    if level is not None or joined is None:
-        return level
-    name = metadata.name_of(replica)
-    joins = (metadata.join_event(it) for it, join in metadata.names.items() if join.name == name)
-    earlier = sorted((it.time, it.origin) for it in joins if it and it.time <= joined.time)
-    for _, origin in reversed(earlier):
-        if (level := _own_level(metadata, origin)) is not None:
-            return level
-    first_time, _ = earlier[0]
-    return None if abs(now_ms - physical_ms(first_time)) < RECORDED_WITHIN_MS else FIRST_LEVEL
-
-
-def _own_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
+def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
+    """The level of the node that mints under this id, according to the lot metadata."""
     join = metadata.names.get(replica)
-    return registered_level(metadata, replica) or (join.level if join is not None else None)
+    return registered_level(metadata, replica) or (join.level if join else None) or FIRST_LEVEL

@@ -153,7 +153,8 @@ CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
 
 LEVEL_3_RULES: Final = "+level3"
 """Follows the mode in the register ``admission`` once the lot has used a rule of admission that
-version 0.2.0 lacks. That version then finds a mode that it does not know, and decides no car."""
+version 0.2.0 lacks. That version then finds a mode that it does not know, and decides no car.
+It is needed as long as a member may run version 0.3.0, which admits nodes of 0.2.0."""
 
 AUTO: Final = "auto"
 OPEN: Final = "open"

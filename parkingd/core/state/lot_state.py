@@ -62,7 +62,6 @@ from parkingd.core.events.records import (
     stay_cause,
 )
 from parkingd.core.lot.groups import GroupSpaces
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
@@ -134,13 +133,6 @@ class LotState:
     def free(self) -> int:
         """Spaces left in this replica; negative when more cars are inside than there are spaces."""
         return self.metadata.spaces - self.inside
-
-    def is_readable_at(self, level: int) -> bool:
-        """Whether a node of this level may be given the record. Version 0.1.0 refuses other records
-        than stays and marks, and would admit cars against the rules of level 3."""
-        return level > FIRST_LEVEL or not (
-            self.plate_list.entries or self.unknown.events or self.metadata.has_level_3_rules
-        )
 
     def permit_users(self, permit: str, now_ms: int) -> list[str]:
         """See `GroupCounts.permit_users`."""

@@ -19,7 +19,6 @@ from collections.abc import Callable
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.access import ACCOUNT, LANE, TOKEN
-from parkingd.core.lot.levels import LEVEL_OF_ACCESS
 from parkingd.core.lot.metadata import founder_of
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -47,8 +46,7 @@ class Confirmation:
         """Must be called before any event from the sender is applied."""
         self._unmarked.pop(sender.name, None)
         if hello.unconfirmed is None:
-            if hello.level >= LEVEL_OF_ACCESS:  # An older member cannot tell whether it is marked.
-                self._unmarked[sender.name] = hello.context
+            self._unmarked[sender.name] = hello.context
         elif not self.mark and not (self._upto(founder_of(hello.unconfirmed)) and self._guarded()):
             self._set(hello.unconfirmed)
             self._send_hellos(now)

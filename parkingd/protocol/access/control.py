@@ -6,7 +6,6 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.lot.access import NO_ACCESS, Access
-from parkingd.core.lot.levels import LEVEL_OF_ACCESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.access.actions import LocalActions
 from parkingd.protocol.access.changes import AccessChanges
@@ -66,8 +65,8 @@ class AccessControl:
             self._fetch_secrets(now)
 
     def _fetch_secrets(self, now: Now) -> None:
-        """Request a snapshot of a member whose version keeps the secrets."""
-        peers = [it for it in self._shared.peers_in_lot() if it.level >= LEVEL_OF_ACCESS]
+        """Request a snapshot of a member, which may have the secrets."""
+        peers = self._shared.peers_in_lot()
         if peers:
             self._snapshots.request(self._shared.rng.choice(peers), now)
             self._fetch_ms = now.mono_ms + self._fetch_pause_ms

@@ -8,7 +8,6 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from parkingd.core.lot.levels import LEVEL_OF_ACCESS, level_of
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.outcomes import Outcome, Revocation
 from parkingd.protocol.node_context import NodeContext
@@ -77,7 +76,6 @@ class Revocations:
             state.metadata.name_of(replica)
             for replica in state.roster.members(state.context.vector, state.metadata.released)
             if state.roster.durable.get(replica, {}).get(origin, 0) < seq
-            or (level_of(state.metadata, replica, shared.levels_as_of_ms) or 0) < LEVEL_OF_ACCESS
         }
         return tuple(sorted(names - {shared.settings.name}))
 

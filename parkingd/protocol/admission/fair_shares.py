@@ -34,8 +34,6 @@ from parkingd.protocol.replica.saved_values import (
 )
 from parkingd.protocol.wire.messages import Shares
 
-LEVEL_OF_SHARE_REPORTS: Final = 3
-"""Members of this level report their reservations in every exchange."""
 EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
 until this node knows which cars the member has admitted meanwhile."""
@@ -71,8 +69,6 @@ class FairShares:
         self._missed: dict[str, Dot] = {}
         """Member that was late to acknowledge -> the local event that its disk must have."""
         self._exchanged_ms: dict[str, int] = {}
-        self._synced: set[tuple[str, int]] = set()
-        """(name, incarnation) of the reachable members with which an exchange has completed."""
 
     @property
     def is_on(self) -> bool:
@@ -151,7 +147,6 @@ class FairShares:
                     self._follow_exits(member, now)
             self._reserve_for_unseen(departed)
             self._release_departed(departed, now)
-            self._raise_after_exchange()
 
     def _update(self, member: Member, now: Now, *, has_departed: bool) -> None:
         name = member.name
@@ -244,20 +239,6 @@ class FairShares:
                 self._reserve(name, share)
         for name in [name for name in self._reserved if name not in recorded and name not in seen]:
             self._release(name)
-
-    def _raise_after_exchange(self) -> None:
-        """Raise the reservations after a first exchange with a member that reports no shares. It
-        may report free spaces that a silent member also knew of and has given away since. The share
-        is half of them, because the two may have been alone in their partition."""
-        synced = (m for m in self._reachable() if m.synced_ms is not None)
-        seen = {(m.name, m.incarnation) for m in synced if m.level < LEVEL_OF_SHARE_REPORTS}
-        if self._reserved and seen - self._synced:
-            for name, spaces in list(self._reserved.items()):
-                free = self._shared.replica.state.free - self.total + spaces
-                share = divided(free, 2)
-                if share > spaces:
-                    self._reserve(name, share)
-        self._synced = seen
 
     # --- while this node has no share ------------------------------------------------------
 

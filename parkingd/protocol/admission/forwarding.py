@@ -20,18 +20,11 @@ from typing import Final
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.car_events.plate_keys import text_for
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.limits import HOPS_MAX
 from parkingd.protocol.members import GONE, LEFT, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk
-
-LEVEL_OF_RELAYS: Final = 3
-"""Members of a lower level respond `not_owner` instead of relaying."""
-
-LEVEL_OF_PASSAGES: Final = 3
-"""Members of a lower level take the id of a passage for that of the request."""
 
 RETRY_MS: Final = 20
 """Retry delay after a `not_owner` response, and while the admission mode is undecided: a few round
@@ -204,8 +197,7 @@ class Forwarding:
         and last an owner that may not hear this node."""
         shared = self._shared
         peers = [m for m in shared.peers_in_lot() if m.name != owner and m.name not in visited]
-        relays = [m for m in peers if m.level >= LEVEL_OF_RELAYS and shared.is_linked(m)]
-        relays.sort(key=lambda member: _suspects(member, owner))
+        relays = sorted(filter(shared.is_linked, peers), key=lambda it: _suspects(it, owner))
         member = shared.members.get(owner)
         if member is None or member.state in GONE:
             return relays
@@ -220,9 +212,9 @@ class Forwarding:
         sent_ms = now.mono_ms if car.sent_ms is None else car.sent_ms
         ask = EnterAsk(
             nonce,
-            text_for(hop.level, car.plate, car.key),
+            car.plate,
             car.gate,
-            car.passage.id if car.passage and hop.level < LEVEL_OF_PASSAGES else car.request,
+            car.request,
             *claim,
             max(0, car.deadline_ms - now.mono_ms),
             car.seen,

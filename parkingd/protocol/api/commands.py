@@ -23,13 +23,7 @@ from parkingd.core.lot.access import OPERATOR as OPERATOR
 from parkingd.core.lot.access import READ as READ
 from parkingd.core.lot.access import ROLES as ROLES
 from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.hand_count import LEVEL_OF_HAND_COUNTS
-from parkingd.core.lot.levels import (
-    LEVEL_OF_ACCESS,
-    LEVEL_OF_DEVICES,
-    LEVEL_OF_EXPIRY,
-    LEVEL_OF_LIST_RULES,
-)
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as access
@@ -619,14 +613,6 @@ Fields: TypeAlias = dict[str, object]
 """Checked arguments, by the name of their field."""
 
 
-class Level(NamedTuple):
-    """The level (see `core.lot.levels`) that every member must have before a verb is performed."""
-
-    number: int
-    refusal: str
-    """The reason for the refusal while an older member is present."""
-
-
 @dataclass(frozen=True, slots=True, eq=False)
 class Verb:
     """One verb of the control socket, and its path in the HTTP API."""
@@ -643,7 +629,6 @@ class Verb:
     """Whether it has an effect. Its path is then a POST, otherwise a GET."""
     needs_quorum: bool = True
     """Whether a lot of the mode ``strong`` performs it only on a state that a quorum confirms."""
-    level: Level | None = None
     prepare: Callable[[Fields], Fields] | None = None
     """Converts the arguments to the fields of the command, where they differ. Raises UsageError for
     incompatible arguments."""
@@ -703,7 +688,6 @@ _LINE_PERIOD: Final = (
 )
 _NAME: Final = required("name", types.ACCESS_NAME, "The name that the journal shows")
 _ACCOUNT_ID: Final = required("id", nonempty_text(NAME_LENGTH_MAX))
-_LIST_LEVEL: Final = Level(2, "a member of version 0.1.0 does not support the list")
 
 
 def _setting(
@@ -712,7 +696,6 @@ def _setting(
     about: str,
     *arguments: Argument,
     key: str | None = None,
-    level: Level | None = None,
     roles: tuple[str, ...] = _OPERATORS,
 ) -> Verb:
     """A verb that changes a setting. The last of its ``arguments`` is the value. ``key``: the
@@ -730,7 +713,6 @@ def _setting(
         roles,
         arguments,
         changes=True,
-        level=level,
         prepare=prepare,
     )
 
@@ -739,8 +721,7 @@ def _granting(
     name: str, command: type[AccessChange], about: str, answer: str, *arguments: Argument
 ) -> Verb:
     """A verb that adds a token or an account. Its request or its response has a secret."""
-    level = Level(LEVEL_OF_ACCESS, "an older member would ignore tokens and accounts")
-    verb = Verb(name, command, about, answer, _OPERATORS, arguments, changes=True, level=level)
+    verb = Verb(name, command, about, answer, _OPERATORS, arguments, changes=True)
     return replace(verb, needs_quorum=False, is_secret=True)
 
 
@@ -833,8 +814,7 @@ VERBS: Final = {verb.name: verb for verb in (
           Argument("exit", types.DOT, "The unmatched exit of this car"), _REASON, _REQUEST),
          changes=True, prepare=_prepare_remove),
     Verb("forget_plate", ForgetPlate, "Erase a plate from the history", "Change",
-         _OPERATORS, (_PLATE,), changes=True,
-         level=Level(2, "a member of version 0.1.0 would keep the plate")),
+         _OPERATORS, (_PLATE,), changes=True),
     Verb("vehicles", ReadVehicles, "List the cars inside", "VehicleList", _READERS,
          (Argument("longest", Number(1, 1_000)),)),
     Verb("where", Where, "Whether a car is inside, and since when", "Vehicle", _READERS, (_PLATE,)),
@@ -859,11 +839,9 @@ VERBS: Final = {verb.name: verb for verb in (
     _setting("set_group_spaces", SetGroupSpaces,
              "Set how many spaces are reserved for a group of known plates",
              required("group", types.NAMED_GROUP, _GROUP.about),
-             required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none"),
-             level=Level(2, "a member of version 0.1.0 would give these spaces to any car")),
+             required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none")),
     _setting("set_inside", SetInside, "Correct the number of cars inside after a count by hand",
              required("inside", Number(0, SPACES_MAX), "The cars that were counted"),
-             level=Level(LEVEL_OF_HAND_COUNTS, "an older member would ignore the count"),
              roles=_STAFF),
     _setting("set_gates", SetGates, "Set the number of gates",
              required("gates", Number(1, GATES_MAX), "Gates of the lot")),
@@ -885,7 +863,7 @@ VERBS: Final = {verb.name: verb for verb in (
          "DeviceChangeList", _OPERATORS,
          (required("file", types.DEVICE_FILE, "The TOML text"),
           Argument("dry_run", types.FLAG, "Only say what would change", default=False), _REASON),
-         changes=True, level=Level(LEVEL_OF_DEVICES, "an older member would ignore the devices")),
+         changes=True),
     Verb("devices_export", ExportDevices, "The devices as a file, without passwords", "DeviceFile",
          _OPERATORS),
 
@@ -897,12 +875,11 @@ VERBS: Final = {verb.name: verb for verb in (
           Argument("access", types.ACCESS, "Whether the car may come in; default: allow"),
           _GROUP, Argument("until_ms", types.TIME, "When the entry expires"), _REASON,
           *TERM_ARGUMENTS),
-         changes=True, level=_LIST_LEVEL, prepare=_prepare_list_add),
+         changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
-         _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True,
-         level=_LIST_LEVEL),
+         _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
     Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
-         _STAFF, (_PLATE,), changes=True, level=_LIST_LEVEL),
+         _STAFF, (_PLATE,), changes=True),
 
     # Tokens and accounts.
     Verb("tokens", access.ReadTokens, "The tokens of the car park and of this node's file",
@@ -997,26 +974,28 @@ VERBS: Final = {verb.name: verb for verb in (
 VERB_OF_COMMAND: Final = {verb.command: verb for verb in VERBS.values()}
 """Verbs that share a command class have the same preconditions."""
 
-LIST_RULES_LEVEL: Final = Level(
-    LEVEL_OF_LIST_RULES, "a member of version 0.2.0 or older would ignore this when it admits cars"
-)
 
-
-def required_level(command: Write) -> Level | None:
-    """The level that the verb needs, or that these arguments of it need."""
+def required_level(command: Write) -> int | None:
+    """The level (see `core.lot.levels`) that every member must have for this command, if any."""
     match command:
         case (
             SetRule(key=registers.POLICY, value=registers.FORGIVING)
             | SetRule(key=registers.STAY_HOURS)
         ):
-            return Level(LEVEL_OF_EXPIRY, "a member of version 0.3.0 or older would ignore this")
+            return LEVEL_OF_EXPIRY
+        case _:
+            return None
+
+
+def uses_level_3_rules(command: Write) -> bool:
+    """Whether version 0.2.0 would admit cars against this change: see `registers.LEVEL_3_RULES`."""
+    match command:
         case SetRule(key=key, value=value):
             rule = registers.RULES[key]
-            is_new = rule.decides_admission and value != rule.default
+            return rule.decides_admission and value != rule.default
         case ListPlate(row=row):
-            is_new = row.terms != NO_TERMS
+            return row.terms != NO_TERMS
         case ListPlates(rows=rows):
-            is_new = any(row.terms != NO_TERMS for row in rows)
+            return any(row.terms != NO_TERMS for row in rows)
         case _:
-            is_new = False
-    return LIST_RULES_LEVEL if is_new else VERB_OF_COMMAND[type(command)].level
+            return False

@@ -302,15 +302,10 @@ class WarningKind(Enum):
         "`parkingd-ctl devices` shows the details of the sign or the MQTT broker.",
         "The node reaches the device again.")
     MEMBER_OUTDATED = (_WARNING,
-        "{name} runs version {version}, which cannot read this record: upgrade it",
-        "Upgrade that node. It serves no gate until then.",
-        "That node is upgraded, or stops.")
-    RECORD_OUTGROWS_MEMBER = (_WARNING,
-        "the record has too many settings, erased plates and replica ids for the version of "
-        "{names}, which can neither receive nor send a snapshot of it: upgrade before a node joins",
-        "Upgrade those nodes. Nothing is lost, but such a node cannot catch up after a long "
-        "absence, and it exits if another node asks it for a snapshot.",
-        "Those nodes are upgraded, or stop.")
+        "{name} runs version {version}, which is too old to be a member: upgrade it",
+        "Stop that node, and upgrade it. Its cars are missing here until then, and it may "
+        "decide cars at any gate, as in a partition.",
+        "That node is upgraded, or has been stopped for 15 s.")
     REPLICA_IDS_EXHAUSTED = (_CRITICAL,
         "the record has reached its limit of {count} replica ids, so no node with a new data "
         "directory can join",

@@ -57,10 +57,6 @@ from parkingd.protocol.car_events.entries import ended_without_exit, open_dots
 from parkingd.protocol.limits import COVERS_MAX
 from parkingd.protocol.node_context import NodeContext
 
-LEVEL_OF_CORRECTED_STAYS: Final = 2
-"""Members of this level rank a corrected stay above the other stays of its cause. For older
-members, the corrected stay must have the latest timestamp."""
-
 _LATER_LEG: Final = b"\xffleg"
 """The id of each leg but the first is a hash of the passage id, this tag, and a one-byte number."""
 
@@ -205,9 +201,6 @@ def mint_correction(
         text if text != plate else None,
         later=() if extra is None else extra[EXTRA_FIELDS:],
     )
-    if shared.common_level() < LEVEL_OF_CORRECTED_STAYS:
-        body = body._replace(since=shared.clock_offsets.since_ms(stay))
-        return shared.replica.mint(body, physical)
     # The new stay must outrank what another node has corrected to a third plate.
     is_disputed = any(it[PLATE] != old for it in stays.stays_of_cause(body.cause))
     event = shared.replica.mint_at(body._replace(made=physical), time + is_disputed)

@@ -7,12 +7,9 @@ or without its region. A request therefore looks the car up under each possible 
 
 from __future__ import annotations
 
-from typing import Final
-
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.records import EFFECT_PLATE, TIME
 from parkingd.core.plates.normalization import (
-    REGION_MARK,
     UNREAD_WORDS,
     is_unreadable,
     legacy_key,
@@ -22,10 +19,6 @@ from parkingd.core.plates.normalization import (
     without_region,
 )
 from parkingd.protocol.node_context import NodeContext
-
-LEVEL_OF_KEYS: Final = 2
-"""Members of this level find a car under each of its keys. An older member finds only the key that
-it would have made itself."""
 
 
 def key_of(shared: NodeContext, text: str) -> str | None:
@@ -55,9 +48,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
             return next(
                 (each for each in known if stays.stays_of(each) or stays.marks_of(each)), key
             )
-    if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS or stays.visible(key):
-        return key
-    return legacy_key(text.partition(REGION_MARK)[0]) or plate
+    return key
 
 
 def readable_key(shared: NodeContext, text: str) -> str | None:
@@ -78,11 +69,6 @@ def names_a_car(stays: Stays, key: str, request: bytes | None, *, is_entry: bool
     if effect is not None:
         return effect[EFFECT_PLATE] == key
     return not is_entry and bool(stays.visible(key))
-
-
-def text_for(level: int, text: str, key: str) -> str:
-    """The text from which a member of this level derives ``key``, the key of ``text`` here."""
-    return text if level >= LEVEL_OF_KEYS or legacy_key(text) == key else key
 
 
 def other_keys(stays: Stays, key: str) -> list[str]:

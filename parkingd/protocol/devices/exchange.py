@@ -1,7 +1,7 @@
 """Brings the device reports of every node to all members, and erases their plates.
 
 Only its own node changes a report, and gives it a higher version. Once a second, a node sends each
-member of level 3 the reports that this member has not acknowledged. So a new process gets all of
+member the reports that this member has not acknowledged. So a new process gets all of
 them, a lost message is repeated, and nothing is sent while nothing changes. A node also relays the
 report of another node to a member that may not hear that node. The reports of a process are hidden
 when its node restarts or is forgotten. They are kept, because a forgotten node may return.
@@ -19,7 +19,6 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from parkingd.core.events.erased import erasure_register
-from parkingd.core.lot.levels import LEVEL_OF_DEVICES
 from parkingd.core.time.ids import Now
 from parkingd.protocol.members import ALIVE, Member
 from parkingd.protocol.node_context import NodeContext
@@ -133,8 +132,6 @@ class ReportExchange:
         alive = {member.name for member in peers}
         unsourced = [held for held in every if held.report.node not in alive]
         for member in peers:
-            if member.level < LEVEL_OF_DEVICES:
-                continue
             may_miss_nodes = bool(member.suspicions) or member.reach.return_route is not None
             lacking = [
                 held

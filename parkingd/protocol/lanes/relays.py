@@ -11,7 +11,6 @@ from collections import Counter
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.devices import NO_DEVICES, Devices
-from parkingd.core.lot.levels import LEVEL_OF_DEVICES
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.devices.endpoints import (
@@ -23,7 +22,6 @@ from parkingd.protocol.devices.endpoints import (
 )
 from parkingd.protocol.effects import BarrierOrder, CheckBarrier, Level, Pulse
 from parkingd.protocol.facts import BarrierAnswered
-from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Message
 
@@ -89,7 +87,7 @@ class Relays:
     def nodes(self, gate: int) -> list[str]:
         """The live nodes that have a way to the barrier: the owner first, then by name."""
         shared = self._shared
-        names = [member.name for member in self._peers()]
+        names = [member.name for member in self._shared.peers_in_lot()]
         if self._settings.barrier(gate) is None:
             names = [name for name in names if name in self._attached_to.get(gate, ())]
         if self.is_own(gate):
@@ -99,15 +97,12 @@ class Relays:
 
     def is_any_peer_unsynced(self) -> bool:
         """Whether a member has come back, and may know request ids that this node still lacks."""
-        return not all(member.is_synced_since(0) for member in self._peers())
+        return not all(member.is_synced_since(0) for member in self._shared.peers_in_lot())
 
     def send_to_peers(self, message: Message) -> None:
-        """Send a message to every member that knows barriers."""
-        for member in self._peers():
+        """Send a message to every member."""
+        for member in self._shared.peers_in_lot():
             self._shared.outbox.send(member.link, message)
-
-    def _peers(self) -> list[Member]:
-        return [it for it in self._shared.peers_in_lot() if it.level >= LEVEL_OF_DEVICES]
 
     # --- orders --------------------------------------------------------------------------
 

@@ -102,7 +102,7 @@ class Handovers:
                 "give this machine another --name and an empty --data-dir, with the same cookie; "
                 "or stop that node first",
             )
-        elif defeat.held is not None:
+        else:
             now_ms = now.mono_ms + self._offset_ms
             message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
             if message.age_ms:
@@ -112,16 +112,16 @@ class Handovers:
     def _messages(self, defeat: Defeat, now: Now) -> Iterator[Handover]:
         """Everything that this node has recorded and that may exist on no other disk."""
         shared = self._shared
-        replica, state = shared.replica, shared.replica.state
+        state = shared.replica.state
         if shared.lot is None:
             return
         names = state.metadata.names
         own = {origin for origin, join in names.items() if join.name == shared.settings.name}
-        held = defeat.held or CausalContext(replica.log.floors())
+        held = defeat.held
         rows = [row for origin, row in state.roster.durable.items() if origin not in own]
         safe = {origin: max([row.get(origin, 0) for row in rows], default=0) for origin in own}
         # A disk without members keeps its replica id unconfirmed, and so does its copy.
-        is_lone = len(own) == len(names) and defeat.held is not None
+        is_lone = len(own) == len(names)
 
         def is_new(origin: ReplicaId, seq: int) -> bool:
             """Whether the refuser lacks this dot, or may have another event under it."""

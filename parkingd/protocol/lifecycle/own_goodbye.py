@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from parkingd.core.lot.goodbyes import LEVEL_OF_GOODBYES, goodbye_setting
+from parkingd.core.lot.goodbyes import goodbye_setting
 from parkingd.core.time.ids import Now
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_AWAITS_SHARE
@@ -32,9 +32,8 @@ class OwnGoodbye:
         is_any_staying = any(not member.leaving for member in shared.peers_in_lot())
         if shared.settings.ephemeral or not is_any_staying:
             return
-        if shared.common_level() >= LEVEL_OF_GOODBYES:
-            body = goodbye_setting(shared.replica_id, shared.incarnation)
-            shared.replica.mint(body, shared.event_time_ms(now))
+        body = goodbye_setting(shared.replica_id, shared.incarnation)
+        shared.replica.mint(body, shared.event_time_ms(now))
 
     def tick(self, now: Now) -> None:
         """Withdraw a goodbye that is no longer in force. Call this once a second."""

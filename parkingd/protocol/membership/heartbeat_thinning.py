@@ -14,11 +14,9 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.limits import BEATS_EVERY_MAX
-from parkingd.protocol.members import ALIVE, SUSPECT, Member
+from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
 
-LEVEL_OF_THINNING: Final = 2
-"""Members of a lower level would suspect a node that skips heartbeats."""
 WATCHER_EXCLUSION_MS: Final = 30_000
 """How long a watcher that has wrongly suspected this node is replaced: the link to it may work in
 one direction only. Half: such a watcher causes two false suspicions a minute."""
@@ -42,7 +40,7 @@ class HeartbeatThinning:
         alive = shared.members.alive()
         share = shared.settings.members_a_beat
         self.every, self.watchers = 1, ()
-        if len(alive) <= share or shared.lot is None or self._is_any_older():
+        if len(alive) <= share or shared.lot is None:
             return
         if self._excluded_ms:
             self._expire_exclusions(now)
@@ -57,12 +55,6 @@ class HeartbeatThinning:
         """Record that this member has wrongly suspected this node."""
         if member in self.watchers:
             self._excluded_ms[member.name] = now.mono_ms
-
-    def _is_any_older(self) -> bool:
-        return any(
-            member.level < LEVEL_OF_THINNING and member.state in (ALIVE, SUSPECT)
-            for member in self._shared.members.all()
-        )
 
     def _expire_exclusions(self, now: Now) -> None:
         for name, at_ms in list(self._excluded_ms.items()):

@@ -55,8 +55,8 @@ class Defeat(NamedTuple):
     refuser: Address
     where: str
     """The address of the holder."""
-    held: CausalContext | None
-    """The events that the refuser has; None if its version takes no handover."""
+    held: CausalContext
+    """The events that the refuser has."""
 
 
 class NameConflicts:
@@ -137,8 +137,8 @@ class NameConflicts:
         """Handle a hello from another process with this node's name. Returns True if the hello
         needs a reply. Only a reply proves that its sender still runs, so each dials the other."""
         shared = self._shared
-        is_judge = not hello.process or shared.process < hello.process
-        has_won = is_judge and self._outranks(sender, hello, now)
+        is_judge = shared.process < hello.process
+        has_won = is_judge and self._outranks(hello, now)
         if isinstance(sender.link, Route):
             self._dial(address, sender.name, now)
             if has_won:
@@ -148,38 +148,29 @@ class NameConflicts:
             return not has_won
         self._see(sender, now)
         if is_judge and not has_won:
-            held = from_wire(hello.context) if hello.process else None
+            held = from_wire(hello.context)
             self._yield(sender, Defeat(address, str(address), held), now, is_final=True)
         else:  # A judge that replies has lost.
             shared.name_refusals.pop(sender.name, None)
             self._keep_refusers(lambda name, _: name != sender.name)
         return False
 
-    def _outranks(self, sender: Sender, hello: Hello, now: Now) -> bool:
-        if not hello.process:
-            return self._is_older(sender)
+    def _outranks(self, hello: Hello, now: Now) -> bool:
         return (self.is_welcomed, self.uptime_ms(now)) >= (hello.is_welcomed, hello.uptime_ms)
-
-    def _is_older(self, sender: Sender) -> bool:
-        """The seniority by which versions up to 0.2.0 decide."""
-        shared = self._shared
-        return (shared.incarnation, shared.replica_id) < (sender.incarnation, sender.replica)
 
     def refused(self, sender: Sender, link: Address, refusal: Refused, now: Now) -> None:
         """Handle a refusal: this node's name is taken."""
         shared = self._shared
-        is_rival, is_released = sender.name == shared.settings.name, refusal.is_holder_heard is None
+        is_rival = sender.name == shared.settings.name
         if is_rival:
             self._see(sender, now)
-            if is_released and self._is_older(sender):
-                return  # Such a version refuses every node with its name.
             if refusal.is_for_newcomer and self.is_welcomed:
                 self._dial(link, sender.name, now)  # The verdict is on an outdated hello.
                 return
         if is_rival or not self.is_welcomed:
-            held = None if is_released else from_wire(refusal.held)
+            held = from_wire(refusal.held)
             defeat = Defeat(link, str(link) if is_rival else refusal.detail, held)
-            self._yield(sender, defeat, now, is_final=refusal.is_holder_heard is not False)
+            self._yield(sender, defeat, now, is_final=bool(refusal.is_holder_heard))
             return
         member = shared.members.get(sender.name)
         if member is not None and member.replica == sender.replica and member.lot == shared.lot:
@@ -197,7 +188,7 @@ class NameConflicts:
         self._refusers[defeat.refuser] = sender.name, now.mono_ms + valid_ms
         shared.is_yielding = True
         is_due = now.mono_ms - self._yielding_since_ms >= shared.settings.name_taken_ms
-        if is_final and is_due and (self.defeat is None or self.defeat.held is None):
+        if is_final and is_due and self.defeat is None:
             self.defeat = defeat
         if self.is_welcomed or is_due:
             self._step_down(sender, now)

@@ -3,14 +3,14 @@
 Every candidate address gets hellos until a node responds (`candidates`). The reply makes that node
 a member, and so does an incoming hello. Both are checked in the same way: for this node's own echo,
 a name that a live process holds (`name_conflicts`), a duplicate replica id, a stale incarnation,
-and another lot.
+another lot, and a version that is too old (`outdated_nodes`).
 """
 
 from __future__ import annotations
 
 from typing import Final, Protocol
 
-from parkingd.core.lot.levels import LEVEL
+from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
 from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.effects import (
     Disconnect,
@@ -24,6 +24,7 @@ from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.membership.name_conflicts import NameConflicts
+from parkingd.protocol.membership.outdated_nodes import OutdatedNodes
 from parkingd.protocol.membership.reachability import REDIAL_MS, Reachability
 from parkingd.protocol.membership.search_warnings import SearchWarnings
 from parkingd.protocol.node_context import NodeContext, from_wire
@@ -79,6 +80,7 @@ class Peering:
         self.table = Candidates(shared, self.book, self.send_hello)
         self.reachability = Reachability(shared, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
+        self.outdated = OutdatedNodes(shared, self.table)
         self._shared_ids: set[ReplicaId] = set()
         """See `Hello.is_id_shared`."""
         self.first_contact = FirstContact(shared, self.book, self.table)
@@ -96,6 +98,7 @@ class Peering:
         self.table.send_due_hellos(now)
         self.name_conflicts.tick(now)
         self.reachability.tick(now)
+        self.outdated.tick(now)
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
@@ -207,6 +210,9 @@ class Peering:
             shared.counters["refused_hello_on_pub"] += 1
             return
         address = _address_of(sender.link, hello)
+        if hello.level < LEVEL_MIN:
+            self.outdated.refuse(sender, hello, address, now)
+            return
         if sender.name == shared.settings.name:
             self._on_own_name(sender, hello, address, now)
             return
@@ -309,7 +315,8 @@ class Peering:
         if not isinstance(sender.link, Address):
             return
         self.table.mark(sender.link, refused.reason, refused.detail)
-        if refused.reason == REFUSED_NAME_TAKEN:
+        is_outdated = refused.is_holder_heard is None
+        if refused.reason == REFUSED_NAME_TAKEN and not is_outdated:
             self.name_conflicts.refused(sender, sender.link, refused, now)
 
     def _admit(self, sender: Sender, hello: Hello, now: Now) -> None:
@@ -333,7 +340,7 @@ class Peering:
             and shared.members.at(known.address) is known  # Not if another member is there now.
         ):
             shared.outbox.outgoing.append(Disconnect(known.address, known.pub_port))
-        has_changed, lot = not same or is_renewed or returned, self._lot_of(hello)
+        has_changed, lot = not same or is_renewed or returned, hello.lot
         if known is not None and same:
             member = known
             if lot not in (None, member.lot):  # A process never goes back to having no lot.
@@ -399,14 +406,6 @@ class Peering:
         if shared.resumed_ms is None or now.mono_ms - shared.resumed_ms > BACKLOG_READ_MS:
             return offset_ms
         return max(offset_ms, min(shared.clock.offset_ms(now), offset_ms + shared.paused_for_ms))
-
-    def _lot_of(self, hello: Hello) -> bytes | None:
-        """The lot of the sender. Versions up to 0.2.0 name none until their disk has their current
-        replica id, but a node that holds the founding of this lot belongs to it."""
-        founding = self._shared.replica.state.metadata.founding_dot()
-        if hello.lot is None and hello.founded and founding is not None:
-            return self._shared.lot if from_wire(hello.context).contains(*founding) else None
-        return hello.lot
 
     def _announce_newer_members(self, member: Member, now: Now) -> None:
         """Send a new member another hello if members were admitted after the hello that it

@@ -27,8 +27,6 @@ from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.wire.messages import Address, Route, Unreachable
 
-LEVEL_OF_REVERSAL: Final = 3
-"""Older members take no requests on a connection that they have opened."""
 CHECK_MS: Final = 100
 SUBSCRIBE_MS: Final = 500
 """The time for the first publication of a new member. Half: most subscriptions over a mobile
@@ -60,7 +58,7 @@ class Reachability:
         reach = member.reach
         if isinstance(link, Route):
             reach.route = link
-            if reach.is_dial_failing and member.level >= LEVEL_OF_REVERSAL:
+            if reach.is_dial_failing:
                 reach.return_route, reach.has_answered, member.refused_ms = link, False, None
                 self._shared.make_nonces_unique()
         elif link == member.address:
@@ -77,7 +75,7 @@ class Reachability:
         """Whether a refused connection suggests that the member at this address has stopped. It
         does not if the member has only ever dialled this node: a firewall may refuse for it."""
         member = self._shared.members.at(address)
-        if member is None or member.level < LEVEL_OF_REVERSAL:
+        if member is None:
             return True
         return member.reach.has_answered or member.reach.route is None
 
@@ -122,7 +120,7 @@ class Reachability:
             self._send_hello(member.address, now)
         ports = (member.address.port,) * reach.is_dial_failing + (member.pub_port,) * is_pub_failing
         report = Unreachable(member.address.host, ports, now_ms - reach.fault_ms >= WARN_MS)
-        if member.level >= LEVEL_OF_REVERSAL and now_ms >= reach.renew_ms:
+        if now_ms >= reach.renew_ms:
             reach.renew_ms = now_ms + RENEW_MS
             route = reach.route if reach.is_dial_failing else None
             self._shared.outbox.send(

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
-from parkingd.core.lot.levels import LEVEL_OF_PAST
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.event_types import QUARTER_MS, RECOUNTED
 from parkingd.protocol.effects import PastJob
@@ -115,7 +114,7 @@ class Access:
 
 def keeps_past(member: Member) -> bool:
     """Whether this member stores shared lines, and offers them in rounds."""
-    return member.level >= LEVEL_OF_PAST and not member.ephemeral
+    return not member.ephemeral
 
 
 def as_shared(line: Occurrence) -> Occurrence:

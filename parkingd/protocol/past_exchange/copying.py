@@ -18,7 +18,6 @@ from functools import partial
 from itertools import accumulate
 from typing import Final
 
-from parkingd.core.lot.levels import LEVEL_OF_PAST
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import PastState
 from parkingd.protocol.members import Member
@@ -147,11 +146,9 @@ class Copying:
         if awaited := self._awaited():
             return PastState(False, f"copying from {_names(awaited)}")
         peers = shared.peers_in_lot()
-        if older := [it for it in peers if it.level < LEVEL_OF_PAST and not it.ephemeral]:
-            return PastState(False, f"an older version keeps its own past: {_names(older)}")
         if neighbours := self._access.neighbours():
             return PastState(True, f"compared with {_names(neighbours)}")
-        is_only_disk = len(shared.levels()) == sum(it.ephemeral for it in peers)
+        is_only_disk = not shared.absent_nodes() and all(it.ephemeral for it in peers)
         if shared.has_lot and is_only_disk:
             return PastState(True, "no other node has a disk")
         return PastState(False, "no other node with a disk can be reached")

@@ -28,14 +28,12 @@ from parkingd.core.events.erased import ALL_PLATES, erased_by, erased_event, era
 from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, RequestEffect, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.registers import ACTION
 from parkingd.core.state.lot_state import (
     Applied,
     LotState,
     covers_of,
 )
-from parkingd.core.state.stored_level import stored_level
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, Now, ReplicaId, Vector
@@ -181,7 +179,6 @@ class Replica:
         self.must_save_all = False
         """The database is damaged: the next complete batch holds the whole state."""
         self._has_joined = False
-        self._level_saved = FIRST_LEVEL
         self._early_saved: dict[Dot, None] | None = None
         """The dots of `Stays.early` as they were last saved; None: not saved yet."""
         self._packed_lot = PackedLot()
@@ -731,7 +728,6 @@ class Replica:
             self._mark_all_unsaved()
         unsaved = self.state.stays.unsaved
         records = unsaved.records
-        level = stored_level(self.state, records)
         batch = Persist(
             wipe=self._wipe,
             open_ended=self._open_ended,
@@ -752,12 +748,10 @@ class Replica:
             journal_before=forget_before,
             pending_done=tuple(self._pending_done),
             meta=() if self._open_ended else self._meta(),
-            level=level if level > self._level_saved else 0,
             is_whole_state=is_whole_state,
             own_seq=self.own_seq,
             token=self._token,
         )
-        self._level_saved = max(level, self._level_saved)
         self._wipe = self._has_joined = self._is_renewed = False
         self._runs, self._floors, self._pending_done = [], {}, []
         self._trimmed = self._thinned = self._dropped = self._empty_batches = 0
@@ -780,7 +774,6 @@ class Replica:
             self._save(origin, seq, (packed,))
         state.metadata.changed = True
         self._early_saved = self._lot_saved = self._intended_saved = None
-        self._level_saved = FIRST_LEVEL
         self._join_known_saved, self._head_saved = False, EMPTY
         self._values_in_last_batch = dict.fromkeys(OPAQUE_KEYS, b"")
 

@@ -18,7 +18,6 @@ from parkingd.core.events.kinds import Event, Exit
 from parkingd.core.events.records import Record, dot_of
 from parkingd.core.lot.agreed_log import AGREED, head_of
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.state.stored_level import stored_level
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.replica.event_log import EventLog
@@ -117,7 +116,6 @@ def salvage(found: Readable) -> Persist | None:
         records=tuple((*dot, packed) for dot, packed in rows),
         requests=tuple(requests.items()),
         meta=tuple(meta.items()),
-        level=stored_level(state, records.values()),
     )
 
 

@@ -9,7 +9,6 @@ the member returns, its events are accepted as usual, and its disk is waited for
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import decommission_key
@@ -18,9 +17,6 @@ from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.effects import Level
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.node_context import NodeContext
-
-LEVEL_OF_DECOMMISSIONING: Final = 2
-"""Version 0.1.0 stores the register but ignores its meaning."""
 
 
 class Decommissioning:
@@ -49,8 +45,6 @@ class Decommissioning:
         if gone:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
-            if shared.common_level() < LEVEL_OF_DECOMMISSIONING:
-                text += ", but by members of version 0.1.0 until they are upgraded"
             return Change((), dots, (), text)
         if name == shared.settings.name or (member is not None and member.state is ALIVE):
             return Failure(

@@ -20,7 +20,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, Protocol
 
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
@@ -292,13 +291,6 @@ class Replication:
         replica = self._shared.replica
         return replica.shown_root() if replica.state.is_contiguous() else None
 
-    def _root_for(self, member: Member | None) -> bytes | None:
-        """The root to compare with this member's. Version 0.1.0 computes another root while a car
-        whose plate was once erased is inside, and no repair would end that difference."""
-        stays = self._shared.replica.state.stays
-        is_old = member is None or member.level == FIRST_LEVEL
-        return None if is_old and any(map(stays.visible, stays.erased)) else self._root()
-
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
         """Answer a pull with the events that the peer lacks."""
         shared = self._shared
@@ -310,16 +302,12 @@ class Replication:
         self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
         context, durable = to_wire(shown), self._durable_wire()
-        member = shared.members.get(sender.name)
-        root = self._root_for(member)
+        root = self._root()
         shares = self._listener.shares_for(sender.name)
         reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
         if root is not None and theirs == shown:
             reply = reply._replace(list_checksum=shared.replica.state.list_checksum())
-        is_outdated = member is not None and not shared.replica.state.is_readable_at(member.level)
-        if is_outdated and theirs.vector.keys() <= {sender.replica}:
-            reply = reply._replace(more=True, behind=True)  # It will get no snapshot either.
-        elif not self.is_paused and not theirs.covers(shown):
+        if not self.is_paused and not theirs.covers(shown):
             runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
             reply = reply._replace(runs=runs, more=more or behind, behind=behind)
         shared.counters["pulls_answered"] += 1
@@ -426,7 +414,7 @@ class Replication:
     def _compare_roots(
         self, member: Member, theirs: CausalContext, reply: PullReply, now: Now
     ) -> None:
-        own = self._root_for(member)
+        own = self._root()
         if own is None or reply.root is None:
             return
         if theirs != self._shared.replica.state.context:

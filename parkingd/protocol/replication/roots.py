@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Final, TypeVar
+from typing import TypeVar
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
@@ -12,9 +12,6 @@ from parkingd.protocol.members import LEFT, Member, MemberState
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.snapshots import Repair
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
-
-LEVEL_OF_TIES: Final = 3
-"""Members of a lower level repair nothing without a majority."""
 
 Checksum = TypeVar("Checksum", bytes, int)
 
@@ -130,9 +127,5 @@ class Roots:
         for name, checksum in checksums.items():
             votes.setdefault(checksum, []).append(name)
 
-        def rank(checksum: Checksum) -> tuple[int, bool, Checksum]:
-            members = filter(None, map(self._shared.members.get, votes[checksum]))
-            return len(votes[checksum]), any(it.level < LEVEL_OF_TIES for it in members), checksum
-
-        winners = votes.pop(max(votes, key=rank))
+        winners = votes.pop(max(votes, key=lambda it: (len(votes[it]), it)))
         return winners, any(len(names) == len(winners) for names in votes.values())

@@ -24,14 +24,14 @@ from parkingd.protocol.limits import (
     CHUNK_RECORDS_MAX,
     EARLY_MAX,
 )
-from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.replication.record_size import (
-    LEVEL_OF_LARGE_RECORDS,
-    RecordSize,
-    fits_one_frame,
-    whole_header,
+from parkingd.protocol.node_context import NodeContext, to_wire
+from parkingd.protocol.wire.codec import (
+    pack_metadata,
+    pack_metadata_chunk,
+    pack_records,
+    pack_requests,
+    spare_bytes,
 )
-from parkingd.protocol.wire.codec import pack_metadata_chunk, pack_records, pack_requests
 from parkingd.protocol.wire.messages import (
     Address,
     Route,
@@ -43,6 +43,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
+from parkingd.protocol.wire.part_arrays import ARRAY_LENGTH_MAX
 
 T = TypeVar("T")
 
@@ -80,7 +81,6 @@ class SnapshotServer:
         state."""
         self._shared = shared
         self._is_joining = is_joining
-        self.size = RecordSize(shared)
         self.serving: dict[Address | Route, Serving] = {}
         """The transfers that have not ended, by route; read only."""
         self._last_nonces: dict[tuple[str, int, int], int] = {}
@@ -94,10 +94,6 @@ class SnapshotServer:
         requester = shared.members.process_of(sender)
         last_nonce = self._last_nonces.get(requester, 0)
         self._last_nonces[requester] = max(last_nonce, request.nonce)
-        if self._is_too_old(sender):
-            # Without a reply the peer retries every 2 s. After a refusal it would retry at once.
-            shared.counters["snapshots_not_sent"] += request.nonce > last_nonce
-            return
         if request.nonce <= last_nonce:  # A second freeze would mix two states in one transfer.
             self._send_position(sender.link, request.nonce)
             return
@@ -132,15 +128,6 @@ class SnapshotServer:
         elif serving.has_begun:
             send(route, SnapshotChunk(nonce, serving.sent - 1, b""))
 
-    def _is_too_old(self, sender: Sender) -> bool:
-        """Whether the version of the sender could not read this snapshot."""
-        member = self._shared.members.get(sender.name)
-        if member is None:
-            return False
-        if not self._shared.replica.state.is_readable_at(member.level):
-            return True
-        return member.level < LEVEL_OF_LARGE_RECORDS and self.size.is_large()
-
     def serve_waiting(self) -> None:
         """Start the transfers whose frozen state is now on disk."""
         for serving in self.serving.values():
@@ -152,9 +139,18 @@ class SnapshotServer:
         state = shared.replica.state
         records = state.cut()
         requests = list(state.stays.requests.items())
-        header = replace(whole_header(shared), nonce=nonce, records=len(records))
+        assert shared.lot is not None
+        header = SnapshotHeader(
+            nonce,
+            shared.lot,
+            to_wire(state.context.copy()),
+            tuple(state.stays.early),
+            state.clock.last,
+            pack_metadata(state.metadata.events.values()),
+            len(records),
+        )
         payloads = _payloads(records, requests)
-        if not fits_one_frame(header):
+        if len(header.metadata) > ARRAY_LENGTH_MAX or spare_bytes(header) < 0:
             chunks = list(_packed(header.metadata, pack_metadata_chunk))
             header = replace(header, metadata=(), metadata_chunks=len(chunks))
             payloads = chain(chunks, payloads)

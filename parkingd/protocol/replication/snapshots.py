@@ -59,8 +59,6 @@ REPEAT_MS: Final = 250
 """A request is repeated whenever its transfer has made no progress for this long. The sender then
 reports its position. Double: gates wait longer for an owner when a message is lost."""
 
-LEVEL_OF_POSITIONS: Final = 3
-"""Senders of a lower level do not report their position."""
 
 RETRY_STEP_MS: Final = 100
 RETRY_MS_MAX: Final = 500
@@ -443,9 +441,8 @@ class Snapshots:
             self._abort("the sender stopped responding" if began else "no header arrived", now)
         elif member is not None and now.mono_ms >= receiving.repeat_ms:
             receiving.repeat_ms = now.mono_ms + REPEAT_MS
-            is_useful = receiving.header is None or member.level >= LEVEL_OF_POSITIONS
             # If the node has taken a new replica id meanwhile, that join must be on disk too.
-            if is_useful and self._shared.replica.durable_seq >= receiving.request.join_seq:
+            if self._shared.replica.durable_seq >= receiving.request.join_seq:
                 self._shared.outbox.send(member.link, receiving.request)
 
     def next_deadline(self, now_ms: int) -> int | None:

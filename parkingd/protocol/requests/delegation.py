@@ -49,7 +49,6 @@ from parkingd.protocol.wire.messages import (
     Sender,
 )
 
-LEVEL_OF_DELEGATION: Final = 3
 STALL_MS: Final = 1_000
 """Half: a slow memory card has its requests recorded twice. Double: a car waits 2 s at a hung
 disk."""
@@ -254,11 +253,7 @@ class Delegation:
         """The members that can take requests, the best one first. The order is stable, so that both
         readings of a car that was read twice reach the same member."""
         shared = self._shared
-        able = [
-            m
-            for m in shared.peers_in_lot()
-            if m.level >= LEVEL_OF_DELEGATION and not (m.is_disk_failing or m.leaving)
-        ]
+        able = [m for m in shared.peers_in_lot() if not (m.is_disk_failing or m.leaving)]
         return sorted(able, key=lambda m: (not shared.is_linked(m), m.gates is None))
 
     def receive_answer(self, sender: Sender, answer: DelegatedAnswer, now: Now) -> None:

@@ -6,7 +6,7 @@ that is still queued at its deadline fails with `not_ready` and has no effect; `
 the exception. Long responses are paginated, one page per turn of the event loop, so that they do
 not delay heartbeats.
 
-The table `commands.VERBS` says which requests need a quorum, and which need a level.
+The table `commands.VERBS` says which requests need a quorum.
 """
 
 from __future__ import annotations
@@ -23,7 +23,6 @@ from parkingd.protocol.access.changes import listed
 from parkingd.protocol.access.control import AccessControl
 from parkingd.protocol.api.access_commands import AccessChange, AccessRead
 from parkingd.protocol.api.commands import (
-    LIST_RULES_LEVEL,
     VERB_OF_COMMAND,
     ApplyDevices,
     BackOut,
@@ -44,6 +43,7 @@ from parkingd.protocol.api.commands import (
     Track,
     Write,
     required_level,
+    uses_level_3_rules,
 )
 from parkingd.protocol.api.outcomes import (
     TOO_LATE,
@@ -58,7 +58,6 @@ from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.lanes.requests import LaneRequests
 from parkingd.protocol.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.lifecycle.leaving import Leaving
-from parkingd.protocol.lifecycle.own_level import are_levels_awaited
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.replication.decommissioning import Decommissioning
@@ -252,8 +251,6 @@ class Intake:
         if isinstance(command, Write):
             if self._leaving.is_leaving or replica.failing:
                 return True  # The request is refused at once.
-            if required_level(command) and are_levels_awaited(self._shared):
-                return False  # The node that has just joined may run version 0.1.0.
             if not self._may_know_requests() and _may_be_retry(self._shared, command):
                 return False  # Another node may have recorded it, and the car may be back.
             return self._may_mint(now) and not replica.pending
@@ -288,11 +285,15 @@ class Intake:
 
     def _write(self, command: Write, now: Now) -> Outcome | None:
         """None: see `PassageRecording.perform`."""
-        refusal = self._level_refusal(command)
+        if (level := required_level(command)) and self._shared.common_level() < level:
+            return Failure(
+                Code.OLD_MEMBER,
+                "a member of version 0.3.0 or older would ignore this",
+                "upgrade every member, also those that are down: "
+                "`parkingd-ctl status` lists versions",
+            )
         if isinstance(command, ForgetPlate):
-            return forget_plate(self._shared, command, refusal, now)
-        if refusal is not None:
-            return refusal
+            return forget_plate(self._shared, command, now)
         if isinstance(command, Reading):
             return self._passages.perform(command, now)
         if isinstance(command, CarChange):
@@ -307,7 +308,7 @@ class Intake:
             outcome = self._listing.perform(command, now)
         else:
             return self._decommissioning.forget(command.name, now)
-        if required_level(command) is LIST_RULES_LEVEL and not isinstance(outcome, Failure):
+        if uses_level_3_rules(command) and not isinstance(outcome, Failure):
             self._settings.exclude_older_versions(now)
         return outcome
 
@@ -335,15 +336,6 @@ class Intake:
                 return self._listing.pages(group)
             case _:
                 return self._reports.answer(command, now)
-
-    def _level_refusal(self, command: Write) -> Failure | None:
-        level = required_level(command)
-        if level is None or self._shared.common_level() >= level.number:
-            return None
-        hint = (
-            "upgrade every member, also those that are down: `parkingd-ctl status` lists versions"
-        )
-        return Failure(Code.OLD_MEMBER, level.refusal, hint)
 
     def _refusal(self) -> Failure | None:
         if self._leaving.is_leaving:

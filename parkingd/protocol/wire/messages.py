@@ -124,13 +124,13 @@ class Hello(NamedTuple):
     """The feature level of the sender: see `core/lot/levels`. Version 0.1.0 omits it."""
     away: tuple[Whereabouts, ...] = ()
     """The other members that the sender knows. So two members find each other that were never up at
-    the same time, also when the sender is down. Version 0.1.0 ignores them."""
+    the same time, also when the sender is down."""
     last_announced: Dot | None = None
     """The last own event that the receiver has announced to the sender, whether or not the sender
     holds that event."""
     host: str = ""
     """The IP address that the sender advertises together with ``port``. Empty: the receiver takes
-    the source address of the connection, as versions up to 0.2.0 always do."""
+    the source address of the connection."""
     dials_out_only: bool = False
     """The sender is configured as a node that cannot be dialled, so that is no fault."""
     process: int = 0
@@ -259,7 +259,7 @@ class Goodbye:
 
 class Unreachable(NamedTuple):
     """The sender cannot connect to these ports of the receiver, and asks for a copy of each
-    publication for 3 s. Needs level 3."""
+    publication for 3 s."""
 
     host: str
     ports: tuple[int, ...]
@@ -303,7 +303,7 @@ class Pull(NamedTuple):
     """The root of the sender's state; None while the state holds events that ``context`` does not
     name."""
     shares: Shares | None = None
-    """None: the lot does not have the rule ``share``, or the sender is older than level 3."""
+    """None: the lot does not have the rule ``share``."""
 
 
 class PullReply(NamedTuple):
@@ -323,7 +323,7 @@ class PullReply(NamedTuple):
     root: bytes | None
     shares: Shares | None = None
     list_checksum: int | None = None
-    """The checksum of the list of known plates. None: not comparable now, or below level 3."""
+    """The checksum of the list of known plates. None: not comparable now."""
 
 
 class Want(NamedTuple):
@@ -359,7 +359,7 @@ class SnapshotHeader:
     """The number of records that the chunks will carry."""
     metadata_chunks: int = 0
     """If the metadata does not fit into the header: the number of chunks that carry it, before the
-    records. Needs level 3."""
+    records."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -475,7 +475,7 @@ class EnterAsk:
     timeout must have no effect. Version 0.1.0 omits the field."""
     via: tuple[str, ...] = ()
     """The nodes that the request has passed, ending with the sender. If there are any, a receiver
-    of level 3 that is not the owner relays the request."""
+    that is not the owner relays the request."""
     passage: Passage | None = None
     age_ms: int | None = None
     """The age of the reading at ``wall_ms``. The owner may know a barrier that the sender lacks."""
@@ -513,7 +513,7 @@ class EnterAnswer:
 
 
 class DelegatedRequest(NamedTuple):
-    """A client's request that the sender cannot store, because its disk fails. Needs level 3."""
+    """A client's request that the sender cannot store, because its disk fails."""
 
     nonce: int
     verb: str
@@ -610,7 +610,7 @@ class DeviceState(NamedTuple):
 
 
 class DeviceReport(NamedTuple):
-    """The state of one device at one node, which need not be the sender. Needs level 3."""
+    """The state of one device at one node, which need not be the sender."""
 
     node: str
     replica: ReplicaId
@@ -635,7 +635,7 @@ class DeviceAck(NamedTuple):
 
 
 class Opening(NamedTuple):
-    """The barrier of this gate has to open for this request. Needs level 3."""
+    """The barrier of this gate has to open for this request."""
 
     gate: int
     request: bytes
@@ -652,7 +652,7 @@ class Opening(NamedTuple):
 
 
 class Opened(NamedTuple):
-    """The relay of this gate has confirmed a pulse for these requests. Needs level 3."""
+    """The relay of this gate has confirmed a pulse for these requests."""
 
     gate: int
     requests: tuple[bytes, ...]
@@ -721,13 +721,13 @@ class ApproachSeen(NamedTuple):
 
 
 class BarrierQuery(NamedTuple):
-    """Asks a member to read the barrier of this gate, and to report its state. Needs level 3."""
+    """Asks a member to read the barrier of this gate, and to report its state."""
 
     gate: int
 
 
 class PastAsk(NamedTuple):
-    """Asks which quarters of the shared past have changed. Needs level 3."""
+    """Asks which quarters of the shared past have changed."""
 
     nonce: int
     epoch: int
@@ -736,7 +736,7 @@ class PastAsk(NamedTuple):
 
 
 class PastChanges(NamedTuple):
-    """The response to `PastAsk`: the digest of each changed quarter. Needs level 3."""
+    """The response to `PastAsk`: the digest of each changed quarter."""
 
     nonce: int
     epoch: int
@@ -748,14 +748,14 @@ class PastChanges(NamedTuple):
 
 
 class PastWant(NamedTuple):
-    """Asks for the counts and lines of quarters that differ. Needs level 3."""
+    """Asks for the counts and lines of quarters that differ."""
 
     nonce: int
     wants: tuple[past.Want, ...]
 
 
 class PastPage(NamedTuple):
-    """The response to `PastWant`, for its first quarters. Needs level 3."""
+    """The response to `PastWant`, for its first quarters."""
 
     nonce: int
     parts: tuple[past.Part, ...]
@@ -764,14 +764,14 @@ class PastPage(NamedTuple):
 
 
 class PastPush(NamedTuple):
-    """New denials of the sender, or any shared lines of an ephemeral one. Needs level 3."""
+    """New denials of the sender, or any shared lines of an ephemeral one."""
 
     nonce: int
     lines: tuple[Occurrence, ...]
 
 
 class PastAck(NamedTuple):
-    """The lines of this `PastPush` are on the sender's disk. Needs level 3."""
+    """The lines of this `PastPush` are on the sender's disk."""
 
     nonce: int
 

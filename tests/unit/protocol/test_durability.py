@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import (
     ImportRows,
@@ -53,8 +52,8 @@ REQUEST = b"r" * 16
 
 @pytest.fixture(autouse=True)
 def members_without_delegation(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep every request at the node under test, as members of version 0.2.0 would."""
-    monkeypatch.setattr(delegation, "LEVEL_OF_DELEGATION", LEVEL_MAX)
+    """Keep every request at the node under test."""
+    monkeypatch.setattr(delegation.Delegation, "_members", lambda _: [])
 
 
 def highest_sent_seq(box: Box) -> int:

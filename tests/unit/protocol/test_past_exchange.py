@@ -525,17 +525,6 @@ def test_a_node_behind_another_new_node_is_not_complete_before_that_one() -> Non
     assert cars(c) == THE_PAST
 
 
-def test_an_older_member_is_sent_nothing_and_keeps_the_past_incomplete() -> None:
-    stage = PastStage()
-    a, _ = stage.found("a", "b", gates=1)
-    a.node.members[0].level = 2
-    a.sent.clear()
-    deny(a, "CD2")
-    stage.pass_ms(ROUND_MS + 1_000)
-    assert not a.has_sent(msg.PastAsk) + a.has_sent(msg.PastPush)
-    assert past(a) == PastState(False, "an older version keeps its own past: b")
-
-
 def test_a_new_database_ends_the_cursors_of_both_sides() -> None:
     stage, a = lot_with_a_past()
     b = stage.box("b", 2).start(knows=["a"])

@@ -38,13 +38,8 @@ from parkingd.protocol.requests.changes.car_repairs import invalid_plate
 WARNING_AWAY: Final = "members_away"
 
 
-def forget_plate(
-    shared: NodeContext, command: ForgetPlate, refusal: Failure | None, now: Now
-) -> Outcome:
-    """Erase the plate, and report what is retained. A car that is inside must leave first.
-
-    ``refusal`` is returned for an otherwise valid request if a member's level is too low.
-    """
+def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
+    """Erase the plate, and report what is retained. A car that is inside must leave first."""
     plate = normalise_plate(text := command.plate)
     if plate is None:
         return invalid_plate(text)
@@ -61,8 +56,6 @@ def forget_plate(
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
-    if refusal is not None:
-        return refusal
     dots, now_ms = [], shared.event_time_ms(now)
     for key in keys:
         if key == without_region(plate) and not region_of(plate):

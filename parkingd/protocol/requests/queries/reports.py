@@ -14,7 +14,6 @@ from parkingd.core.events.kinds import (
     Setting,
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE, dot_of
-from parkingd.core.lot.levels import LEVEL_OF_LIST_RULES
 from parkingd.core.lot.registers import ADMIT, CLOSED, OPEN, Thresholds
 from parkingd.core.plates.normalization import (
     differs_from_key,
@@ -58,6 +57,7 @@ from parkingd.protocol.api.verdict import verdict_of
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.devices.export import exported
 from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.limits import ORIGINS_MAX
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.membership.attendance import Attendance, Unreached
 from parkingd.protocol.membership.failure_detector import FailureDetector
@@ -370,10 +370,8 @@ class Reports:
             yield from self._lot_warnings(now)
             yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
-        for member in shared.members.alive():
-            lacks_rules = state.metadata.has_level_3_rules and member.level < LEVEL_OF_LIST_RULES
-            if lacks_rules or not state.is_readable_at(member.level):
-                yield WarningKind.MEMBER_OUTDATED.of(name=member.name, version=member.version)
+        if len(state.context.vector) >= ORIGINS_MAX:
+            yield WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX)
         if count := len(state.unknown.events):
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)

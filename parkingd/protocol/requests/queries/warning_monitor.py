@@ -29,6 +29,7 @@ EXPIRY_MS: Final = 60_000
 
 _LOGGED: Final = (
     WarningKind.MEMBER_MISSING,
+    WarningKind.MEMBER_OUTDATED,
     WarningKind.CONFIGURATION_OVERRIDDEN,
     WarningKind.CAMERA_SILENT,
     WarningKind.CAMERA_CLOCK,

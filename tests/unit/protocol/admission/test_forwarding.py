@@ -6,7 +6,6 @@ from itertools import combinations, pairwise
 
 import pytest
 
-from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.protocol.admission import forwarding
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision
@@ -138,17 +137,6 @@ def test_a_retry_whose_gate_arrives_while_it_is_forwarded_has_no_second_effect(
     b.kill()
     wait_until(stage, lambda: a.answer(handle) is not None, forwarding.OWNER_POLL_MS)
     assert (decision(a, handle).decision, len(a.lines("admitted"))) == ("admitted", 1)
-
-
-def test_beside_members_that_cannot_relay_the_gate_is_taken_over(
-    stage: Stage, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(forwarding, "LEVEL_OF_RELAYS", LEVEL_MAX)
-    a, b, c = stage.found("a", "b", "c")
-    gate = min(serves(c))
-    keep_links(stage, "ab", "bc")
-    assert decide(stage, a, "KA1", gate).owner == "a"
-    assert not b.has_sent(EnterAsk)
 
 
 def test_the_wait_for_an_owner_goes_on_when_a_client_retries(stage: Stage) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.lot.hand_count import HAND_COUNT_KEYS
-from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL
 from parkingd.core.lot.metadata import FOUNDING_KEYS, KNOWN_KEYS
 from parkingd.core.lot.registers import (
     ACTION,
@@ -64,30 +63,13 @@ def test_without_a_quorum_a_verb_is_refused_exactly_if_it_needs_one(name: str) -
     assert is_refused == VERBS[name].needs_quorum, answer
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", [name for name in EXAMPLES if isinstance(EXAMPLES[name], Write)])
-def test_with_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
-    name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for module in ("lifecycle.own_level", "membership.peering"):
-        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", FIRST_LEVEL)
-    a, _ = Stage().found("a", "b")
-    answer = a.answer(a.submit(EXAMPLES[name]))
-    assert answer is not None
-    is_refused = isinstance(answer, Failure) and answer.code == ErrorCode.OLD_MEMBER
-    assert is_refused == (VERBS[name].level is not None)
-
-
 @pytest.mark.parametrize("name", VERBS)
 def test_the_fields_of_a_verb_are_consistent(name: str) -> None:
     verb = VERBS[name]
     same_command = VERB_OF_COMMAND[verb.command]
-    assert (verb.needs_quorum, verb.level) == (same_command.needs_quorum, same_command.level)
+    assert verb.needs_quorum == same_command.needs_quorum
     if issubclass(verb.command, Write):
         assert verb.changes
-    if verb.level is not None:
-        assert issubclass(verb.command, Write), "only writes are checked for their level"
-        assert FIRST_LEVEL < verb.level.number <= LEVEL
 
 
 def test_every_setting_has_a_register_of_its_own() -> None:

@@ -9,7 +9,6 @@ import pytest
 from parkingd.core.cars.restamping import restamped_entry
 from parkingd.core.events import kinds
 from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -30,7 +29,6 @@ from parkingd.protocol.api.outcomes import (
     ImportResult,
     UnmatchedList,
 )
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.requests.changes.recording import LATE_MS
 from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
@@ -353,23 +351,6 @@ def test_events_that_a_restored_disk_receives_from_members_keep_their_times() ->
     stage.pass_ms(5_000)
     heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == {came}
-
-
-@pytest.mark.parametrize("skew_ms", [TEN_YEARS_MS, -HOUR_MS])
-def test_a_plate_corrected_while_an_old_member_is_present_keeps_its_entry_time(
-    skew_ms: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The clock has just been corrected, and the entry is not restamped yet."""
-    monkeypatch.setattr(NodeContext, "common_level", lambda _: FIRST_LEVEL)
-    stage = Stage()
-    _, b = wrong_from_boot(stage, skew_ms)
-    came_ms = wall_ms(stage)
-    b.track("KB1")
-    b.skew_ms = 0
-    stage.pass_ms(1_000)
-    b.ask(Correct("KB1", "KA9", None), Change)
-    stage.pass_ms(10_000)
-    assert abs(since_ms(b, "KA9") - came_ms) < 1_000
 
 
 def test_a_removal_made_with_a_slow_clock_is_restamped() -> None:

@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
 from tests.unit.protocol.devices.settings import faults
 from tests.unit.protocol.steps import renew
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import member, warns
+from tests.unit.watching import warns
 
 CAMERA_HOST, OTHER_HOST = "10.9.0.1", "10.9.0.2"
 SPREAD_MS = 2_500
@@ -160,13 +160,6 @@ def test_nothing_is_stored_and_only_changes_are_sent() -> None:
     a.stage.pass_ms(6_000)
     assert len(a.has_sent(DeviceReport)) == len(b.has_sent(DeviceAck)) == 2
     assert len(a.batches) == batches
-
-
-def test_an_older_member_gets_no_report() -> None:
-    a, b, c = with_camera("a", "b", "c")
-    member(a, "c").level = 2
-    a.stage.pass_ms(SPREAD_MS)
-    assert (len(cameras(b)), len(cameras(c))) == (1, 0)
 
 
 def test_forget_clears_the_texts_everywhere_also_of_a_report_in_flight() -> None:

@@ -4,21 +4,18 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.lot.levels import LEVEL, registered_level
-from parkingd.protocol.api.commands import ReadStatus, Track
-from parkingd.protocol.api.outcomes import Entry, Status
+from parkingd.protocol.api.commands import ReadStatus
+from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import (
     Delta,
     Heartbeat,
     Hello,
-    Message,
     Pull,
     PullReply,
-    forgotten_refusal,
 )
 from tests.unit.protocol.steps import fill, gate_of, renew, repair_disk
-from tests.unit.scripted import Box, Stage
+from tests.unit.scripted import Stage
 from tests.unit.watching import ask_in, candidates, decision, enter, serves
 
 
@@ -33,17 +30,6 @@ def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
     assert a.has_sent(Heartbeat)[-1].gates == named
 
 
-def as_released(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Hide the lot until the new id is on disk, as versions 0.1.0 and 0.2.0 do."""
-    encode = box.encode
-
-    def without_lot(message: Message) -> bytes:
-        is_hidden = isinstance(message, Hello) and not box.node.durable_seq
-        return encode(message._replace(lot=None) if is_hidden else message)
-
-    monkeypatch.setattr(box, "encode", without_lot)
-
-
 def test_a_node_shows_its_lot_before_its_disk_has_the_new_id() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -53,15 +39,10 @@ def test_a_node_shows_its_lot_before_its_disk_has_the_new_id() -> None:
     assert {hello.lot for hello in b.has_sent(Hello)} == {a.node.lot}
 
 
-@pytest.mark.parametrize("is_released", [False, True])
-def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived(
-    is_released, monkeypatch
-) -> None:
+def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived() -> None:
     """Seed 914068 of the worlds late-requests, disks, addresses and readings."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
-    if is_released:
-        as_released(b, monkeypatch)
     stage.holds = (Delta, Pull, PullReply)
     c.kill()
     stage.pass_ms(3_000)
@@ -73,13 +54,10 @@ def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived(
     assert (a.node._gates.served(), b.node._gates.served()) == before
 
 
-def test_a_starting_node_does_not_assume_it_is_alone_beside_a_member_that_shows_no_lot(
-    monkeypatch,
-) -> None:
+def test_a_starting_node_does_not_assume_it_is_alone_beside_a_member_whose_id_is_new() -> None:
     """Seed 261226525."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
-    as_released(b, monkeypatch)
     a.kill()
     stage.pass_ms(3_000)
     b.commits = False
@@ -125,12 +103,9 @@ def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -
     assert len(serves(a)) == len(serves(b)) == 2
 
 
-def test_a_member_that_has_never_shown_a_lot_gives_its_gates_up_when_its_disk_fails(
-    monkeypatch,
-) -> None:
+def test_a_member_first_met_under_a_new_id_gives_its_gates_up_when_its_disk_fails() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=4)
-    as_released(a, monkeypatch)
     a.disk.fail("disk full")
     renew(a, b)
     b.start(knows=["a"])
@@ -172,20 +147,6 @@ def test_a_confirmation_of_the_old_id_does_not_confirm_admissions_under_the_new_
     stage.release()
     stage.pass_ms(30)
     assert decision(a, handle).reason == "full"
-
-
-def test_a_lone_node_records_its_level_before_its_first_car() -> None:
-    """Otherwise, if the disk fails after that car, members treat the new id as version 0.1.0."""
-    stage = Stage()
-    a, _ = stage.found("a", "b", gates=1)
-    stage.partition("a")
-    a.start()
-    stage.pass_ms(2_600)
-    a.receive(a.sender(None), forgotten_refusal(a.replica, ()))
-    handle = a.submit(Track("KB1", 1, None))
-    stage.pass_ms(10)
-    assert isinstance(a.answer(handle), Entry)
-    assert registered_level(a.node.state.metadata, a.replica) == LEVEL
 
 
 def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.lot.levels import LEVEL
 from parkingd.protocol.api.commands import ForgetMember, ReadCandidates
 from parkingd.protocol.api.outcomes import CandidateList
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
@@ -103,7 +104,7 @@ def test_the_book_is_bounded_and_keeps_the_addresses_of_live_members() -> None:
         other.address = Address(f"10.1.{number // 250}.{number % 250}", PORT)
         other.replica, other.incarnation = 1_000 + number, 1
         wall_ms = other.now.wall_ms
-        hello = Hello(False, a.node.lot, PORT, PUB_PORT, wall_ms, (), False, "0", True, ())
+        hello = Hello(False, a.node.lot, PORT, PUB_PORT, wall_ms, (), False, "0", True, (), LEVEL)
         a.receive(other.sender(other.route), hello)
         stage.pass_ms(50)
     a.stop()

@@ -10,7 +10,7 @@ import pytest
 
 from parkingd.protocol.api.commands import SetGates
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.wire.messages import Heartbeat, Hello
+from parkingd.protocol.wire.messages import Heartbeat
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import REQUEST, beats, gates_are_settled, member, state, states
 
@@ -129,19 +129,6 @@ def test_an_update_reaches_all_members_within_one_heartbeat() -> None:
     owner = next(box for box in boxes if len(beats(box)[-1].gates or ()) == 2)
     sent = beats(owner)[-1]
     assert all(member(box, owner.name).gates == sent.gates for box in boxes if box is not owner)
-
-
-@pytest.mark.slow
-def test_no_heartbeat_is_skipped_while_a_member_runs_an_older_version() -> None:
-    """Version 0.1.0 would suspect it after a second."""
-    stage = Stage()
-    boxes = large_cluster(stage)
-    hello = boxes[0].has_sent(Hello)[-1]
-    for box in boxes[1:]:
-        member(box, "a").level = 1
-    assert hello.level > 1
-    counts = heard(stage, boxes[4], 5_000)
-    assert min(counts[name] for name in "abcdfgh") >= 18
 
 
 @pytest.mark.slow

@@ -43,7 +43,6 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     Run,
     SnapshotHeader,
-    SnapshotRequest,
 )
 from tests.unit.scripted import Box, Stage, decoded
 from tests.unit.watching import warns
@@ -148,40 +147,6 @@ def test_metadata_that_fits_travels_in_the_header() -> None:
     headers = a.has_sent(SnapshotHeader)
     assert headers
     assert all(header.metadata and not header.metadata_chunks for header in headers)
-
-
-@pytest.mark.parametrize("level", [1, 2])
-def test_an_older_member_gets_no_snapshot_that_it_cannot_read_and_a_warning_names_it(
-    level: int,
-) -> None:
-    stage, a, b = a_pair()
-    assert a.node.lot is not None
-    a.node.members[0].level = level
-    stage.pass_ms(1_100)
-    assert not warns(a, WarningKind.RECORD_OUTGROWS_MEMBER)
-    fill(a, b, "gate names")
-    a.receive(b.sender(b.route), SnapshotRequest(10**6, a.node.lot, 0))
-    stage.pass_ms(1_100)
-    assert not a.has_sent(SnapshotHeader)
-    assert warns(a, WarningKind.RECORD_OUTGROWS_MEMBER)
-    a.node.members[0].level = 3
-    stage.pass_ms(1_100)
-    assert not warns(a, WarningKind.RECORD_OUTGROWS_MEMBER)
-
-
-def test_a_new_node_asks_a_member_that_can_send_any_snapshot() -> None:
-    stage, a, b = a_pair()
-    stage.pass_ms(5_000)
-    stage.holds = (PullReply,)
-    c = stage.box("c", 3).start(knows=["a", "b"])
-    stage.pass_ms(400)
-    c.node.members[0].level = 2
-    stage.deliver([p for p in stage.waiting(PullReply, c) if p.source == "a"][-1])
-    stage.release()
-    stage.pass_ms(1_000)
-    assert c.node.is_synced()
-    assert b.has_sent(SnapshotHeader)
-    assert not a.has_sent(SnapshotHeader)
 
 
 def many_replicas(box: Box, source: Box, count: int) -> None:

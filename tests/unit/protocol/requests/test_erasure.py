@@ -9,7 +9,6 @@ import pytest
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.records import PLATE, dot_of
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
@@ -382,18 +381,6 @@ def test_the_old_plate_of_a_correction_does_not_depend_on_when_the_erasure_arriv
     stage.heal()
     stage.pass_ms(6_000)
     assert [dict(it.detail).get("was") for it in a.lines("corrected")] == [was]
-
-
-def test_a_member_of_version_0_1_0_has_to_be_upgraded_first(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    for module in ("lifecycle.own_level", "membership.peering"):
-        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", FIRST_LEVEL)
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    a.exit("KA314", LEFT)
-    assert a.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.OLD_MEMBER
-    assert a.ask(ForgetPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
 
 
 def test_an_import_skips_a_car_that_is_inside_although_its_plate_was_once_erased(stage, pair):

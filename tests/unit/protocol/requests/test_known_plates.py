@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.commands import (
     ForgetPlate,
@@ -261,21 +260,6 @@ def test_a_list_entry_from_a_partitioned_node_is_erased_when_it_arrives() -> Non
     stage.pass_ms(6_000)
     assert not plates(a)
     assert not plates(b)
-
-
-def test_the_list_is_refused_while_a_member_runs_version_0_1_0(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    for module in ("lifecycle.own_level", "membership.peering"):
-        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", FIRST_LEVEL)
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    for command in (
-        ListPlate(ListRow(1, "KA314")),
-        UnlistPlate("KA314"),
-        SetGroupSpaces("season", 5, None),
-    ):
-        assert a.ask(command, Failure).code == ErrorCode.OLD_MEMBER
 
 
 def test_the_list_can_be_changed_as_soon_as_a_lot_is_founded() -> None:

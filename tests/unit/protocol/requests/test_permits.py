@@ -8,7 +8,6 @@ from parkingd.adapters.documents.disclosure import without_other_plates
 from parkingd.adapters.documents.documents import to_document
 from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.state.stored_level import stored_level
 from parkingd.protocol.api.commands import (
     AskToEnter,
     BackOut,
@@ -384,22 +383,12 @@ NEW_RULES = (
 )
 
 
-def test_the_new_rules_are_refused_beside_version_0_2_0(monkeypatch: pytest.MonkeyPatch) -> None:
-    for module in ("lifecycle.own_level", "membership.peering"):
-        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", 2)
-    a, _ = lot_with("a", "b", admit="all")
-    put(a, "KA314")
-    for command in NEW_RULES:
-        assert a.ask(command, Failure).code == ErrorCode.OLD_MEMBER
-    assert stored_level(a.node.state, ()) < 3
-
-
 @pytest.mark.parametrize("command", NEW_RULES)
 def test_a_new_rule_shuts_out_version_0_2_0(command: SetRule | ListPlate) -> None:
     (a,) = lot_with("a")
     a.ask(command, Change)
     assert a.node.state.metadata.setting_event("admission").body.value == "local+level3"
-    assert (a.ask(ReadLot(), Lot).admission, stored_level(a.node.state, ())) == ("local", 3)
+    assert a.ask(ReadLot(), Lot).admission == "local"
 
 
 @pytest.mark.parametrize("permit", "ABC")  # The checksum decides which node wins the tied vote.

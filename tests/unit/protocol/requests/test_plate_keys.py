@@ -7,8 +7,7 @@ import pytest
 from parkingd.core.cars.unmatched import unmatched_exits
 from parkingd.core.events.kinds import Enter
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, PLATE
-from parkingd.core.lot.levels import FIRST_LEVEL
-from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS, unreadable_key
+from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -25,7 +24,6 @@ from parkingd.protocol.api.outcomes import (
     Exit,
     Vehicle,
 )
-from parkingd.protocol.wire.messages import EnterAsk
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
@@ -42,12 +40,6 @@ def of(plate: str, region: str) -> str:
     return f"{plate}{REGION_MARK}{region}"
 
 
-@pytest.fixture
-def old_members(monkeypatch: pytest.MonkeyPatch) -> None:
-    """All members announce the level of version 0.1.0."""
-    monkeypatch.setattr("parkingd.protocol.membership.peering.LEVEL", FIRST_LEVEL)
-
-
 def test_a_plate_in_two_scripts_is_one_car() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -60,28 +52,12 @@ def test_a_plate_in_two_scripts_is_one_car() -> None:
     assert inside(a) == inside(b) == []
 
 
-def test_the_legacy_key_is_used_while_members_run_0_1_0(
-    old_members: None,
-) -> None:
+def test_a_stay_recorded_by_0_1_0_is_found_and_keeps_its_key() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
-    assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).plate == FIRST_KEY
-    assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).warnings == ("repeated",)
-    assert b.ask(Track(of("ABC1", "CA"), 1, None), Entry).plate == "ABC1"
-    assert inside(a) == ["ABC1", FIRST_KEY]
-
-
-def test_a_stay_recorded_by_0_1_0_is_found_and_keeps_its_key(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    stage = Stage()
-    a, b = stage.found("a", "b")
-    stage.pass_ms(5_000)
-    with monkeypatch.context() as old:
-        old.setattr("parkingd.protocol.car_events.plate_keys.LEVEL_OF_KEYS", 99)
-        a.ask(Track(CYRILLIC, 1, REQUEST), Entry)
-        a.ask(Track("ابح ١٢٣٤", 1, None), Entry)
+    stored_by_0_1_0(a, FIRST_KEY, REQUEST)
+    stored_by_0_1_0(a, "ابح١٢٣٤")
     assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).warnings == ("repeated",)
     assert b.ask(Where(LATIN), Vehicle).rows[0][ROW_PLATE] == FIRST_KEY
     assert b.ask(Track(LATIN, 2, None), Entry).warnings == ("missed_exit",)
@@ -92,17 +68,13 @@ def test_a_stay_recorded_by_0_1_0_is_found_and_keeps_its_key(
     assert a.node.state.root() == b.node.state.root()
 
 
-def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
     stage.auto_deliver = False
     a.ask(Track(LATIN, 1, None), Entry)
-    with monkeypatch.context() as old:
-        old.setattr("parkingd.protocol.car_events.plate_keys.LEVEL_OF_KEYS", 99)
-        b.ask(Track(CYRILLIC, 2, None), Entry)
+    stored_by_0_1_0(b, FIRST_KEY)
     stage.auto_deliver = True
     stage.pass_ms(5_000)
     assert len(inside(a)) == 2
@@ -192,27 +164,6 @@ def test_two_cars_of_0_1_0_whose_plates_look_alike_are_removed_one_by_one() -> N
     assert inside(a) == [LATIN]
 
 
-@pytest.mark.parametrize(
-    ("text", "sent"),
-    [
-        ("NO_PLATE", unreadable_key(REQUEST)),
-        ("AB#12", "AB12"),
-        (of("AB1", "F"), "AB1"),
-        ("KA-PI 314", "KA-PI 314"),
-        (CYRILLIC, CYRILLIC),
-    ],
-)
-def test_an_owner_of_version_0_1_0_gets_the_key_if_it_would_derive_another(
-    text: str, sent: str
-) -> None:
-    stage = Stage()
-    _, b = stage.found("a", "b", gates=1)
-    stage.pass_ms(5_000)
-    b.node._shared.members.get("a").level = FIRST_LEVEL
-    b.ask(AskToEnter(text, 1, REQUEST), Decision)
-    assert b.has_sent(EnterAsk)[0].plate == sent
-
-
 def test_journal_lines_have_the_text_of_a_plate_until_it_is_forgotten() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -233,12 +184,3 @@ def test_journal_lines_have_the_text_of_a_plate_until_it_is_forgotten() -> None:
         for erased in (each for batch in box.batches for each in batch.journal_erased):
             lines = [erased.without(line) for line in lines]
         assert CYRILLIC not in repr(lines)
-
-
-def test_a_car_under_a_current_key_leaves_after_a_member_went_back_to_0_1_0() -> None:
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    stage.pass_ms(5_000)
-    a.track(CYRILLIC)
-    a.node._shared.members.get("b").level = FIRST_LEVEL
-    assert a.ask(RecordExit(CYRILLIC, 1, None), Exit).matched == "exact"

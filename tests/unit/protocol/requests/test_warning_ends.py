@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.kinds import ACCESS_DENIED, Listing, Setting
-from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL
+from parkingd.core.events.kinds import Setting
 from parkingd.protocol.api.commands import ReadLog, SetMode, SetSpaces
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.api.outcomes import Change
@@ -129,16 +128,6 @@ def test_a_differing_configuration_is_a_warning_until_the_value_is_set() -> None
     assert status(b).warning_codes == ("configuration_differs",)
     b.ask(SetSpaces(b.node.state.metadata.spaces, None), Change)
     assert status(b).warnings == ()
-
-
-def test_a_member_is_outdated_until_it_has_the_level_of_the_record() -> None:
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    a.node._shared.replica.mint(Listing("AB1", ACCESS_DENIED), a.now.wall_ms)
-    member(a, "b").level = FIRST_LEVEL
-    assert warns(a, WarningKind.MEMBER_OUTDATED, name="b")
-    member(a, "b").level = LEVEL
-    assert not warns(a, WarningKind.MEMBER_OUTDATED)
 
 
 def test_an_admission_mismatch_ends_when_the_other_node_is_gone() -> None:

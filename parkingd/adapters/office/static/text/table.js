@@ -1149,12 +1149,8 @@ export const TEXTS = {
     de: "Dieser Rechner kann eines der Geräte nicht verwenden. Informieren Sie den Betreiber.",
   },
   "warning.member_outdated": {
-    en: "The machine {name} needs an upgrade, and serves no gate until then.",
-    de: "Der Rechner {name} braucht ein Update und bedient bis dahin keine Schranke.",
-  },
-  "warning.record_outgrows_member": {
-    en: "These machines need an upgrade: {names}.",
-    de: "Diese Rechner brauchen ein Update: {names}.",
+    en: "The machine {name} needs an upgrade, and its cars are missing here until then.",
+    de: "Der Rechner {name} braucht ein Update. Bis dahin fehlen hier seine Fahrzeuge.",
   },
   "warning.replica_ids_exhausted": {
     en: "No further machine can join. Tell your operator.",
