@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.adapters.barriers.service import BarrierService
 from parkingd.adapters.cameras.registry import CameraRegistry
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.office_verbs import OfficeVerbs
 from parkingd.adapters.control.server import ControlServer
@@ -210,7 +211,7 @@ class Daemon:
             control=self._control,
             journal=self._journal,
             manager=self._manager,
-            ops=self._ops,
+            tally=None if self._ops is None else self._ops.tally,
             etcd=self._etcd,
             order=lambda order: self._order(order, cleanup),
             encode=self._encode,
@@ -360,11 +361,8 @@ class Daemon:
 
         self._ticked_ms = read_now().mono_ms
         self._ops = OpsService(
-            self._config.name,
+            NodeCalls(self._control),
             self._config.ops,
-            submit=self._on_command,
-            journal=self._journal.serve,
-            counts=self._past.counts,
             daemon=self._view,
             ended=self._shutdown.task_ended,
         )
@@ -383,9 +381,8 @@ class Daemon:
         for warning in tokens.warnings:
             _log.warning("api_tokens", extra={"values": {"warning": warning}})
         self._api = ApiService(
-            config.name,
+            NodeCalls(self._control),
             config.api,
-            config.control_path,
             tokens,
             tls,
             self._shutdown.task_ended,
@@ -406,9 +403,8 @@ class Daemon:
         from parkingd.adapters.office.service import OfficeService
 
         office = OfficeService(
-            config.name,
+            NodeCalls(self._control),
             config.office,
-            config.control_path,
             credentials.tokens,
             credentials.tls,
             self._shutdown.task_ended,
@@ -435,7 +431,7 @@ class Daemon:
             from parkingd.adapters.mqtt.service import MqttService, NodeAccess
 
             config = self._config
-            access = NodeAccess(config.cluster, config.name, config.control_path, self._observe)
+            access = NodeAccess(config.cluster, NodeCalls(self._control), self._observe)
             self._mqtt = MqttService(access)
             cleanup.callback(self._mqtt.close)
         if self._mqtt is not None:

@@ -29,7 +29,7 @@ from parkingd.protocol.wire.messages import Address, Message
 
 if TYPE_CHECKING:
     from parkingd.adapters.etcd.client import Etcd
-    from parkingd.adapters.ops.service import OpsService
+    from parkingd.adapters.ops.tally import Tally
 
 OWN_HANDLE: Final = -1
 """The handle of the `Leave` that a signal submits. Its reply is discarded."""
@@ -54,7 +54,7 @@ class EffectExecutor:
         control: ControlServer,
         journal: JournalReader,
         manager: ServiceManager,
-        ops: OpsService | None,
+        tally: Tally | None,
         etcd: Etcd | None,
         order: Callable[[DeviceOrder], None],
         encode: Callable[[Message], bytes],
@@ -67,7 +67,7 @@ class EffectExecutor:
         self._control = control
         self._journal = journal
         self._manager = manager
-        self._ops = ops
+        self._tally = tally
         self._etcd = etcd
         self._order = order
         self._encode = encode
@@ -77,8 +77,8 @@ class EffectExecutor:
         """Execute all effects except ``end``, which the daemon handles."""
         for order in effects.barriers:
             self._order(order)
-        if self._ops is not None:
-            self._ops.tally.count_effects(effects)
+        if self._tally is not None:
+            self._tally.count_effects(effects, self._control.is_own)
         for batch in effects.persist:
             self._persist(batch)
         for job in effects.past:
@@ -139,12 +139,8 @@ class EffectExecutor:
             self._journal.expire(batch.journal_before)
 
     def reply(self, replies: Sequence[Reply]) -> None:
-        """Route each reply to its requester. Positive handles belong to the control socket."""
-        client_replies = [reply for reply in replies if reply.handle > 0]
-        self._control.reply_all(client_replies)
-        for reply in replies if len(client_replies) < len(replies) else ():
-            if reply.handle == MANAGER_HANDLE:
-                if isinstance(reply.outcome, Status):  # Otherwise the previous line stays.
-                    self._manager.status(status_line(reply.outcome))
-            elif self._ops is not None and self._ops.owns_handle(reply.handle):
-                self._ops.reply(reply)
+        """Route each reply to its requester. Positive handles belong to the control server."""
+        self._control.reply_all(reply for reply in replies if reply.handle > 0)
+        for reply in replies:
+            if reply.handle == MANAGER_HANDLE and isinstance(reply.outcome, Status):
+                self._manager.status(status_line(reply.outcome))

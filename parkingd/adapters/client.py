@@ -31,9 +31,9 @@ from parkingd.adapters.control.control_wire import (
     DEADLINE_MS_MAX,
     REQUEST_BYTES_MAX,
     Reply,
+    Request,
     decode_reply,
     encode_request,
-    new_packer,
 )
 from parkingd.adapters.documents.document_values import (
     SPARSE_COLUMNS,
@@ -50,9 +50,6 @@ GRACE_S: Final = 0.25
 
 WATCH_S: Final = 0.25
 """The interval at which a waiting client checks that the daemon is alive."""
-
-RELAY_WATCH_S: Final = 0.05
-"""The same for a relayed request, whose cancellation must be quick."""
 
 START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
@@ -92,13 +89,10 @@ class ControlClient:
         self._timeout_s = timeout_s
         self._has_lock = lock_path(path).exists()
         self._next_id = 1
-        self._pack = new_packer()
         self._last_frame = b""
         self.is_wanted: Callable[[], bool] = lambda: True
         """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
         which lets another thread cancel a request."""
-        self._has_client_left: Callable[[], bool] | None = None
-        self._watch_s = WATCH_S
         self._connection = Connection(path)
 
     @classmethod
@@ -109,13 +103,6 @@ class ControlClient:
             raise UsageError(f"{path} is too long for a socket path")
         trouble = _find(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
         return trouble if trouble is not None else cls(path, name, timeout_s)
-
-    def relay_for(self, has_client_left: Callable[[], bool]) -> None:
-        """Send requests on behalf of a client whose deadline is unknown. ``first_ms`` is then the
-        arrival of a request. When that client leaves, the wait for the reply ends."""
-        connection = self._connection
-        self._has_client_left, self._watch_s = has_client_left, RELAY_WATCH_S
-        self.is_wanted = lambda: connection.has_unsent or not has_client_left()
 
     def close(self) -> None:
         """Close the connection and discard unsent requests."""
@@ -136,34 +123,15 @@ class ControlClient:
         first_ms: int | None = None,
     ) -> int:
         """Send a request and return the id that its reply will carry. ``first_ms``: for a retry,
-        the `clock.boot_ms` time of the first attempt.
-
-        Raises UsageError if the request cannot be encoded: invalid Unicode, an integer of more than
-        64 bits, or a size above 64 KiB.
-        """
+        the `clock.boot_ms` time of the first attempt. Raises UsageError: see `checked_frame`."""
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
         deadline_ms = min(max(int(timeout_s * 1_000), 1), DEADLINE_MS_MAX)
         id_ = self._next_id
         self._next_id += 1
-        try:
-            now_ms = boot_ms()
-            first_ms = now_ms if first_ms is None else first_ms
-            until_ms: int | None = now_ms + deadline_ms
-            if self._has_client_left is not None:
-                until_ms = now_ms if self._has_client_left() else None
-            request = (id_, verb, args, deadline_ms, until_ms, first_ms)
-            frame = encode_request(request, self._pack)
-        except UnicodeEncodeError as error:
-            raise UsageError(
-                "an argument is not valid text", "type it again, in the encoding of this terminal"
-            ) from error
-        except OverflowError as error:
-            raise UsageError("a number is too large", "give a smaller one") from error
-        if len(frame) > REQUEST_BYTES_MAX:
-            raise UsageError(
-                f"this request has {len(frame)} bytes; the limit is {REQUEST_BYTES_MAX}",
-                "give shorter arguments",
-            )
+        now_ms = boot_ms()
+        first_ms = now_ms if first_ms is None else first_ms
+        request = Request(id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
+        frame = checked_frame(request)
         self._last_frame = frame
         self._connection.send(frame, timeout_s, self.is_wanted)
         return id_
@@ -181,11 +149,11 @@ class ControlClient:
         frame = connection.take()
         while frame is None:
             left_s = until_s - time.monotonic()
-            connection.exchange(min(left_s, self._watch_s), self.is_wanted)
+            connection.exchange(min(left_s, WATCH_S), self.is_wanted)
             if (frame := connection.take()) is not None:
                 break
             if self._is_daemon_gone():
-                return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped during the request")
+                return daemon_stopped(self.node)
             if left_s <= 0 or not self.is_wanted():
                 return timed_out(self.node)
         try:
@@ -254,9 +222,33 @@ class ControlClient:
                 self._connection.withdraw(self._last_frame)
 
 
+def checked_frame(request: Request) -> bytes:
+    """The encoded request. Raises UsageError for invalid Unicode, an integer of more than 64 bits,
+    or a size above 64 KiB."""
+    try:
+        frame = encode_request(request)
+    except UnicodeEncodeError as error:
+        raise UsageError(
+            "an argument is not valid text", "type it again, in the encoding of this terminal"
+        ) from error
+    except OverflowError as error:
+        raise UsageError("a number is too large", "give a smaller one") from error
+    if len(frame) > REQUEST_BYTES_MAX:
+        raise UsageError(
+            f"this request has {len(frame)} bytes; the limit is {REQUEST_BYTES_MAX}",
+            "give shorter arguments",
+        )
+    return frame
+
+
 def daemon_s(timeout_s: float) -> float:
     """The part of a timeout that the daemon gets. The rest is for its reply to arrive."""
     return timeout_s - min(GRACE_S, timeout_s / 4)
+
+
+def daemon_stopped(node: str) -> Trouble:
+    """The error for a request whose daemon has ended."""
+    return Trouble(CODE_DAEMON_STOPPED, f"{node} stopped during the request")
 
 
 def timed_out(node: str) -> Trouble:

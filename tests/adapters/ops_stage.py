@@ -8,6 +8,8 @@ import threading
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from itertools import count
+from types import SimpleNamespace
 
 from parkingd.adapters.http.messages import Request, Response
 from parkingd.adapters.http.server import HttpServer
@@ -15,10 +17,9 @@ from parkingd.adapters.ops.capacity import Router
 from parkingd.adapters.ops.routes import Routes
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
 from parkingd.adapters.ops.service import OpsService
-from parkingd.adapters.storage.journal import ReplySink
 from parkingd.adapters.transport.counters import Counters
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import Command, ReadJournal
+from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import Effects
 from parkingd.protocol.wire.messages import Address, Message, Sender
@@ -183,17 +184,10 @@ class OpsOnStage:
         self.ticked_ms: int | None = None
         """The time of the last timer tick; None: now."""
         self.network = Counters()
-        self.service = OpsService(
-            box.name,
-            ANY_PORT,
-            submit=self._submit,
-            journal=self._read_journal,
-            counts=lambda handle, _, sink: sink.reply(
-                handle, Failure(ErrorCode.STORAGE_FAILED, "none", "")
-            ),
-            daemon=self._view,
-            ended=lambda _: None,
-        )
+        self._handles = count(1_000_000)
+        self._pending = {}
+        calls = SimpleNamespace(node=box.name, query=self._query)
+        self.service = OpsService(calls, ANY_PORT, daemon=self._view, ended=lambda _: None)
         self._tap()
 
     def _tap(self) -> None:
@@ -202,10 +196,10 @@ class OpsOnStage:
 
         def watched() -> Effects:
             effects = take_effects()
-            service.tally.count_effects(effects)
+            service.tally.count_effects(effects, self._pending.__contains__)
             for reply in effects.replies:
-                if service.owns_handle(reply.handle):
-                    service.reply(reply)
+                if reply.handle in self._pending:
+                    self._pending.pop(reply.handle).put_nowait(reply.outcome)
             return effects
 
         def heard(sender: Sender, message: Message, now: Now) -> None:
@@ -222,15 +216,17 @@ class OpsOnStage:
         node.take_effects = watched  # type: ignore[method-assign]
         node.receive = heard  # type: ignore[method-assign]
 
-    def _submit(self, handle: int, command: Command, deadline_ms: int) -> None:
-        now = self.box.now
+    async def _query(self, command, deadline_ms):
+        """The node has an empty journal, and no counts."""
+        if isinstance(command, ReadJournal):
+            return {"items": [], "next": 0, "missed": 0, "last": 0, "journal": "0a"}
+        if isinstance(command, ReadCounts):
+            return Failure(ErrorCode.STORAGE_FAILED, "none", "")
+        handle, now = next(self._handles), self.box.now
+        outcomes = self._pending[handle] = asyncio.Queue()
         self.box.node.submit(handle, command, now.mono_ms + deadline_ms, now)
         self.box.take()
-
-    def _read_journal(self, handle: int, asked: ReadJournal, answers: ReplySink) -> None:
-        """Reply with an empty journal."""
-        body = {"items": [], "next": 0, "missed": 0, "last": 0, "journal": "0a"}
-        answers.reply_document(handle, "EventList", body)
+        return await outcomes.get()
 
     def _view(self) -> DaemonView:
         now = self.box.now

@@ -26,7 +26,7 @@ def test_a_message_that_is_too_large_is_dropped_and_the_next_is_sent(
         control=Mock(),
         journal=Mock(),
         manager=Mock(),
-        ops=None,
+        tally=None,
         etcd=None,
         order=print,
         encode=framed,

@@ -2,8 +2,8 @@
 
 One node has 30 days of 5,000 cars a day. To save time, it has counted only the last. A page is a
 kept HTTPS connection with a session that asks for `/v1/office` once a second. A car that is
-admitted or denied at one node is awaited at another; the figure adds the time for which a node
-reuses a response, and the second that a page may wait until it asks again.
+admitted or denied at one node is awaited at another; the figure adds the second that a page may
+wait until it asks again.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 from urllib.request import urlopen
 
-from parkingd.adapters.api.capacity import FRESH_S
 from parkingd.adapters.client import ControlClient
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Figure
@@ -147,7 +146,7 @@ def _longest_delay_s() -> float:
                     if time.monotonic() - began_s > 10:
                         raise BenchError(f"{plate} is not shown as {expected}")
                     time.sleep(0.01)
-                delays_s.append(time.monotonic() - began_s + FRESH_S + POLL_S)
+                delays_s.append(time.monotonic() - began_s + POLL_S)
         return max(delays_s)
 
 

@@ -221,7 +221,7 @@ def test_a_client_without_a_token_learns_how_to_ask(
 def test_a_lane_is_served_beside_more_long_polls_than_their_share(gary: Daemon) -> None:
     last = Api(gary).ask("GET", "/v1/journal?limit=1")[1]["last"]
     path = f"/v1/journal?after={last}&wait=30&plate=POLL1"
-    share = Capacity().followers.connections_max
+    share = Capacity().streams.connections_max
     with ExitStack() as stack:
         displays = [stack.enter_context(Client(address(gary)[1])) for _ in range(share + 1)]
         for display in displays:

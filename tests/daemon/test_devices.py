@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import parkingd
+from parkingd.adapters.barriers.stand_in import StandInRelay
 from tests.daemon.harness import Cluster
 from tests.polling import until
 from tests.support.api import Api, tokens
@@ -54,3 +55,25 @@ def test_one_file_serves_every_node_and_its_password_is_stored_nowhere(cluster: 
     assert Api(gary, "lane").ask("POST", "/v1/gates/1/plates", {})[0] == 404
     files = (it for it in cluster.root.rglob("*") if it.is_file())
     assert [it for it in files if PASSWORD.encode() in it.read_bytes()] == [file]
+
+
+@pytest.mark.slow
+def test_the_api_and_the_barrier_work_after_the_runtime_directory_is_lost(cluster: Cluster) -> None:
+    """A logout removes the directory for good. A file in its place stops even root."""
+    gary, pulses = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster)), []
+    gary.wait_for("ready")
+    runtime = gary.control.parents[1]
+    runtime.rename(runtime.with_name("lost"))
+    runtime.touch()
+    with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+        file = f"""
+        [gates.1]
+        direction = "in"
+        plates = {{ plate = "plate", id = "event" }}
+        barrier = {{ kind = "shelly", host = "127.0.0.1:{relay.port}", input = "open-only" }}
+        """
+        assert Api(gary).ask("POST", "/v1/devices_apply", {"file": file})[0] == 200
+        _, car = Api(gary, "lane").ask("POST", "/v1/gates/1/plates", {"plate": "AB123", "event": 7})
+    assert (car["barrier"], len(pulses)) == ("opened", 1)
+    for path in ("vehicles", "export", "journal?newest=9", "journal?after=0&wait=1", "office"):
+        assert "AB123" in str(Api(gary).ask("GET", f"/v1/{path}")[1]), path

@@ -1,7 +1,7 @@
 """The HTTP API: a whole connection, and the arguments of one request.
 
-The real server and service run on a connection in memory. Their requests go through the real client
-of the control socket to `_Node`, which parses each one and then refuses it.
+The real server and service run on a connection in memory. A stand-in for the node parses each
+request and then refuses it.
 """
 
 from __future__ import annotations
@@ -22,46 +22,26 @@ from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import quote_from_bytes, urlencode
 
-from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.api.arguments import parameters_of
 from parkingd.adapters.api.request_arguments import read_arguments
 from parkingd.adapters.api.service import ApiService
 from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.cameras.registry import CameraRegistry
-from parkingd.adapters.control.control_wire import encode_reply
 from parkingd.adapters.http.arrival import arrival_now
 from parkingd.adapters.http.channel import OPENING_BYTES
 from parkingd.adapters.http.messages import Request
 from parkingd.adapters.http.shares import Client
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ROLES, Verb
-from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.protocol.wire.messages import Address
 from tests.fuzz.cameras import CAMERAS
 from tests.fuzz.control import parse_request
 from tests.fuzz.target import Run, Target, expanded, head_and_rest, in_pieces
+from tests.support.refusing_node import refusing_node
 
 NODE: Final = "gary"
 TOKENS: Final = {role: role.ljust(16, "0") for role in ROLES}
-
-
-class _Node:
-    """Stands in for a connection to the control socket."""
-
-    has_unsent = False
-
-    def __init__(self, _path: Path) -> None:
-        pass
-
-    def send(self, frame: bytes, *_: object) -> None:
-        parse_request(frame)
-
-    def take(self) -> bytes:
-        return encode_reply((1, True, "Error", NODE, 0, {"code": ErrorCode.OVERLOADED}))
-
-    def close(self) -> None:
-        pass
 
 
 class _Channel:
@@ -118,20 +98,10 @@ def _raise(_entrance: str, error: Exception) -> None:
 
 
 @contextmanager
-def _stand_in_node() -> Iterator[None]:
-    with (
-        patch("parkingd.adapters.client.Connection", _Node),
-        patch("parkingd.adapters.client._find", lambda *_: None),
-    ):
-        yield
-
-
-@contextmanager
 def _open_connection() -> Iterator[Run]:
     with ExitStack() as stack:
         folder = Path(stack.enter_context(TemporaryDirectory()))
         (folder / "tokens").write_text("".join(f"{role} {TOKENS[role]}\n" for role in ROLES))
-        stack.enter_context(_stand_in_node())
         for name, stand_in in (
             ("api.capacity.ThreadPoolExecutor", _SameThread),
             ("http.shares.Pacer.wait", _no_wait),
@@ -142,7 +112,12 @@ def _open_connection() -> Iterator[Run]:
         stack.callback(loop.close)
         tokens, address = Tokens(folder / "tokens"), Address("127.0.0.1", 0)
         service = ApiService(
-            NODE, address, folder / NODE, tokens, None, print, CameraRegistry(CAMERAS).readers
+            refusing_node(parse_request),
+            address,
+            tokens,
+            None,
+            print,
+            CameraRegistry(CAMERAS).readers,
         )
         stack.callback(lambda: loop.run_until_complete(service.stop()))
 
@@ -218,7 +193,7 @@ def _connection_seeds() -> Iterator[bytes]:
 
 @contextmanager
 def _open_arguments() -> Iterator[Run]:
-    answers, verbs = Answers(NODE, Path(NODE)), {n.encode(): verb for n, verb in VERBS.items()}
+    calls, verbs = refusing_node(parse_request), {n.encode(): verb for n, verb in VERBS.items()}
 
     def run(data: bytes) -> None:
         """The input is the name of a verb, a space, and the body or the query string."""
@@ -229,10 +204,9 @@ def _open_arguments() -> Iterator[Run]:
         else:
             request = Request("GET", f"/?{quote_from_bytes(given, '%&=+,')}", {})
         with suppress(UsageError):
-            answers.ask(verb.name, read_arguments(verb, request, NODE))
+            calls.call_from_thread(verb.name, read_arguments(verb, request, NODE))
 
-    with _stand_in_node():
-        yield run
+    yield run
 
 
 CONNECTION: Final = Target(

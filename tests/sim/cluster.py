@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, assert_never
 
-from parkingd.adapters.client import RELAY_WATCH_S
+from parkingd.adapters.control.calls import CLIENT_WATCH_S
 from parkingd.adapters.storage.pace import HANG_S
 from parkingd.protocol.api.commands import Command, Track
 from parkingd.protocol.effects import (
@@ -349,7 +349,7 @@ class Cluster:
         first_ms = now_ms if first_ms is None else first_ms
         request = SentRequest(handle, command, first_ms, now_ms, now_ms + wait_ms, is_http)
         if is_http:
-            noticed_ms = request.until_ms + int(RELAY_WATCH_S * 1_000)
+            noticed_ms = request.until_ms + int(CLIENT_WATCH_S * 1_000)
             self.at(noticed_ms, self._abandon, machine, machine.process, handle)
         self.checkers.lanes.submitted(machine, handle, command, wait_ms)
         if self.options.lane_car_every_ms:

@@ -66,7 +66,6 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
         ("parkingd.adapters.control.server:parse_command", "track"),
         ("parkingd.protocol.node:Node.submit_tracks", "A1"),
         ("parkingd.adapters.control.server:to_wire", "A1"),
-        ("parkingd.adapters.control.server:encode_reply", "A1"),
     ],
 )
 def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, trigger):
@@ -80,6 +79,7 @@ def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, 
     ("target", "trigger", "words"),
     [
         ("parkingd.protocol.node:Node.submit", "ReadVehicles", ("vehicles",)),
+        ("parkingd.adapters.control.server:encode_reply", "VehicleList", ("vehicles",)),
         ("parkingd.adapters.storage.journal:line_document", "", ("log",)),
         ("parkingd.adapters.storage.history:History.counts", "", ("report",)),
     ],

@@ -5,10 +5,12 @@ Each message also yields a `DeviceContact`, from which the node logs and shows i
 
 from __future__ import annotations
 
-import threading
+import asyncio
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from http import HTTPStatus
+from typing import Final
 from urllib.parse import parse_qsl
 
 from parkingd.adapters.api.answers import Answers, document, status_of
@@ -24,13 +26,17 @@ from parkingd.adapters.cameras.readings import (
     Reading,
 )
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import Arrival
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.http.arrival import Arrival
 from parkingd.adapters.http.messages import CLOSE, Request, Response
 from parkingd.adapters.system.clock import boot_ms, wall_ms
 from parkingd.core.lot.device_tables import gate_of_camera
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.facts import DeviceContact
+
+SLOW_PARSING_S: Final = 0.002
+"""A message that takes more processor time to parse is followed by a pause of the same length, so
+that a flood of them leaves half of the event loop to the node."""
 
 
 class CameraEndpoint:
@@ -39,8 +45,7 @@ class CameraEndpoint:
     def __init__(self, answers: Answers, readers: Mapping[str, CameraReader]) -> None:
         self._answers = answers
         self._readers = readers
-        self._parsing = threading.Lock()
-        """Only one message at a time exists as objects, which are far larger than its text."""
+        self._parsing = asyncio.Lock()
 
     def find(self, name: str, path: str) -> Sequence[CameraReader] | Trouble:
         """The camera with this name; for the path of a gate, all cameras of that gate."""
@@ -62,10 +67,10 @@ class CameraEndpoint:
         response = self._answers.refusal(trouble, (CLOSE,), reader.answer)
         return replace(response, status=HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
 
-    def take(
+    async def take(
         self, readers: Sequence[CameraReader], request: Request, body: BodyReducer, by: str
     ) -> tuple[Response, DeviceContact]:
-        """Record each car of a message for the token ``by``. Blocks until the node has replied.
+        """Record each car of a message for the token ``by``.
 
         With one car, the response is the node's reply. With several, it is the first reply, or an
         error if a car could not be recorded; a transient error takes precedence, because it makes
@@ -74,11 +79,14 @@ class CameraEndpoint:
         content_type = request.headers.get("content-type", "")
         arrived_s = (wall_ms() - (boot_ms() - request.arrival.at_ms)) / 1_000
         message = (content_type, body, arrived_s, _address_fields(request))
-        with self._parsing:
+        async with self._parsing:
+            began_s = time.thread_time()
             reader = readers[0]
             if len(readers) > 1:
                 reader = max(readers, key=lambda it: max(map(_fit, it.for_trial().read(*message))))
             readings = reader.read(*message)
+            if (took_s := time.thread_time() - began_s) > SLOW_PARSING_S:
+                await asyncio.sleep(took_s)
         began_ms = boot_ms()
         cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
         if not cars:
@@ -86,7 +94,9 @@ class CameraEndpoint:
             reason = f"the message reports no car: {why}"
             note = self._answers.note("passed_over", reason, reader.answer)
             return note, contact_of(reader, request.host, readings[0], {})
-        answers = [self._outcome(each, request.arrival, boot_ms() - began_ms, by) for each in cars]
+        answers = [
+            await self._outcome(each, request.arrival, boot_ms() - began_ms, by) for each in cars
+        ]
         more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
         car, chosen = max(zip(cars, answers, strict=True), key=lambda it: _severity(it[1]))
         contact = contact_of(reader, request.host, car, chosen)
@@ -95,7 +105,7 @@ class CameraEndpoint:
             return self._answers.refusal(chosen, more={**final, **more}), contact
         return document({**chosen, **reader.answer, **more}), contact
 
-    def _outcome(
+    async def _outcome(
         self, car: Car | NotUnderstood, arrival: Arrival, turn_ms: int, by: str
     ) -> Document | Trouble:
         """The reply for one car. ``turn_ms``: how long the earlier cars of the message took, which
@@ -104,7 +114,7 @@ class CameraEndpoint:
             return Trouble("usage", car.reason, car.hint)
         if car.verb == "enter":
             arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
-        return self._answers.acting_as(by).call(car.verb, car.args, arrival)
+        return await self._answers.acting_as(by).call(car.verb, car.args, arrival)
 
     def _as_document(self, answer: Document | Trouble) -> Document:
         return self._answers.error(answer) if isinstance(answer, Trouble) else answer

@@ -1,30 +1,31 @@
 """Waits for journal events on behalf of all long polls and event streams.
 
-A client that waits holds neither a thread nor a place in the journal, so nothing remains when it
-has gone. One shared request waits for the next event of any kind. Then each client reads the
-journal with its own filter, without waiting.
+A client that waits holds no place in the journal, so nothing remains when it has gone. One shared
+request waits for the next event of any kind. Then each client reads the journal with its own
+filter, without waiting.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from parkingd.adapters.api.capacity import Pool
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.http.shares import Busy, Pacer, Turns
 from parkingd.protocol.api.commands import JOURNAL_WAIT_S_MAX
+from parkingd.protocol.api.outcomes import ErrorCode
 
 
 class LongPolls:
     """The long polls of one API port."""
 
-    def __init__(self, read: Callable[[dict[str, object]], Document | Trouble], pool: Pool) -> None:
-        """``read``: sends a `journal` request and blocks until the reply."""
-        self._read = read
-        self._pool = pool
+    def __init__(self, calls: NodeCalls, pacer: Pacer) -> None:
+        self._read = partial(calls.call, "journal")
+        self._pacer = pacer
+        self._turns = Turns("streams and long polls", 4, wait_s=20)
         self._shared: asyncio.Future[Document | Trouble] | None = None
         self._shared_after = 0
 
@@ -48,14 +49,18 @@ class LongPolls:
         return page
 
     async def _page(self, args: dict[str, object]) -> Document | Trouble:
-        await self._pool.pacer.wait()
-        return await self._pool.run(partial(self._read, args))
+        await self._pacer.wait()
+        try:
+            async with self._turns:
+                return await self._read(args)
+        except Busy as error:
+            return Trouble(ErrorCode.OVERLOADED, str(error), "try again in a moment")
 
     async def _wait_beyond(self, seq: int) -> None:
         """Return when the journal has an event after this one, or earlier."""
         if self._shared is None or self._shared.done():
             args: dict[str, object] = {"after": seq, "limit": 1, "wait": JOURNAL_WAIT_S_MAX}
-            self._shared = asyncio.wrap_future(self._pool.threads.submit(self._read, args))
+            self._shared = asyncio.create_task(self._read(args))
             self._shared_after = seq
         if seq >= self._shared_after:
             await asyncio.shield(self._shared)

@@ -1,82 +1,88 @@
-"""The requests that the HTTP API answers with a procedure (see `ctl_client.asking`)."""
+"""The requests that the HTTP API answers in a thread: long lists, and procedures (see
+`ctl_client.asking`).
+
+A list of 100,000 cars is 17 MB of JSON and several times that as objects, so it is encoded page by
+page.
+"""
 
 from __future__ import annotations
 
+import json
 import os
-from collections.abc import Mapping
-from pathlib import Path
+from collections.abc import AsyncGenerator, Mapping
 from typing import Any, Final
 
-from parkingd.adapters.api.answers import LIST_S, Answers
+from parkingd.adapters.api.answers import Answers, document
 from parkingd.adapters.api.list_preview import list_preview
-from parkingd.adapters.api.packing import CSV, PackedItems, PackedText
-from parkingd.adapters.api.verbs import PATH_VERBS
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.adapters.api.verbs import CSV_ANSWER, PATH_VERBS, VERBS
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import Arrival
 from parkingd.adapters.ctl_client import searches
 from parkingd.adapters.ctl_client.asking import Ask, TakeItems
 from parkingd.adapters.ctl_client.bulk_removal import remove_all
 from parkingd.adapters.ctl_client.export import export, export_list
-from parkingd.adapters.ctl_client.journal_pages import JournalPages, Selection
+from parkingd.adapters.ctl_client.journal_pages import JournalScan, Page, Selection
 from parkingd.adapters.ctl_client.traffic_report import report
 from parkingd.adapters.doctor.checkup import doctor
-from parkingd.adapters.documents.document_values import ENVELOPE, Document, envelope
-from parkingd.adapters.http.arrival import Arrival
-from parkingd.adapters.http.messages import Response
-from parkingd.adapters.system.clock import boot_ms, wall_ms
+from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.http.messages import JSON, Response
+from parkingd.adapters.system.clock import boot_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
+from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.api.outcomes import TOO_LATE
 from parkingd.protocol.late_requests import UNATTENDED_MS
+
+CSV: Final = "text/csv; charset=utf-8"
+
+LIST_S: Final = 20.0
+"""The timeout of each request. A hundred thousand cars take a second of CPU time."""
+
+LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "PlateList"})
+"""The kinds of answers that grow with the number of cars."""
 
 REPORT_ROWS_MAX: Final = 20_000
 """More than two years by the hour. Such a report takes some 30 MB."""
 
 
-def is_procedure(verb: str, query: Mapping[str, list[str]]) -> bool:
-    """Whether the request is not simply a verb of the control socket."""
-    match verb:
+def needs_thread(verb: Verb, query: Mapping[str, list[str]]) -> bool:
+    """Whether the request is for `perform`."""
+    match verb.name:
         case "where":
             return any(searches.ANYTHING in plate for plate in query.get("plate", ()))
-        case "vehicles":
-            return "older_than" in query
         case "journal":
             return "newest" in query
-        case "list_preview" | "doctor":
-            return True
-        case _:
-            return verb in ("similar", "report", "export", "list_export", "remove_all", "wait")
+        case name:
+            return verb.answer in LONG_LISTS or (name in PATH_VERBS and name not in VERBS)
 
 
-def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arrival) -> Response:
-    """Run the procedure. Blocks."""
-    try:
-        args: dict[str, Any] = {
-            each.name: each.type.check(given[each.name], each.name.removesuffix("_ms"))
-            if each.name in given
-            else each.default
-            for each in PATH_VERBS[verb].arguments
-        }
-        found = _result(answers, verb, given, args, arrival)
-    except UsageError as error:
-        found = Trouble("usage", str(error), error.hint)
-    return answers.refusal(found) if isinstance(found, Trouble) else found
+def checked_arguments(verb: str, given: dict[str, object]) -> dict[str, Any]:
+    """All arguments of this path, with their defaults. Raises UsageError."""
+    return {
+        each.name: each.type.check(given[each.name], each.name.removesuffix("_ms"))
+        if each.name in given
+        else each.default
+        for each in PATH_VERBS[verb].arguments
+    }
 
 
-def _result(
-    answers: Answers, verb: str, given: dict[str, object], args: dict[str, Any], arrival: Arrival
-) -> Response | Trouble:
+def perform(  # noqa: C901 - one arm per procedure
+    answers: Answers, verb: str, given: dict[str, object], arrival: Arrival
+) -> Response:
+    """The response to the request. Blocks. Raises UsageError."""
+
     def ask(
         verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None
     ) -> Document | Trouble:
         step = arrival._replace(at_ms=boot_ms()) if verb == "remove" else None
-        return answers.call(verb, args, step, take_items, LIST_S)
+        return answers.calls.call_from_thread(verb, args, step, LIST_S, take_items)
 
-    items = PackedItems()
+    args, body = checked_arguments(verb, given), LongBody()
     match verb:
         case "where":
-            found = searches.where(ask, str(given["plate"]), items.add)
-        case "vehicles":
-            found = searches.older(ask, args["older_than_ms"], items.add)
+            found = searches.where(ask, str(given["plate"]), body.add_items)
+        case "vehicles" if "older_than_ms" in given:
+            found = searches.older(ask, args["older_than_ms"], body.add_items)
         case "similar":
             found = searches.similar(ask, args["plate"])
         case "report":
@@ -85,19 +91,20 @@ def _result(
         case "doctor":
             found = doctor(ask)
         case "journal":
-            if clash := given.keys() & {"after", "limit", "wait"}:
-                raise UsageError(f"newest and {min(clash)} are mutually exclusive")
-            found = _newest(answers.control, args)
+            found = _newest(ask, answers, given)
         case "list_preview":
             found = list_preview(ask, **args)
-        case "wait":
-            conditions = {"conditions": given["conditions"]}
-            found = answers.call("wait", conditions, arrival, timeout_s=args["timeout"])
         case "remove_all":
             found = _remove_all(ask, args, arrival)
+        case "export":
+            found = export(ask, body.add_text, is_log=args["log"])
+        case "list_export":
+            found = export_list(ask, body.add_text, args["group"])
         case _:
-            return _csv(ask, verb, args)
-    return found if isinstance(found, Trouble) else items.response(found)
+            found = ask(verb, given, body.add_items)
+    if isinstance(found, Trouble):
+        return answers.refusal(found)
+    return body.response(CSV) if PATH_VERBS[verb].answer == CSV_ANSWER else body.as_json(found)
 
 
 def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document | Trouble:
@@ -107,50 +114,57 @@ def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document | 
     return remove_all(ask, args["older_than_ms"], args["reason"], request)
 
 
-def _csv(ask: Ask, verb: str, args: dict[str, Any]) -> Response | Trouble:
-    text = PackedText()
-    if verb == "export":
-        found = export(ask, lambda page: text.add(page.encode()), is_log=args["log"])
-    else:
-        found = export_list(ask, lambda page: text.add(page.encode()), args["group"])
-    return found if isinstance(found, Trouble) else text.response(CSV)
+def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | Trouble:
+    if clash := given.keys() & {"after", "limit", "wait"}:
+        raise UsageError(f"newest and {min(clash)} are mutually exclusive")
+    args = checked_arguments("journal", given)
+    chosen = Selection._make(args[name] for name in Selection._fields)
 
+    def fetch(after: int | None, limit: int, wait_s: int) -> Page | Trouble:
+        if isinstance(it := ask("journal", chosen.arguments(after, limit, wait_s)), Trouble):
+            return it
+        return Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
 
-def _newest(control: Path, args: dict[str, Any]) -> Document | Trouble:
-    reader = _Reader(control)
-    journal = JournalPages(reader, Selection._make(args[name] for name in Selection._fields))
-    try:
-        last = journal.end()
-        page = last if isinstance(last, Trouble) else next(journal.newest(args["newest"], last))
-    finally:
-        reader.close()
+    journal = JournalScan(fetch)
+    last = journal.end()
+    page = last if isinstance(last, Trouble) else next(journal.newest(args["newest"], last))
     if isinstance(page, Trouble):
         return page
-    events = [{key: it[key] for key in it if key not in ENVELOPE} for it in page.events]
-    body = {"items": events, "next": last, "last": last, "missed": 0, "journal": page.journal}
-    return envelope("EventList", control.stem, wall_ms(), body)
+    body = {"items": page.events, "next": last, "last": last, "missed": 0, "journal": page.journal}
+    return answers.wrap("EventList", body)
 
 
-class _Reader:
-    """One connection, as `JournalPages` needs it. It never follows the journal."""
+class LongBody:
+    """The body of one response, which is built and sent in pieces."""
 
-    timeout_s = LIST_S
+    def __init__(self) -> None:
+        self._pieces: list[bytes] = []
 
-    def __init__(self, control: Path) -> None:
-        self._client = ControlClient.connect(control, LIST_S)
+    def add_text(self, text: str) -> None:
+        """Append this text."""
+        self._pieces.append(text.encode())
 
-    def connect(self) -> ControlClient | Trouble:
-        return self._client
+    def add_items(self, items: list[Document]) -> None:
+        """Append these items of a JSON document."""
+        if items:
+            self.add_text((", " if self._pieces else "") + json.dumps(items, sort_keys=True)[1:-1])
 
-    def close(self) -> None:
-        if not isinstance(self._client, Trouble):
-            self._client.close()
+    def as_json(self, found: Document) -> Response:
+        """A 200 response with this document, and with the items that were added."""
+        if not self._pieces:
+            return document(found)
+        head, start, tail = document(found).body.partition(b'"items": [')
+        self._pieces = [head + start, *self._pieces, tail]
+        return self.response(JSON)
 
-    def note(self, code: str, text: str, hint: str = "") -> None:
-        """Only a reader that follows gets notices."""
+    def response(self, content_type: str) -> Response:
+        """A 200 response with the text."""
+        length = sum(map(len, self._pieces))
+        return Response(200, b"", content_type, stream=self._stream, length=length)
 
-    def is_read(self) -> bool:
-        return True
-
-    def resume_hint(self, seq: int) -> str:
-        return f"resume with after={seq - 1}"
+    async def _stream(self) -> AsyncGenerator[bytes, None]:
+        try:
+            while self._pieces:
+                yield self._pieces.pop(0)
+        finally:
+            self._pieces.clear()  # The traceback of a broken connection may outlive it.

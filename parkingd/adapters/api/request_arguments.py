@@ -9,7 +9,7 @@ from urllib.parse import parse_qsl
 
 from parkingd.adapters.api.arguments import parameters_of, wire_arguments
 from parkingd.adapters.api.openapi import KEY_PATTERN
-from parkingd.adapters.http.codings import charset
+from parkingd.adapters.cameras.bodies import charset
 from parkingd.adapters.http.messages import Request
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import Verb
@@ -19,7 +19,7 @@ FIELDS_MAX: Final = 128
 
 
 def read_arguments(verb: Verb, request: Request, node: str) -> dict[str, object]:
-    """The arguments for the control socket. ``node``: this node's name. Raises UsageError."""
+    """The arguments for the node. ``node``: this node's name. Raises UsageError."""
     given = json_body(request) if verb.changes else _from_query(verb, request)
     if verb.names_node and given.pop("node", None) != node:
         raise UsageError(f"this is {node}", f'add {{"node": "{node}"}}')

@@ -1,9 +1,8 @@
-"""The HTTP API server: authenticates each request and proxies it to the control socket.
+"""The HTTP API server: authenticates each request and passes it to the node.
 
-A request is authorized by its head, and validated on the daemon's event loop, which takes
-microseconds. A worker thread of its class (see `capacity`) then calls the daemon's own control
-socket, as `parkingd-ctl` does, and encodes the reply as JSON. Deadlines, bounds and documents are
-therefore the same for all clients, and a list of a hundred thousand cars does not block the loop.
+A request is authorized by its head, gets a place in its class (see `capacity`), and is served on
+the daemon's event loop with one call into the node. Only `procedures` run in a thread, so that a
+list of a hundred thousand cars does not block the loop.
 """
 
 from __future__ import annotations
@@ -11,22 +10,20 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 from typing import Any, Final
 from urllib.parse import parse_qs
 
-from parkingd.adapters.api.answers import Answers, wrong_role
+from parkingd.adapters.api.answers import Answers, document, wrong_role
 from parkingd.adapters.api.camera_contacts import CameraContacts
 from parkingd.adapters.api.camera_endpoint import CameraEndpoint
 from parkingd.adapters.api.camera_paths import camera_in
 from parkingd.adapters.api.camera_readiness import READY_PATH, NodeHealth, camera_readiness
-from parkingd.adapters.api.capacity import Capacity, PolledRead, Pool, SharedReads
+from parkingd.adapters.api.capacity import Capacity
 from parkingd.adapters.api.long_poll import LongPolls
 from parkingd.adapters.api.openapi import PATH, openapi
-from parkingd.adapters.api.packing import PackedItems
-from parkingd.adapters.api.procedures import is_procedure, perform
+from parkingd.adapters.api.procedures import checked_arguments, needs_thread, perform
 from parkingd.adapters.api.request_arguments import read_arguments
 from parkingd.adapters.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
 from parkingd.adapters.api.tokens import CAMERA_ROLES, Tokens
@@ -34,6 +31,7 @@ from parkingd.adapters.api.verbs import EVENTS, FILE_LENGTH_MAX, PATH_VERBS
 from parkingd.adapters.cameras.bodies import BodyReducer
 from parkingd.adapters.cameras.reader import CameraReader
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.http.channel import Tls
@@ -76,6 +74,8 @@ _log = logging.getLogger("parkingd")
 POST: Final = ("POST",)
 PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*PATH_VERBS.values(), EVENTS)}
 
+_Serve = Callable[[Answers, Verb, dict[str, object], Request], Awaitable[Response]]
+
 
 class ApiService:
     """Binds its address on construction. Raises ConfigError if that fails."""
@@ -86,9 +86,8 @@ class ApiService:
 
     def __init__(
         self,
-        node: str,
+        calls: NodeCalls,
         address: Address,
-        control: Path,
         tokens: Tokens,
         tls: Tls,
         ended: Callable[[asyncio.Task[None]], None],
@@ -96,14 +95,13 @@ class ApiService:
         observe: Callable[[Fact], None] = lambda _: None,
         health: NodeHealth | None = None,
     ) -> None:
-        """``control``: the path of the daemon's control socket. ``ended``: see `HttpServer`.
-        ``cameras`` may change. ``observe`` passes a fact about cameras to the node."""
-        self._node = node
+        """``ended``: see `HttpServer`. ``cameras`` may change. ``observe`` passes a fact about
+        cameras to the node."""
         self._is_private = tls is not None or is_loopback(address.host)
         self._leaving: set[asyncio.Task[Any]] = set()
         """The client tasks with a pending `leave` request."""
-        self._answers = Answers(node, control)
-        self._lane_answers = Answers(node, control, is_for_lanes=True)
+        self._answers = Answers(calls)
+        self._lane_answers = Answers(calls, is_for_lanes=True)
         self._cameras = CameraEndpoint(self._lane_answers, cameras)
         self._contacts = CameraContacts(cameras, tokens, observe)
         self._tokens = tokens
@@ -121,9 +119,7 @@ class ApiService:
             rejected=self._contacts.on_rejection,
         )
         self._capacity = Capacity()
-        self._lists = SharedReads(self._capacity.lists)
-        self._office = PolledRead(self._capacity.readers)
-        self._polls = LongPolls(partial(self._answers.call, "journal"), self._capacity.followers)
+        self._polls = LongPolls(calls, self._capacity.streams.pacer)
         self._description = json.dumps(self._openapi(), indent=1).encode() + b"\n"
         self.address = Address(address.host, self._server.port)
         """The address where this service listens. The port is never 0."""
@@ -180,22 +176,23 @@ class ApiService:
             hint = "give --api-cert, or bind --api to loopback and send the request locally"
             trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
             return self._answers.refusal(trouble)
-        capacity = self._capacity
-        query = parse_qs(request.query)
-        if is_procedure(verb.name, query):
-            pool = capacity.pool_of(verb, role, is_procedure=True)
-            answer = partial(self._answer_procedure, answers, verb, pool)
-        else:
-            follows = verb is EVENTS or (verb.name == "journal" and "wait" in query)
-            pool = capacity.followers if follows else capacity.pool_of(verb, role)
-            answer = partial(self._answer_verb, answers, verb, pool)
+        capacity, query = self._capacity, parse_qs(request.query)
+        answer = partial(self._answer, answers, verb)
         bytes_max = ROWS_BYTES_MAX if verb.name.endswith(("_rows", "_camera")) else BODY_BYTES_MAX
-        return Route(
-            pool,
-            answer,
-            bytes_max + (FILE_LENGTH_MAX if pool is capacity.previews else 0),
-            may_wait=pool in (capacity.followers, capacity.lists, capacity.waits),
-        )
+        if needs_thread(verb, query):
+            return Route(
+                capacity.others,
+                partial(answer, self._perform),
+                bytes_max + (FILE_LENGTH_MAX if verb.name == "list_preview" else 0),
+                may_wait=not verb.changes,
+                is_large=True,
+            )
+        if verb.name in ("events", "wait") or (verb.name == "journal" and "wait" in query):
+            return Route(capacity.streams, partial(answer, self._wait), bytes_max, may_wait=True)
+        is_lane = LANE in verb.roles if verb.changes else role == LANE
+        serve = self._change if verb.changes else self._read_for_lane if is_lane else self._read
+        share = capacity.lanes if is_lane else capacity.others
+        return Route(share, partial(answer, serve), bytes_max)
 
     def _route_camera(self, request: Request, name: str) -> Route | Response:
         token = self._tokens.camera(request.headers.get("authorization", ""), request.query)
@@ -219,7 +216,7 @@ class ApiService:
         body = BodyReducer(request.headers.get("content-type", ""))
         answer = partial(self._answer_camera, token.name, readers, body)
         large = partial(self._cameras.too_large, first) if first.answer else None
-        return Route(self._capacity.cameras, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
+        return Route(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
 
     def _unauthorized(self, request: Request, trouble: Trouble, challenge: str) -> Response:
         if request.headers.get("authorization"):
@@ -248,56 +245,64 @@ class ApiService:
 
     # --- a complete request --------------------------------------------------------------
 
-    async def _answer_procedure(
-        self, answers: Answers, verb: Verb, pool: Pool, request: Request
+    async def _answer(
+        self, answers: Answers, verb: Verb, serve: _Serve, request: Request
     ) -> Response:
         try:
-            args = read_arguments(verb, request, self._node)
+            args = read_arguments(verb, request, answers.calls.node)
+            return await serve(answers, verb, args, request)
         except UsageError as error:
-            return self._answers.refusal(Trouble("usage", str(error), error.hint))
-        work = partial(perform, answers, verb.name, args, request.arrival)
-        if pool is self._capacity.lists:
-            return self._response(await self._lists.run(f"{verb.name} {args}", work))
-        return self._response(await pool.run(work))
+            return answers.refusal(Trouble("usage", str(error), error.hint))
 
-    async def _answer_verb(
-        self, answers: Answers, verb: Verb, pool: Pool, request: Request
+    async def _change(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
     ) -> Response:
-        try:
-            args = read_arguments(verb, request, self._node)
-            if verb is EVENTS:
-                last_id = request.headers.get("last-event-id")
-                return await self._follow(EventStream(partial(self._poll, request), args, last_id))
-        except UsageError as error:
-            return self._answers.refusal(Trouble("usage", str(error), error.hint))
-        if pool is self._capacity.followers:
-            page = await self._poll(request, args)
-            return self._response(
-                page if isinstance(page, Trouble) else PackedItems().response(page)
-            )
         if verb.name == "leave" and (client := asyncio.current_task()) is not None:
             self._leaving.add(client)
             client.add_done_callback(self._leaving.discard)
-        # A late read does no harm, so its time begins when it has a thread.
-        arrival = request.arrival if verb.changes else None
-        ask = partial(answers.ask, verb.name, args, arrival)
-        if pool is self._capacity.lists:
-            return self._response(await self._lists.run(f"{verb.name} {args}", ask))
-        if verb.name == "office":
-            return self._response(await self._office.run(ask))
-        result = await pool.run(ask)
-        if verb.changes and pool is self._capacity.operators:  # A page shows its change at once.
-            self._office.expire()
-        return self._response(result)
+        return await answers.ask(verb.name, args, request.arrival)
+
+    async def _read(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        """A late read does no harm, so its time begins with its turn."""
+        async with self._capacity.reads:
+            return await answers.ask(verb.name, args)
+
+    async def _read_for_lane(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        """Such a read never needs the disk, so it waits only for the event loop."""
+        await self._capacity.others.pacer.wait()
+        return await answers.ask(verb.name, args)
+
+    async def _perform(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        procedure = partial(perform, answers, verb.name, args, request.arrival)
+        return await self._capacity.run(procedure, is_removal=verb.name == "remove_all")
+
+    async def _wait(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        if verb is EVENTS:
+            last_id = request.headers.get("last-event-id")
+            stream = EventStream(partial(self._poll, request), args, last_id)
+            if trouble := await stream.open():
+                return answers.refusal(trouble)
+            return Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks, padding=COMMENT)
+        if verb.name == "journal":
+            found = await self._poll(request, args)
+        else:
+            timeout_s = checked_arguments("wait", args)["timeout"]
+            conditions = {"conditions": args["conditions"]}
+            found = await answers.calls.call("wait", conditions, request.arrival, timeout_s)
+        return answers.refusal(found) if isinstance(found, Trouble) else document(found)
 
     async def _answer_camera(
         self, by: str, readers: Sequence[CameraReader], body: BodyReducer, request: Request
     ) -> Response:
-        take = partial(self._cameras.take, readers, request, body, by)
-        if isinstance(taken := await self._capacity.cameras.run(take), Trouble):
-            self._contacts.refuse(request, Cause.NOT_RECORDED, taken.reason)
-            return self._answers.refusal(taken)
-        response, contact = taken
+        response, contact = await self._cameras.take(readers, request, body, by)
         text = body.shown or request.query.encode()
         # The camera gets its response first.
         asyncio.get_running_loop().call_soon(self._contacts.on_message, contact, text)
@@ -309,15 +314,6 @@ class ApiService:
         if isinstance(caller := self._caller(request), Trouble) or caller.role not in EVENTS.roles:
             return Trouble("unauthorized", "the token was revoked", "use a valid token")
         return page
-
-    async def _follow(self, stream: EventStream) -> Response:
-        return self._response(
-            await stream.open()
-            or Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks, padding=COMMENT)
-        )
-
-    def _response(self, result: Response | Trouble) -> Response:
-        return self._answers.refusal(result) if isinstance(result, Trouble) else result
 
 
 def _log_refusal(request: Request, code: str, **more: str) -> None:

@@ -12,8 +12,7 @@ from functools import partial
 from typing import Any, Final
 from xml.parsers import expat
 
-from parkingd.adapters.cameras.bodies import Text
-from parkingd.adapters.http.codings import charset
+from parkingd.adapters.cameras.bodies import Text, charset
 from parkingd.errors import UsageError
 
 Message = dict[str, Any]

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from operator import itemgetter
-from typing import Any, Final, NamedTuple, NoReturn, TypeAlias, cast
+from typing import Any, Final, NamedTuple, NoReturn, cast
 
 import msgpack  # type: ignore[import-untyped]
 
@@ -40,8 +40,6 @@ ID_MAX: Final = 2**63 - 1
 VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
 """One day. Only ``wait`` can take that long."""
-
-Packer: TypeAlias = Callable[[object], bytes]
 
 _UNPACK_ERRORS: Final = (
     ValueError,
@@ -89,21 +87,12 @@ class BadRequest(NamedTuple):
     reason: str
 
 
-def new_packer() -> Packer:
-    """A reusable packer: creating one costs as much as packing a frame. Not thread-safe."""
-    return cast(Packer, msgpack.Packer().pack)
+_pack_reply: Final[Callable[[object], bytes]] = msgpack.Packer().pack
+"""Creating a packer costs as much as packing a frame. Only the daemon's loop uses this one."""
 
 
-_pack_reply: Final = new_packer()
-"""Only the daemon's loop uses this packer."""
-
-
-def encode_request(
-    request: tuple[int, str, dict[object, object], int, int | None, int | None],
-    pack: Packer = msgpack.packb,
-) -> bytes:
-    """Encode a `Request` or a tuple of its fields. Raises ValueError for invalid Unicode and
-    OverflowError for an integer of more than 64 bits."""
+def encode_request(request: Request) -> bytes:
+    """Raises ValueError for invalid Unicode, and OverflowError for an integer above 64 bits."""
     id_, verb, args, deadline_ms, until_ms, first_ms = request
     fields = {
         "v": CONTROL_VERSION,
@@ -116,7 +105,7 @@ def encode_request(
         fields["until_ms"] = until_ms
     if first_ms is not None:
         fields["first_ms"] = first_ms
-    return pack(fields)
+    return cast(bytes, msgpack.packb(fields))
 
 
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:

@@ -3,7 +3,7 @@
 Each request frame is decoded, parsed and passed with a new handle to ``on_command`` (for the node)
 or ``on_direct`` (for the daemon). The handler calls `reply` or `reply_document` with that handle,
 once per page, immediately or later. The node decides about a request whose client has given up;
-`deadlines` supplies the facts.
+`deadlines` supplies the facts. Clients inside the daemon (see `calls`) enter through `submit`.
 
 Each turn of the loop does a bounded part of the work, so that a flood delays the node by
 milliseconds at most. `listener` has the connections.
@@ -33,6 +33,7 @@ from typing import Any, Final, TypeAlias
 
 from parkingd.adapters.control.control_wire import (
     BadRequest,
+    Reply,
     decode_request_untrusted,
     encode_reply,
 )
@@ -76,7 +77,17 @@ FORGET_AFTER_S: Final = 1.0
 """A request is dropped this long after its deadline, since its client has given up."""
 
 
-_InFlight: TypeAlias = tuple[Client, int, int]
+@dataclass(frozen=True, slots=True, eq=False)
+class Caller:
+    """A client inside the daemon. It gets its pages at once, and as values."""
+
+    take: Callable[[Reply], None]
+    has_closed: Callable[[], bool] = lambda: False
+    take_outcome: Callable[[Outcome], None] | None = None
+    """Gets an outcome instead of its page. Only the daemon's own queries have it."""
+
+
+_InFlight: TypeAlias = tuple[Client | Caller, int, int]
 """The client, its request id, and the deadline by `clock.boot_ms`."""
 
 _Page: TypeAlias = tuple[_InFlight, str, dict[str, Any], bool]
@@ -113,12 +124,12 @@ class ControlServer:
         after each turn's requests, and ``on_abandoned`` with the unanswered requests of a client
         that has disconnected. ``node`` is the node name in every reply. ``has_barriers``: see
         `import_pace`."""
-        self._loop = loop
+        self.loop = loop
         self._on_command = on_command
         self._on_direct = on_direct
         self._on_taken = on_taken
         self._on_abandoned = on_abandoned
-        self._node = node
+        self.node = node
         self._imports = ImportPace(has_barriers)
         self._held: deque[_Page] = deque()
         """The replies that wait for `_imports`."""
@@ -152,15 +163,43 @@ class ControlServer:
         """The number of queued pages."""
         return self._pages
 
+    @property
+    def is_closed(self) -> bool:
+        """Whether `close` was called. Any thread may read it."""
+        return self._listener.is_closed
+
+    def submit(self, caller: Caller, frame: bytes) -> None:
+        """Serve a request as if it had come from the socket."""
+        self.counters["requests"] += 1
+        self._take(caller, frame, boot_ms())
+        self._on_taken()
+
+    def submit_own(self, caller: Caller, command: Command | Direct, until_ms: int) -> None:
+        """Serve a query of the daemon itself. No flood of clients gets it refused."""
+        handle = self._admit((caller, 0, until_ms))
+        if isinstance(command, Direct):
+            self._on_direct(handle, command)
+        else:
+            self._on_command(handle, command, until_ms, None)
+            self._on_taken()
+
+    def is_own(self, handle: int) -> bool:
+        """Whether this pending request came through `submit_own`."""
+        client, _, _ = self._in_flight.get(handle, (None, 0, 0))
+        return isinstance(client, Caller) and client.take_outcome is not None
+
     def reply(self, handle: int, outcome: Outcome, last: bool = True) -> None:
         """Send a reply. If the handle has expired or its client is gone, count and discard it."""
         self.reply_all(((handle, outcome, last),))
 
     def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
         """The batch form of `reply`."""
-        batch: dict[Client, list[_Page]] = {}
+        batch: dict[Client | Caller, list[_Page]] = {}
         for handle, outcome, last in answers:
             if (request := self._request_of(handle, last)) is not None:
+                if isinstance(client := request[0], Caller) and client.take_outcome:
+                    client.take_outcome(outcome)
+                    continue
                 try:
                     kind, body = to_wire(outcome)
                 except Exception as error:  # noqa: BLE001 - see `request_errors`
@@ -169,9 +208,9 @@ class ControlServer:
                 page = (request, kind, body, last)
                 if type(outcome) is ImportResult and (wait_s := self._imports.delay_s()):
                     self._held.append(page)
-                    self._loop.call_later(wait_s, self._release)
+                    self.loop.call_later(wait_s, self._release)
                 else:
-                    batch.setdefault(request[0], []).append(page)
+                    batch.setdefault(client, []).append(page)
         for client, pages in batch.items():
             self._answer(client, pages)
 
@@ -195,16 +234,20 @@ class ControlServer:
             self.counters["late"] += 1
         return request
 
-    def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
+    def _answer(self, client: Client | Caller, pages: Iterable[_Page]) -> None:
         """Send these pages to their client. Multi-page replies are queued, and so is every reply to
         a client that already has queued pages."""
+        if isinstance(client, Caller):
+            for (_, id_, _), kind, body, last in pages:
+                client.take(Reply(id_, last, kind, self.node, wall_ms(), body))
+            return
         batch: list[_Page] = []
         frames: list[bytes] = []
         size, at_ms = 0, wall_ms()
         for page in pages:
             (_, id_, _), kind, body, last = page
             if client in self._queues or not last:
-                self._enqueue(page, None)
+                self._enqueue(client, page, None)
                 self._schedule_pump()
                 continue
             frame = self._encode(id_, kind, body, at_ms)
@@ -219,9 +262,9 @@ class ControlServer:
     def _send_batch(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
         """Send these encoded pages as one message, or queue them if the send buffer is full."""
         if pages and not self._send(client, *frames):
-            self._enqueue(pages[0], frames[0])
+            self._enqueue(client, pages[0], frames[0])
             for page in pages[1:]:
-                self._enqueue(page, None)
+                self._enqueue(client, page, None)
 
     def close(self, linger_ms: int = 200) -> None:
         """Flush replies for at most ``linger_ms``, then close and remove the socket."""
@@ -229,7 +272,7 @@ class ControlServer:
             return
         while self._held:
             self._release()
-        self._loop.remove_reader(self._fd)
+        self.loop.remove_reader(self._fd)
         if self._next_poll is not None:
             self._next_poll.cancel()
         self._listener.close(linger_ms / 1_000)
@@ -237,7 +280,7 @@ class ControlServer:
     def _schedule_pump(self) -> None:
         if not self._pump_scheduled:
             self._pump_scheduled = True
-            self._loop.call_soon(self._pump_now)
+            self.loop.call_soon(self._pump_now)
 
     def _pump_now(self) -> None:
         self._pump_scheduled = False
@@ -251,7 +294,7 @@ class ControlServer:
         self._deadlines.note_poll(now_ms)
         is_all_read = self._listener.exchange()
         while self._listener.disconnected:
-            self._abandon(self._listener.disconnected.pop())
+            self.abandon(self._listener.disconnected.pop())
         more_pages = bool(self._queues) and self._send_queued()
         before = self.counters["requests"]
         more_requests = self._take_requests()
@@ -279,7 +322,7 @@ class ControlServer:
                 break
         return True
 
-    def _take(self, client: Client, frame: bytes, now_ms: int) -> None:
+    def _take(self, client: Client | Caller, frame: bytes, now_ms: int) -> None:
         try:
             request = decode_request_untrusted(frame)
         except WireError as error:
@@ -325,21 +368,23 @@ class ControlServer:
         self._in_flight[handle] = request
         return handle
 
-    def _refuse(self, client: Client, id_: int, failure: Failure) -> None:
+    def _refuse(self, client: Client | Caller, id_: int, failure: Failure) -> None:
         """Reply without a handle. Never queued, so a flood of bad requests cannot delay pages."""
         self.counters[failure.code] += 1
         kind, body = to_wire(failure)
-        if not self._send(client, self._encode(id_, kind, body, wall_ms())):
+        if isinstance(client, Caller):
+            client.take(Reply(id_, True, kind, self.node, wall_ms(), body))
+        elif not self._send(client, self._encode(id_, kind, body, wall_ms())):
             self.counters["unread"] += 1
 
     def _encode(
         self, id_: int, kind: str, body: dict[str, Any], at_ms: int, last: bool = True
     ) -> bytes:
         try:
-            return encode_reply((id_, last, kind, self._node, at_ms, body))
+            return encode_reply((id_, last, kind, self.node, at_ms, body))
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             kind, body = to_wire(fail_request(ENTRANCE, error))
-            return encode_reply((id_, True, kind, self._node, at_ms, body))
+            return encode_reply((id_, True, kind, self.node, at_ms, body))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message; False if the client's send buffer is full. A client
@@ -349,8 +394,7 @@ class ControlServer:
             self._drop(client, "gone")
         return has_room
 
-    def _enqueue(self, page: _Page, frame: bytes | None) -> None:
-        (client, _, _), _, _, _ = page
+    def _enqueue(self, client: Client, page: _Page, frame: bytes | None) -> None:
         queue = self._queues.get(client)
         if queue is None:
             queue = self._queues[client] = _Queue(boot_ms(), frame=frame)
@@ -399,10 +443,10 @@ class ControlServer:
         queue = self._queues.pop(client, None)
         if queue is not None:
             self._pages -= len(queue.pages)
-        for handle in self._abandon(client):
+        for handle in self.abandon(client):
             self._in_flight.pop(handle, None)
 
-    def _abandon(self, client: Client) -> set[int]:
+    def abandon(self, client: Client | Caller) -> set[int]:
         """Report that this client waits for none of its requests, and return their handles."""
         handles = {handle for handle, (of, _, _) in self._in_flight.items() if of is client}
         if handles:
@@ -424,7 +468,7 @@ class ControlServer:
 
     def start_polling(self) -> None:
         """Call `poll` periodically until the server closes, for an owner without its own timer."""
-        self._next_poll = self._loop.call_later(POLL_MS / 1_000, self._on_poll_timer)
+        self._next_poll = self.loop.call_later(POLL_MS / 1_000, self._on_poll_timer)
 
     def _on_poll_timer(self) -> None:
         self.start_polling()

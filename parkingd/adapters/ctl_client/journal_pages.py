@@ -17,7 +17,7 @@ from __future__ import annotations
 
 import time
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, NamedTuple, Protocol
 
 from parkingd.adapters.client import (
@@ -66,6 +66,11 @@ class Selection(NamedTuple):
     since_ms: int | None = None
     until_ms: int | None = None
 
+    def arguments(self, after: int | None, limit: int, wait_s: int) -> dict[str, Any]:
+        """The arguments of the verb `journal`."""
+        chosen = {key: value for key, value in self._asdict().items() if value not in (None, ())}
+        return {"after": after, "limit": limit, "wait": wait_s} | chosen
+
 
 class Page(NamedTuple):
     """One reply from the daemon. ``missed`` counts the expired events before its first one."""
@@ -105,18 +110,12 @@ class Reader(Protocol):
         """A hint on how to resume later at this sequence number."""
 
 
-class JournalPages:
-    """Fetches journal pages for one reader."""
+class JournalScan:
+    """Reads the events that a journal already has."""
 
-    def __init__(self, session: Reader, selection: Selection, reconnect_s: float = 0) -> None:
-        self._session = session
-        self._selection = selection
-        self._reconnect_s = reconnect_s
-        self.watches_output = True
-        """Whether to raise BrokenPipeError as soon as the output is no longer read."""
-        self.corrects_times = False
-        """Whether to correct the timestamps that came from a wrong clock. Must be off when
-        following the journal, because a restore is detected by the timestamp of the last event."""
+    def __init__(self, ask: Callable[[int | None, int, int], Page | Trouble]) -> None:
+        """``ask(after, limit, wait_s)`` fetches one page."""
+        self._ask = ask
         self._followed: str | None = None
         """The id of the journal that the cursor refers to; None if not yet known."""
 
@@ -159,6 +158,21 @@ class JournalPages:
                 return
             window *= WINDOW_GROWTH
 
+
+class JournalPages(JournalScan):
+    """Fetches journal pages for one reader."""
+
+    def __init__(self, session: Reader, selection: Selection, reconnect_s: float = 0) -> None:
+        super().__init__(self._fetch)
+        self._session = session
+        self._selection = selection
+        self._reconnect_s = reconnect_s
+        self.watches_output = True
+        """Whether to raise BrokenPipeError as soon as the output is no longer read."""
+        self.corrects_times = False
+        """Whether to correct the timestamps that came from a wrong clock. Must be off when
+        following the journal, because a restore is detected by the timestamp of the last event."""
+
     def follow(self, after: int) -> Iterator[Page | Trouble]:
         """Yield pages of new events indefinitely. A Trouble ends the sequence."""
         wait_s = 0  # The first request returns at once, to validate the cursor.
@@ -198,14 +212,12 @@ class JournalPages:
             after, wait_s = resumed.next_after, WAIT_S
             seen = resumed.events[-1] if resumed.events else seen
 
-    def _ask(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
+    def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
         until_s = time.monotonic() + wait_s + self._session.timeout_s
         client = self._session.connect()
         if isinstance(client, Trouble):
             return client
-        args: dict[str, Any] = {"after": after, "limit": limit, "wait": wait_s}
-        chosen = self._selection._asdict()
-        args |= {key: value for key, value in chosen.items() if value not in (None, ())}
+        args = self._selection.arguments(after, limit, wait_s)
         id_ = client.send("journal", args, wait_s + daemon_s(until_s - wait_s - time.monotonic()))
         reply = self._receive(client, id_, until_s)
         if isinstance(reply, Trouble):

@@ -16,9 +16,9 @@ from __future__ import annotations
 import socket
 import struct
 import sys
-from collections.abc import Callable
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
+from parkingd.adapters.control.calls import Arrival
 from parkingd.adapters.system.clock import boot_ms
 
 HALF_CLOSE_MS: Final = 50
@@ -30,15 +30,6 @@ _TCP_INFO: Final = struct.Struct("B51xII")
 _ESTABLISHED: Final = 1
 _CLOSE_WAIT: Final = 8
 _CLOSED: Final = 7
-
-
-class Arrival(NamedTuple):
-    """The arrival of one request."""
-
-    at_ms: int
-    """By `clock.boot_ms`."""
-    has_client_left: Callable[[], bool] = lambda: False
-    """Whether the client has given up by now. Any thread may call it."""
 
 
 def arrival_now() -> Arrival:

@@ -1,8 +1,7 @@
-"""The content coding and the character set of a request body. Source: RFC 9110, 8.3 and 8.4."""
+"""The content coding of a request body. Source: RFC 9110, 8.4."""
 
 from __future__ import annotations
 
-import re
 import zlib
 from collections.abc import Iterator
 from http import HTTPStatus
@@ -15,9 +14,6 @@ COMPRESSED: Final = ("gzip", "x-gzip", "deflate")
 PLAIN: Final = ("", "identity", "none", "utf-8", "utf8")
 """Some devices put their character set into this header."""
 
-_CHARSET: Final = re.compile(
-    r'; *charset="?(iso-8859-(?:[1-9]|15)|windows-125[0-8]|gbk|gb2312|gb18030)\b', re.IGNORECASE
-)
 _GZIP_OR_ZLIB: Final = 32 + zlib.MAX_WBITS
 
 
@@ -52,12 +48,6 @@ class Decoder:
         """Check that the body was complete."""
         if self._inflater is not None and not self._inflater.eof:
             raise _mismatch()
-
-
-def charset(content_type: str) -> str:
-    """The character set of a text that is not valid UTF-8: a common one that is declared."""
-    declared = _CHARSET.search(content_type)
-    return declared[1] if declared else "utf-8"
 
 
 def _mismatch() -> BadRequest:

@@ -8,7 +8,8 @@ from http import HTTPStatus
 from typing import Final
 from urllib.parse import unquote
 
-from parkingd.adapters.http.arrival import Arrival, arrival_now
+from parkingd.adapters.control.calls import Arrival
+from parkingd.adapters.http.arrival import arrival_now
 
 READ_METHODS: Final = ("GET", "HEAD")
 CLOSE: Final = ("Connection", "close")

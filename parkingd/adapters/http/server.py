@@ -17,7 +17,7 @@ import asyncio
 import errno
 import math
 from collections.abc import AsyncGenerator, Awaitable, Callable
-from contextlib import aclosing, suppress
+from contextlib import aclosing, nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from http import HTTPStatus
@@ -38,7 +38,7 @@ from parkingd.adapters.http.messages import (
     refusal,
 )
 from parkingd.adapters.http.rejections import Fault, Rejection, bad_request, failed_handshake
-from parkingd.adapters.http.shares import Client, Share
+from parkingd.adapters.http.shares import LARGE_MAX, Busy, Client, Share
 from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.system.descriptors import are_descriptors_scarce
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
@@ -87,6 +87,8 @@ class Route:
     may_wait: bool = False
     """Whether the request changes nothing and may last long. It is then cancelled as soon as its
     client has gone."""
+    is_large: bool = False
+    """Whether the body or the response may take megabytes of memory."""
     too_large: Callable[[str], Response] | None = None
     """Builds the response to a body above the limit, from the reason. None: a line of text."""
 
@@ -192,7 +194,7 @@ class HttpServer:
             await self._open(client)
             current, wait_s = Exchange(client.channel, b"", self._headers), exchange.HEAD_S
             while await self._serve_request(client, current, wait_s):
-                client.is_idle = True
+                client.is_idle, client.is_large = True, False
                 current, wait_s = Exchange(client.channel, current.rest, self._headers), IDLE_S
                 await asyncio.sleep(0)
             self._unidentified.force(client)
@@ -269,11 +271,17 @@ class HttpServer:
             self._rejected(bad_request(client.host, b"", request, large))
             return large.response
         share = route.share
+        if route.is_large and share.large_count >= LARGE_MAX:
+            return self._overloaded(f"this port is serving {LARGE_MAX} long lists")
         if not share.admit(client, self._unidentified):
             reason = f"this port is serving {share.connections_max} {share.name}"
             self._rejected(Rejection(client.host, Fault.OVERLOADED, request, reason))
-            return self._failed(Failure(ErrorCode.OVERLOADED, reason, "try again in a moment"))
+            return self._overloaded(reason)
+        client.is_large = route.is_large
         return route
+
+    def _overloaded(self, reason: str) -> Response:
+        return self._failed(Failure(ErrorCode.OVERLOADED, reason, "try again in a moment"))
 
     async def _refuse(
         self, client: Client, current: Exchange, request: Request, response: Response
@@ -326,10 +334,18 @@ class HttpServer:
 
     async def _answer(self, current: Exchange, route: Route, request: Request) -> None:
         try:
-            response = await route.answer(request)
+            async with route.share.large_turns if route.is_large else nullcontext():
+                await current.respond(await self._response(route, request))
+        except Busy as error:
+            await current.respond(self._overloaded(str(error)))
+
+    async def _response(self, route: Route, request: Request) -> Response:
+        try:
+            return await route.answer(request)
+        except Busy:
+            raise
         except Exception as error:  # noqa: BLE001 - see `request_errors`
-            response = self._failed(fail_request(self._flag, error))
-        await current.respond(response)
+            return self._failed(fail_request(self._flag, error))
 
 
 async def _decoded(current: Exchange, decoder: Decoder) -> AsyncGenerator[bytes, None]:

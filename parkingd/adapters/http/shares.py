@@ -4,6 +4,9 @@ A connection is in exactly one share. It begins in the share of unidentified con
 the share of each request that it carries, and stays there while it is idle. A full share makes room
 by moving an idle connection back, or by closing one that is expendable; otherwise the request is
 refused. The share of unidentified connections makes room by closing one of them.
+
+A *large* request has a body or a response of megabytes. A share holds only a few of those, which
+bounds its memory however slowly the clients read.
 """
 
 from __future__ import annotations
@@ -12,8 +15,40 @@ import asyncio
 import math
 from collections import Counter
 from dataclasses import dataclass, field
+from typing import Final
 
 from parkingd.adapters.http.channel import Channel
+
+LARGE_MAX: Final = 32
+"""The large requests of one share, waiting or being served."""
+
+LARGE_SERVED_MAX: Final = 3
+"""Those whose response is being built or sent. A list of 100,000 cars has 17 MB."""
+
+LARGE_WAIT_S: Final = 20.0
+
+
+class Busy(Exception):
+    """A request did not get its turn in time."""
+
+
+class Turns:
+    """A context that a few requests may be in at a time. Entering raises Busy after ``wait_s``."""
+
+    def __init__(self, name: str, count: int, wait_s: float) -> None:
+        self._name = name
+        self._free = asyncio.Semaphore(count)
+        self._wait_s = wait_s
+
+    async def __aenter__(self) -> None:
+        try:
+            async with asyncio.timeout(self._wait_s):
+                await self._free.acquire()
+        except TimeoutError:
+            raise Busy(f"the node is busy with other {self._name}") from None
+
+    async def __aexit__(self, *_: object) -> None:
+        self._free.release()
 
 
 class Pacer:
@@ -25,11 +60,13 @@ class Pacer:
         self._next_s = 0.0
 
     async def wait(self) -> None:
-        """Wait for the next turn. A caller that is cancelled uses none."""
+        """Wait for the next turn. A caller that is cancelled uses none. However long the work
+        takes, the event loop runs between two turns."""
+        if not self._interval_s:
+            return
         loop = asyncio.get_running_loop()
         async with self._turn:
-            if (early_s := self._next_s - loop.time()) > 0:
-                await asyncio.sleep(early_s)
+            await asyncio.sleep(self._next_s - loop.time())
             self._next_s = loop.time() + self._interval_s
 
 
@@ -41,12 +78,18 @@ class Share:
         self.name = name
         self.connections_max = connections_max
         self.pacer = Pacer(per_s)
+        self.large_turns = Turns("long lists", LARGE_SERVED_MAX, LARGE_WAIT_S)
         self.clients: set[Client] = set()
 
     @property
     def is_full(self) -> bool:
         """Whether a further connection needs the place of another."""
         return len(self.clients) >= self.connections_max
+
+    @property
+    def large_count(self) -> int:
+        """The number of large requests."""
+        return sum(each.is_large for each in self.clients)
 
     def admit(self, client: Client, unidentified: Share) -> bool:
         """Give the client a place for one request; False if there is none."""
@@ -96,6 +139,8 @@ class Client:
     """Whether the head of its first request is still incomplete."""
     is_idle: bool = True
     """Whether it is between two requests."""
+    is_large: bool = False
+    """Whether it carries a large request."""
     expendable_from_s: float = math.inf
     """The loop time from which its request gives way to a new one, if the share is full."""
 

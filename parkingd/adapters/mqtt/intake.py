@@ -15,15 +15,14 @@ from collections.abc import Callable
 from queue import SimpleQueue
 from typing import Final
 
-from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.cameras.bodies import VALUE_BYTES_MAX, BodyReducer
 from parkingd.adapters.cameras.contacts import contact_of
 from parkingd.adapters.cameras.excerpt import message_excerpt
 from parkingd.adapters.cameras.reader import CameraReader
 from parkingd.adapters.cameras.readings import Car, NotUnderstood, PassedOver, Reading
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import Arrival, NodeCalls
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.http.arrival import Arrival
 from parkingd.adapters.mqtt.link import Received
 from parkingd.adapters.mqtt.topics import matches
 from parkingd.adapters.system.clock import boot_ms, wall_ms
@@ -41,11 +40,11 @@ class CameraIntake:
     """Has a thread of its own, so a car that waits for its decision delays no other camera."""
 
     def __init__(
-        self, reader: CameraReader, answers: Answers, node: str, observe: Callable[[Fact], None]
+        self, reader: CameraReader, calls: NodeCalls, observe: Callable[[Fact], None]
     ) -> None:
         self._reader = reader
-        self._answers = answers
-        self._node = node
+        self._call = calls.call_from_thread
+        self._node = calls.node
         self._observe = observe
         self._waiting: SimpleQueue[tuple[Received, BodyReducer] | None] = SimpleQueue()
         threading.Thread(target=self._run, name="mqtt-camera", daemon=True).start()
@@ -89,9 +88,9 @@ class CameraIntake:
             return reading, {}
         if "request" not in reading.args and self._is_for_another_node(reading):
             return PassedOver("the message has no id, so the owner of the gate records it"), {}
-        return reading, self._answers.call(reading.verb, reading.args, Arrival(at_ms))
+        return reading, self._call(reading.verb, reading.args, Arrival(at_ms))
 
     def _is_for_another_node(self, car: Car) -> bool:
-        gates = self._answers.call("gates", {})
+        gates = self._call("gates", {})
         rows = () if isinstance(gates, Trouble) else gates["items"]
         return any(it["gate"] == car.args["gate"] and it["owner"] != self._node for it in rows)

@@ -1,4 +1,4 @@
-"""Publishes the count, the gates and the events of a lot. It reads them from the control socket.
+"""Publishes the count, the gates and the events of a lot.
 
 One node is the *publisher*, and a retained topic names it. A node is *able* if the broker has it
 online and the cluster does not take it for dead. When the publisher is not able, the able node with
@@ -16,8 +16,8 @@ import json
 import time
 from typing import Final
 
-from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.mqtt.discovery import discovery_message
 from parkingd.adapters.mqtt.events import PendingEvents
@@ -43,12 +43,12 @@ class _Unanswered(Exception):
 class Publisher:
     """This node's part in publishing. It outlives a link, and so resumes in the journal."""
 
-    def __init__(self, broker: Broker, topics: Topics, answers: Answers, node: str) -> None:
+    def __init__(self, broker: Broker, topics: Topics, calls: NodeCalls) -> None:
         self._discovery = broker.discovery
         self._topics = topics
-        self._answers = answers
-        self._node = node
-        self.will = (topics.nodes + node, OFFLINE)
+        self._call = calls.call_from_thread
+        self._node = calls.node
+        self.will = (topics.nodes + calls.node, OFFLINE)
         self.filters = (topics.publisher, f"{topics.nodes}+", f"{topics.events}+")
         self._events = PendingEvents(has_plates=broker.plates)
         self._position: dict[str, object] = {}
@@ -154,7 +154,7 @@ class Publisher:
         self._retained = state
 
     def _ask(self, verb: str, args: dict[str, object] | None = None) -> Document:
-        answer = self._answers.call(verb, args or {})
+        answer = self._call(verb, args or {})
         if isinstance(answer, Trouble):
             raise _Unanswered
         return answer

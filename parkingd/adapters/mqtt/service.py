@@ -1,7 +1,6 @@
 """Keeps this node connected to the lot's broker, and reports the state of that connection.
 
-All work is on threads of its own, which reach the node through its control socket as any client
-does. So a broker that is away, slow or refusing delays nothing else.
+All work is on threads of its own, so a broker that is away, slow or refusing delays nothing else.
 """
 
 from __future__ import annotations
@@ -11,11 +10,10 @@ import hashlib
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, suppress
-from pathlib import Path
 from typing import Final, NamedTuple
 
-from parkingd.adapters.api.answers import Answers
 from parkingd.adapters.cameras.reader import CameraReader
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.mqtt.intake import CameraIntake
 from parkingd.adapters.mqtt.link import Link, LinkError, Received
 from parkingd.adapters.mqtt.publisher import Publisher
@@ -32,11 +30,10 @@ ECHO_MS: Final = 10_000
 
 
 class NodeAccess(NamedTuple):
-    """The names of this node, and how to reach it."""
+    """The cluster of this node, and how to reach the node."""
 
     cluster: str
-    name: str
-    control: Path
+    calls: NodeCalls
     observe: Callable[[Fact], None]
     """Called on the event loop."""
 
@@ -84,12 +81,11 @@ class _Session(threading.Thread):
         self.ending = threading.Event()
         self._observe = observe
         self._reported: EndpointChecked | None = None
-        answers = Answers(node.name, node.control)
         self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
-        unique = hashlib.blake2b(f"{topics.prefix} {node.name}".encode(), digest_size=7)
+        unique = hashlib.blake2b(f"{topics.prefix} {node.calls.node}".encode(), digest_size=7)
         self._client_id = f"parkingd{unique.hexdigest()}"  # Some brokers allow 23 characters.
-        self._intakes = [CameraIntake(it, answers, node.name, observe) for it in readers]
-        self._publisher = Publisher(broker, topics, answers, node.name) if broker.publish else None
+        self._intakes = [CameraIntake(it, node.calls, observe) for it in readers]
+        self._publisher = Publisher(broker, topics, node.calls) if broker.publish else None
 
     def run(self) -> None:
         if self.broker.password is None:

@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, Final
 
 from parkingd.adapters.api.camera_paths import camera_in
 from parkingd.adapters.api.service import ApiService
 from parkingd.adapters.api.tokens import UNCONFIRMED, Tokens
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.http.messages import READ_METHODS, Request, Response
 from parkingd.adapters.http.server import Route
 from parkingd.adapters.office.browser_rules import HEADERS, forgery, to_https
@@ -39,9 +39,8 @@ class OfficeService(ApiService):
 
     def __init__(
         self,
-        node: str,
+        calls: NodeCalls,
         address: Address,
-        control: Path,
         tokens: Tokens,
         tls: ssl.SSLContext | None,
         ended: Callable[[asyncio.Task[None]], None],
@@ -54,9 +53,9 @@ class OfficeService(ApiService):
         if tls is None:
             own = Certificates(keys)
             self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
-            super().__init__(node, address, control, tokens, own.context, ended, {})
+            super().__init__(calls, address, tokens, own.context, ended, {})
         else:
-            super().__init__(node, address, control, tokens, lambda _host: tls, ended, {})
+            super().__init__(calls, address, tokens, lambda _host: tls, ended, {})
         self.sessions = Sessions(
             self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
         )

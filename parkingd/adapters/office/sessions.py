@@ -1,4 +1,4 @@
-"""Sign-in, links and sign-out. Runs on the event loop; hashes and changes run in worker threads.
+"""Sign-in, links and sign-out. Runs on the event loop; only the hashes run in a thread.
 
 One password is hashed at a time, so sign-ins cannot take more than one core and 16 MiB. Sign-ins
 have their own connections: a flood of them blocks no session, link or token.
@@ -6,19 +6,21 @@ have their own connections: a flood of them blocks no session, link or token.
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import math
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Final
 
 from parkingd.adapters.api.answers import Answers, document
-from parkingd.adapters.api.capacity import Pool
 from parkingd.adapters.api.tokens import UNCONFIRMED
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.http.messages import Headers, Request, Response
 from parkingd.adapters.http.server import Route
+from parkingd.adapters.http.shares import Share
 from parkingd.adapters.office.passwords import hash_password, is_password, weakness
 from parkingd.adapters.office.session_paths import SessionPath
 from parkingd.adapters.office.throttle import Throttle
@@ -59,13 +61,13 @@ class Sessions:
         self._has_ca = has_ca
         self._sessions, self._links = Tickets(keys.secret, "session"), Tickets(keys.secret, "link")
         self._throttle = Throttle()
-        self._hashing = Pool("sign-ins", connections=5, threads=1, wait_s=None)
-        self._changes = Pool("links and sign-outs", connections=16, threads=2, wait_s=3, per_s=50)
+        self._sign_ins = Share("sign-ins", 5)
+        self._changes = Share("links and sign-outs", 16, per_s=50)
+        self._hashing = ThreadPoolExecutor(1, "passwords")
 
     def close(self) -> None:
-        """Drop the work that has not begun."""
-        self._hashing.close()
-        self._changes.close()
+        """Drop the hashes that have not begun."""
+        self._hashing.shutdown(wait=False, cancel_futures=True)
 
     def link(self, id_: str) -> str:
         """The text with which a new account sets its password."""
@@ -86,8 +88,8 @@ class Sessions:
             return self._session(self.account(request))
         if not self._access().is_confirmed:
             return self._answers.refusal(UNCONFIRMED)
-        pool = self._hashing if path.name == "sign_in" else self._changes
-        return Route(pool, partial(self._answer, path), BODY_BYTES_MAX)
+        share = self._sign_ins if path.name == "sign_in" else self._changes
+        return Route(share, partial(self._answer, path), BODY_BYTES_MAX)
 
     async def _answer(self, path: SessionPath, request: Request) -> Response:
         try:
@@ -107,9 +109,7 @@ class Sessions:
             why = Trouble("too_many_attempts", "too many wrong passwords", f"wait {wait_s} s")
             return self._answers.refusal(why, (("Retry-After", str(wait_s)),))
         stored = "" if account is None else account.secret
-        is_right = await self._hashing.run(partial(is_password, password, stored))
-        if isinstance(is_right, Trouble):
-            return is_right
+        is_right = await asyncio.wrap_future(self._hashing.submit(is_password, password, stored))
         if account is None or not is_right:
             _report("sign_in_refused", request, account)
             return WRONG_PASSWORD
@@ -127,9 +127,7 @@ class Sessions:
             return INVALID_LINK
         if (reason := weakness(password, account.name)) is not None:
             return Trouble("weak_password", reason, "use four or more unrelated words")
-        stored = await self._hashing.run(partial(hash_password, password))
-        if isinstance(stored, Trouble):
-            return stored
+        stored = await asyncio.wrap_future(self._hashing.submit(hash_password, password))
         if (why := await self._change(account, "set_password", hash=stored)) is not None:
             return INVALID_LINK if why.code == "usage" else why
         return self._start(request, account.id, stored, remember) or INVALID_LINK
@@ -150,8 +148,7 @@ class Sessions:
         return account
 
     async def _change(self, account: Grant, verb: str, **args: str) -> Trouble | None:
-        call = self._answers.acting_as(account.name).call
-        found = await self._changes.run(partial(call, verb, {"id": account.id, **args}))
+        found = await self._answers.acting_as(account.name).call(verb, {"id": account.id, **args})
         return found if isinstance(found, Trouble) else None
 
     def _start(self, request: Request, id_: str, stored: str, remember: bool) -> Response | None:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, ImportResult
@@ -98,12 +98,15 @@ class Tally:
             was_dead = known is not None and known[1] is MemberState.DEAD
             self.flaps += was_dead and shown[1] is MemberState.ALIVE
 
-    def count_effects(self, effects: Effects) -> None:
-        """Count the messages, replies and storage failures in these effects."""
+    def count_effects(
+        self, effects: Effects, is_own: Callable[[int], bool] = lambda _: False
+    ) -> None:
+        """Count the messages, replies and storage failures in these effects. ``is_own``: whether a
+        handle is of a query for the ops port, which is not counted."""
         for outgoing in effects.outgoing:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
-        self._count_replies(effects.replies)
+        self._count_replies(it for it in effects.replies if not is_own(it.handle))
         self.storage_failures += sum(each.event == "storage_failed" for each in effects.notices)
 
     def _count_replies(self, replies: Iterable[Reply]) -> None:

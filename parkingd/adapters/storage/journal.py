@@ -66,7 +66,7 @@ class LineStore(Protocol):
 
 
 class ReplySink(Protocol):
-    """The destination of a reply, usually the control server."""
+    """The destination of a reply: the control server."""
 
     def reply(self, handle: int, outcome: Failure) -> None:
         """Answer with a failure."""
@@ -81,7 +81,6 @@ class _Reader:
 
     handle: int
     request: ReadJournal
-    sink: ReplySink
     position: int
     """The number of the last line that was scanned for this request."""
     found: list[Occurrence]
@@ -169,17 +168,15 @@ class JournalReader:
 
     # --- requests ------------------------------------------------------------------------
 
-    def serve(self, handle: int, request: ReadJournal, sink: ReplySink | None = None) -> None:
-        """Serve a request. It gets exactly one reply, now or later, through ``sink`` (default:
-        the control server). The handles of pending requests must be unique."""
-        sink = sink or self._sink
+    def serve(self, handle: int, request: ReadJournal) -> None:
+        """Serve a request. It gets exactly one reply, now or later."""
         if len(self._reading) + len(self._waiting) >= WAITING_MAX:
             reason = f"{WAITING_MAX} journal readers are already waiting"
             failure = Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
-            sink.reply(handle, failure)
+            self._sink.reply(handle, failure)
             return
         after = self._last if request.after is None else request.after
-        reader = _Reader(handle, request, sink, after, [], begun_s=self._loop.time())
+        reader = _Reader(handle, request, after, [], begun_s=self._loop.time())
         if after > self._last:  # The position belongs to an older journal that was lost.
             self._reply(reader, next_=0)
             return
@@ -254,7 +251,7 @@ class JournalReader:
             failure = Failure(
                 ErrorCode.STORAGE_FAILED, str(found), found.hint or "see the log of this node"
             )
-            reader.sink.reply(reader.handle, failure)
+            self._sink.reply(reader.handle, failure)
             return
         oldest = self._first if found.oldest is None else found.oldest
         if reader.missed is None:
@@ -282,7 +279,7 @@ class JournalReader:
         try:
             items = [line_document(line) for line in reader.found]
         except Exception as error:  # noqa: BLE001 - see `request_errors`
-            reader.sink.reply(reader.handle, fail_request("journal", error))
+            self._sink.reply(reader.handle, fail_request("journal", error))
             return
         moved = [[line.seq, by_ms] for line in reader.found if (by_ms := _moved_ms(line))]
         body = {
@@ -294,7 +291,7 @@ class JournalReader:
         }
         if moved:
             body["moved"] = moved
-        reader.sink.reply_document(reader.handle, "EventList", body)
+        self._sink.reply_document(reader.handle, "EventList", body)
 
 
 def _moved_ms(line: Occurrence) -> int:

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from parkingd.adapters.http import channel, server
+from parkingd.adapters.http import channel, server, shares
 from parkingd.adapters.http.messages import Request, Response
 from parkingd.adapters.http.server import HttpServer, Route
 from parkingd.adapters.http.shares import Share
@@ -19,15 +19,19 @@ from tests.adapters.ops_stage import ANY_PORT, Client, Reply, Running
 from tests.polling import until
 
 BODY_BYTES_MAX = 1_000
+LONG_LIST = bytes(8_000_000)
+LIST = b"GET /list HTTP/1.1\r\nHost: a\r\n\r\n"
 ECHO = b"POST /echo HTTP/1.1\r\nHost: a\r\n"
 
 
 class Port(Running):
-    """``/echo`` returns the body, ``/poll`` and ``/stream`` wait until `release`, and any other
-    path is refused. Each of the two shares has two places."""
+    """``/echo`` returns the body, ``/poll`` and ``/stream`` wait until `release`, ``/list`` is
+    large, and any other path is refused."""
 
     def __init__(self) -> None:
         self.lanes, self.followers = Share("lanes", 2), Share("followers", 2)
+        self.readers = Share("readers", 100)
+        self.lists_built = 0
         self._released = asyncio.Event()
         self.sockets = ExitStack()
         super().__init__(lambda ended: HttpServer(ANY_PORT, self._route, ended))
@@ -37,7 +41,13 @@ class Port(Running):
             return Route(self.lanes, self._echo, BODY_BYTES_MAX)
         if request.path in ("/poll", "/stream"):
             return Route(self.followers, self._follow, may_wait=True)
+        if request.path == "/list":
+            return Route(self.readers, self._list, may_wait=True, is_large=True)
         return Response(401, b"no token")
+
+    async def _list(self, _: Request) -> Response:
+        self.lists_built += 1
+        return Response(200, LONG_LIST)
 
     async def _echo(self, request: Request) -> Response:
         return Response(200, request.body + request.query.encode())
@@ -227,3 +237,35 @@ def test_clients_without_a_token_displace_neither_a_lane_nor_another_host(
         trickling.sendall(b"\r\n")
         assert trickling.recv(99).startswith(b"HTTP/1.1 200 ")
     assert lane.reply_to("/echo").status == 200
+
+
+def test_clients_that_do_not_read_hold_only_a_few_long_lists(port: Port) -> None:
+    clients = [port.send(LIST) for _ in range(shares.LARGE_MAX)]
+    until(lambda: len(port.readers.clients) == shares.LARGE_MAX, "all have a place")
+    assert port.send(LIST).reply().status == 503
+    assert port.lists_built == shares.LARGE_SERVED_MAX
+    for client in clients:
+        client.socket.close()
+    until(lambda: not port.readers.clients, "all have gone")
+    assert port.send(LIST).reply().body == LONG_LIST
+
+
+def test_a_list_that_gets_no_turn_is_refused_and_not_built(port: Port) -> None:
+    port.readers.large_turns = shares.Turns("long lists", 0, wait_s=0)
+    reply = port.send(LIST).reply()
+    assert (reply.status, reply.headers["retry-after"], port.lists_built) == (503, "1", 0)
+
+
+def test_the_event_loop_runs_between_two_paced_requests() -> None:
+    pacer, order = shares.Pacer(per_s=1e12), []
+
+    async def request() -> None:
+        await pacer.wait()
+        order.append("request")
+        asyncio.get_running_loop().call_soon(order.append, "loop")
+
+    async def flood() -> None:
+        await asyncio.gather(request(), request(), request())
+
+    asyncio.run(flood())
+    assert order == ["request", "loop"] * 3

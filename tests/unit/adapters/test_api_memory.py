@@ -6,7 +6,6 @@ import asyncio
 import base64
 import json
 import random
-import threading
 import tracemalloc
 from urllib.parse import quote_from_bytes
 
@@ -14,11 +13,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.api.capacity import Pool, SharedReads
-from parkingd.adapters.api.packing import PackedItems
+from parkingd.adapters.api.procedures import LongBody
 from parkingd.adapters.cameras.bodies import TEXT_BYTES_MAX, VALUE_BYTES_MAX
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.http.messages import Response
 from parkingd.errors import UsageError
 from tests.unit.adapters.cameras.lane import parsed
 
@@ -99,51 +95,16 @@ def test_the_declared_charset_applies_to_text_that_is_not_utf_8(body: bytes) -> 
 
 
 @pytest.mark.parametrize("count", [0, 3, 9_000])
-def test_a_packed_list_is_sent_as_the_json_of_the_whole_list(count: int) -> None:
+def test_a_long_list_is_sent_as_the_json_of_the_whole_list(count: int) -> None:
     items = [{"plate": f"A{number}", "items": "é"} for number in range(count)]
-    packed = PackedItems()
+    body = LongBody()
     for start in range(0, count, 4_000):
-        packed.add(items[start : start + 4_000])
-    response = packed.response({"at": 1, "items": [], "kind": "List"})
+        body.add_items(items[start : start + 4_000])
+    response = body.as_json({"at": 1, "items": [], "kind": "List"})
 
     async def read() -> bytes:
         return b"".join([piece async for piece in response.stream()]) if response.stream else b""
 
     expected = json.dumps({"at": 1, "items": items, "kind": "List"}, sort_keys=True) + "\n"
     assert response.body + asyncio.run(read()) == expected.encode()
-    assert response.length == (len(expected) if count > 3 else None)
-
-
-def test_waiting_reads_share_one_response_that_is_newer_than_all_of_them() -> None:
-    has_begun, may_end, reads = threading.Event(), threading.Event(), []
-
-    def read() -> Response:
-        reads.append(len(reads))
-        has_begun.set()
-        assert may_end.wait(10)
-        return Response(200, b"%d" % reads[-1])
-
-    async def ask() -> list[Response | Trouble]:
-        lists = SharedReads(Pool("lists", connections=9, threads=1, wait_s=None))
-        first = asyncio.create_task(lists.run("a", read))
-        assert await asyncio.to_thread(has_begun.wait, 10)
-        left, alone, *later = (asyncio.create_task(lists.run(key, read)) for key in "abaa")
-        await asyncio.sleep(0)
-        left.cancel()
-        alone.cancel()
-        for _ in range(9):  # A cancellation takes several turns to reach the thread pool.
-            await asyncio.sleep(0)
-        may_end.set()
-        return await asyncio.gather(first, *later)
-
-    assert asyncio.run(ask()) == [Response(200, body) for body in (b"0", b"1", b"1")]
-    assert reads == [0, 1], "a read whose clients have all gone is not done"
-
-
-def test_a_request_that_gets_no_thread_in_time_is_refused_and_not_done() -> None:
-    pool, may_end, done = Pool("readers", connections=9, threads=1, wait_s=0), threading.Event(), []
-    pool.threads.submit(may_end.wait, 10)
-    result = asyncio.run(pool.run(lambda: done.append(1)))
-    may_end.set()
-    pool.threads.shutdown()
-    assert (result.code, done) == ("overloaded", [])
+    assert response.length == (len(expected) if count else None)

@@ -13,6 +13,7 @@ from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, register_of, token_grant
 from parkingd.core.lot.registers import RULES
 from parkingd.protocol.wire.messages import Address
+from tests.support.refusing_node import refusing_node
 
 TABLE = {
     "read lane attendant operator": "lot gates status version",
@@ -59,11 +60,11 @@ async def status_of(port: int, path: str, token: str) -> int:
 
 
 @pytest.mark.slow
-def test_every_path_admits_exactly_its_roles(tmp_path: Path) -> None:
+def test_every_path_admits_exactly_its_roles() -> None:
     async def statuses() -> dict[tuple[str, str], int]:
         tokens, address = Tokens(None), Address("127.0.0.1", 0)
         tokens.access = replicated()
-        service = ApiService("gary", address, tmp_path / "socket", tokens, None, lambda _: None, {})
+        service = ApiService(refusing_node(), address, tokens, None, lambda _: None, {})
         service.start(asyncio.get_running_loop())
         try:
             return {

@@ -6,18 +6,15 @@ import json
 import re
 from base64 import b64encode
 from collections.abc import Iterator
-from errno import ENFILE
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from parkingd.adapters.api.answers import TRY_AGAIN, Answers
 from parkingd.adapters.api.arguments import FENCE_SCHEMA, parameters_of, wire_arguments
 from parkingd.adapters.api.openapi import STATUS_OF_CODE, openapi
 from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.api.verbs import PATH_VERBS, VERBS
-from parkingd.adapters.client import ControlClient
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.command_parsing import (
     parse_command,
@@ -172,17 +169,6 @@ def test_an_invalid_token_file_is_rejected_without_revealing_a_token(
     assert LANE not in str(caught.value)
     with pytest.raises(ConfigError):
         Tokens(tmp_path / "missing")
-
-
-def test_descriptor_exhaustion_gives_503_with_retry_after(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    def exhausted(*_: object) -> None:
-        raise OSError(ENFILE, "full")
-
-    monkeypatch.setattr(ControlClient, "connect", exhausted)
-    response = Answers("gary", tmp_path / "gary.ctl").ask("lot", {})
-    assert (response.status, response.headers) == (503, (TRY_AGAIN,))
 
 
 def without_prose(node: dict[str, object]) -> dict[str, object]:

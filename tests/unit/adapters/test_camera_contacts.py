@@ -17,6 +17,7 @@ from parkingd.adapters.cameras.tables import read_cameras
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.facts import DeviceContact, Fact
 from parkingd.protocol.wire.messages import Address
+from tests.support.refusing_node import refusing_node
 
 LANE, READ = "lane-0123456789abcdef", "read-0123456789abcdef"
 NORTH = "/v1/cameras/north"
@@ -38,7 +39,7 @@ async def exchange(sent: bytes, folder: Path, *, is_tls: bool) -> tuple[list[Dev
     (folder / "tokens").write_text(f"lane {LANE}\nread {READ}\n", encoding="utf-8")
     facts: asyncio.Queue[Fact] = asyncio.Queue()
     service = ApiService(
-        *("gary", Address("127.0.0.1", 0), folder / "socket", Tokens(folder / "tokens")),
+        *(refusing_node(), Address("127.0.0.1", 0), Tokens(folder / "tokens")),
         ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER) if is_tls else None,
         lambda _: None,
         CameraRegistry(

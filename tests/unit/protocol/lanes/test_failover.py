@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.api.answers import ANSWER_S
 from parkingd.adapters.client import daemon_s
+from parkingd.adapters.control.calls import ANSWER_S
 from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.wire.messages import Opened, Opening

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.api.answers import ANSWER_S
 from parkingd.adapters.client import daemon_s
+from parkingd.adapters.control.calls import ANSWER_S
 from parkingd.adapters.ctl_client.conventions import TIMEOUT_S
 from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, Track
 from parkingd.protocol.api.outcomes import Decision, Entry, Lot, Outcome

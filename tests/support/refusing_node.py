@@ -1,0 +1,17 @@
+"""A stand-in for the node behind an HTTP service."""
+
+from types import SimpleNamespace
+
+from parkingd.adapters.control.calls import NodeCalls
+from parkingd.adapters.control.control_wire import Reply
+
+
+def refusing_node(take_frame=lambda _: None):
+    """Calls to a node named gary, which passes each request to ``take_frame`` and refuses it."""
+
+    def submit(caller, frame):
+        take_frame(frame)
+        caller.take(Reply(0, True, "Error", "gary", 0, {"code": "overloaded", "reason": "busy"}))
+
+    loop = SimpleNamespace(call_soon_threadsafe=lambda work, *args: work(*args))
+    return NodeCalls(SimpleNamespace(node="gary", is_closed=False, submit=submit, loop=loop))
