@@ -795,7 +795,7 @@ class Node:
             self._own_level.tick(now)
             self._own_goodbye.tick(now)
             self._access.housekeep(now)
-            self._intake.late_exits.tick(now)
+            self._intake.exit_queue.tick(now)
             self._derived_events.tick(now)
             self._signs.tick(now)
             self._device_contacts.tick(now)

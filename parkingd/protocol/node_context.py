@@ -158,7 +158,7 @@ class NodeContext:
         absent = (level_of(self.replica.state.metadata, it) for it in self.absent_nodes())
         return min([LEVEL, *(member.level for member in self.peers_in_lot()), *absent])
 
-    def reading(self, by: str) -> AbstractContextManager[None]:
+    def attributed_to(self, by: str) -> AbstractContextManager[None]:
         """`Replica.acting` for a reading. What the node derives from a reading has no author."""
         return self.replica.acting(by, (Enter, Exit, Removal))
 

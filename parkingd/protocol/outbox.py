@@ -163,7 +163,7 @@ class Replies:
     def answer_all(self, answers: Iterable[tuple[int, Outcome]]) -> None:
         """Answer many writes, each as `answer` does."""
         replica = self._replica
-        if self.acts is not None or replica.is_settled or replica.failing:
+        if self.acts is not None or replica.is_all_durable or replica.failing:
             for handle, outcome in answers:
                 self.answer(handle, outcome)
             return
@@ -186,7 +186,7 @@ class Replies:
             return
         replica = self._replica
         rests_on_own = is_read or self.is_agreed
-        covered = replica.durable_seq >= replica.own_seq if rests_on_own else replica.is_settled
+        covered = replica.durable_seq >= replica.own_seq if rests_on_own else replica.is_all_durable
         if covered:
             deliver(outcome)
         elif replica.failing:

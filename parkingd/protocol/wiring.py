@@ -188,7 +188,7 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         parts.fair_shares,
         parts.device_overview,
         readiness.may_be_catching_up,
-        lambda: parts.consensus.majority(parts.intake.late_exits.count),
+        lambda: parts.consensus.majority(parts.intake.exit_queue.count),
         now,
     )
     parts.office = OfficeQueries(
@@ -240,7 +240,7 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         may_know_requests=readiness.may_know_requests,
         may_lack_events=readiness.may_lack_events,
     )
-    parts.handovers = Handovers(shared, parts.intake.late_exits, readiness.may_mint_unprompted, now)
+    parts.handovers = Handovers(shared, parts.intake.exit_queue, readiness.may_mint_unprompted, now)
     parts.delegation = Delegation(shared, parts.lanes.requests, now)
     parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
     parts.waits = Waits(

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.lot.metadata import value_of
-from parkingd.core.state.merge_notes import held, keys_of
+from parkingd.core.state.merge_notes import keys_of, register_state
 from parkingd.core.state.merge_rules import Source
 from tests.support.merge_situations import CLOCKS, EXPECTED, Situation, merge, warned
 from tests.unit.lanes import Clock, settle
@@ -43,11 +43,13 @@ def test_no_value_set_by_an_operator_is_dropped_without_a_warning(
         (keys, it.values)
         for lane, *_ in records
         for keys in keys_of(lane.metadata)
-        if (it := held(lane.metadata, keys)).note.source is Source.TYPED
+        if (it := register_state(lane.metadata, keys)).note.source is Source.TYPED
     }
     lanes = merge(records, "at once")
     dropped = [
-        (keys, was) for keys, was in operator_values if held(lanes[0].metadata, keys).values != was
+        (keys, was)
+        for keys, was in operator_values
+        if register_state(lanes[0].metadata, keys).values != was
     ]
     for lane in lanes:
         shown = {values["old"] for values in warned(lane)}

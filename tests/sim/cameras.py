@@ -70,7 +70,7 @@ class Cameras:
     def _check_erasures(self) -> None:
         for machine in self._workload.cluster.running():
             assert machine.node is not None
-            for held in machine.node._device_exchange.held():
+            for held in machine.node._device_exchange.current_reports():
                 for plate in filter(None, (held.report.state.plate, held.report.state.message)):
                     if machine.node.state.stays.erased.get(erased_key(plate)):
                         raise Violation("erased", f"{machine.name} shows {plate}", plate)

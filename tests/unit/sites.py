@@ -169,7 +169,7 @@ class Site:
     def collect(self) -> int:
         """Collect every mark that hides no stay and is durable on every known replica."""
         state = self.state
-        held = state.roster.settled(state.context.vector, state.metadata.released)
+        held = state.roster.causally_stable(state.context.vector, state.metadata.released)
         marks = oldest_marks(state.stays, HYBRID_MAX, 1_000)
         gone = [
             m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not hidden_by(state.stays, m)

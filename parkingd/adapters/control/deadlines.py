@@ -30,7 +30,7 @@ PAUSE_MS: Final = 1_000
 """A longer gap between two polls means that the process was paused. Shorter queueing delays are
 ignored."""
 
-SETTLE_MS: Final = 500
+HANDSHAKE_MS: Final = 500
 """A client that connected during a pause sends its request only after the handshake, so for this
 long after a pause an empty socket proves nothing."""
 
@@ -50,17 +50,17 @@ class DeadlineTracker:
     """Bounds the time that a request was queued in the socket. Times are `clock.boot_ms`."""
 
     def __init__(self, now_ms: int) -> None:
-        self._polled_ms = self._empty_ms = self._settled_ms = now_ms
+        self._polled_ms = self._empty_ms = self._reliable_ms = now_ms
 
     def note_poll(self, now_ms: int) -> None:
         """The server is about to read from its socket."""
         if now_ms - self._polled_ms > PAUSE_MS:
-            self._settled_ms = now_ms + SETTLE_MS
+            self._reliable_ms = now_ms + HANDSHAKE_MS
         self._polled_ms = now_ms
 
     def note_empty(self, now_ms: int) -> None:
         """The server has drained its socket."""
-        if now_ms >= self._settled_ms:
+        if now_ms >= self._reliable_ms:
             self._empty_ms = now_ms
 
     def times_of(self, request: Request, now_ms: int) -> tuple[int, int | None, int | None]:

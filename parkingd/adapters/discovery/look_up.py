@@ -21,7 +21,7 @@ def look_up_in_thread(query: Callable[[], T], name: str) -> asyncio.Future[T]:
     loop = asyncio.get_running_loop()
     future: asyncio.Future[T] = loop.create_future()
 
-    def settle(complete: Callable[[], None]) -> None:
+    def deliver(complete: Callable[[], None]) -> None:
         if not future.done():
             complete()
 
@@ -31,7 +31,7 @@ def look_up_in_thread(query: Callable[[], T], name: str) -> asyncio.Future[T]:
         except (OSError, UnicodeError) as error:
             complete = partial(future.set_exception, error)
         try:
-            loop.call_soon_threadsafe(settle, complete)
+            loop.call_soon_threadsafe(deliver, complete)
         except RuntimeError:
             return  # The daemon has stopped meanwhile.
 

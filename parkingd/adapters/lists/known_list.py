@@ -315,8 +315,8 @@ class KnownList:
                 continue
             said = {row.is_denied for row in rows if row.line > line}
             self._matched.add(folded(word))
-            is_settled = self._options.is_denied or self._options.choices.meaning(word) == "allow"
-            if None in said and True not in said and not is_settled:
+            is_chosen = self._options.is_denied or self._options.choices.meaning(word) == "allow"
+            if None in said and True not in said and not is_chosen:
                 raise UnclearList(
                     f"{title.strip()[:60]!r} suggests denied plates, but no row is denied",
                     f"add --deny to deny every plate, or {word_flag(word, 'allow')} to allow them",

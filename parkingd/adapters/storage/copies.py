@@ -101,7 +101,7 @@ class Copies:
                 quarters.put(quarter, old, old._replace(counts=merged))
                 if merged.is_closed and not is_expired:
                     self._reopen_if_complete(quarter)
-            yield from counter.pause(2)
+            yield from counter.yield_if_due(2)
         if parts:
             yield from counter.count_dirty()
         counter.new_copies.clear()

@@ -23,7 +23,7 @@ from parkingd.protocol.past import anchors, verdicts
 from parkingd.protocol.past.counting import Tally
 from parkingd.protocol.past.merging import Erasures, merged_anchor
 from parkingd.protocol.past.values import Census, QuarterCounts
-from parkingd.protocol.past.verdicts import NO_BASIS, TWIN_MS, Line, Twins, Verdict
+from parkingd.protocol.past.verdicts import NO_BASIS, TWIN_MS, Line, LineVerdict, Twins
 
 _T = TypeVar("_T")
 Steps: TypeAlias = Generator[None, None, _T]
@@ -74,7 +74,7 @@ class Counter:
         """Whether the table ``unjudged`` has lines."""
         return self._connection.execute("SELECT 1 FROM unjudged").fetchone() is not None
 
-    def pause(self, lines: int) -> Steps[None]:
+    def yield_if_due(self, lines: int) -> Steps[None]:
         """Account for the work of judging this many lines, and end the step if it is long."""
         self._work += lines
         if self._work >= STEP_LINES:
@@ -86,11 +86,11 @@ class Counter:
         self._work = 0
         (last,) = self._connection.execute("SELECT max(seq) FROM journal").fetchone()
         while (counted := counted_seq(self._connection)) < (last or 0):
-            yield from self.pause(self._judge_new(counted, last))
+            yield from self.yield_if_due(self._judge_new(counted, last))
         for _ in range(BACKLOG_STEPS):
             if not self.has_backlog:
                 break
-            yield from self.pause(self._judge_backlog())
+            yield from self.yield_if_due(self._judge_backlog())
         if self._are_twins_due:
             self._judge_recent_twins()
         yield from self.count_dirty()
@@ -150,7 +150,7 @@ class Counter:
             for plate in verdicts.plates_of(line):
                 spans.setdefault(plate, [at_ms] * 2)[1] = at_ms
         for period, spans in sorted(periods.items()):
-            changes: list[tuple[Line, Verdict | None]] = []
+            changes: list[tuple[Line, LineVerdict | None]] = []
             neighbours = shared_lines.neighbours(self._connection, period, spans, upto)
             for plate, found in neighbours.items():
                 changes += verdicts.judge(plate, found, spans[plate][0], self.is_gone)
@@ -178,7 +178,7 @@ class Counter:
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}
         self._quarters.mark_dirty([*quarters, *self._quarters.filled_among(following - quarters)])
 
-    def _put(self, changes: Sequence[tuple[Line, Verdict | None]]) -> None:
+    def _put(self, changes: Sequence[tuple[Line, LineVerdict | None]]) -> None:
         if changes:
             self.new_copies.clear()
             shared_lines.put_verdicts(self._connection, changes)
@@ -221,7 +221,7 @@ class Counter:
                 counts=old.counts if old.counts.is_closed else counts,
             )
             self._quarters.put(quarter, old, new)
-        yield from self.pause(len(lines) // COUNT_FACTOR + COUNT_FACTOR)
+        yield from self.yield_if_due(len(lines) // COUNT_FACTOR + COUNT_FACTOR)
         return not has_twins
 
     def _known_lines(self, begins_ms: int) -> list[Line]:

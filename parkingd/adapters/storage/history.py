@@ -268,7 +268,7 @@ class History:
             if (quarter + 1) * QUARTER_MS > query.oldest_ms:
                 groups = self._quarters.get(quarter).groups
                 wants.append(Want(quarter, tuple([(unsigned(a), b, c) for a, b, c in groups])))
-                yield from self._counter.pause(1)
+                yield from self._counter.yield_if_due(1)
             elif quarter >= first_kept(query.oldest_ms):
                 wants.append(Want(quarter, None))
         return values.Wants(tuple(wants))
@@ -307,8 +307,8 @@ class History:
                         return Part(want.quarter, stored.counts, tuple(found), after)
                     found.append(occurrence_of(line, 0, () if line.type == RECOUNTED else (MORE,)))
                 after = position_of(line)
-            yield from self._counter.pause(len(lines) // 4)
+            yield from self._counter.yield_if_due(len(lines) // 4)
             if len(lines) < values.PAGE_LINES_MAX:
                 break
-        yield from self._counter.pause(1)
+        yield from self._counter.yield_if_due(1)
         return Part(want.quarter, stored.counts, tuple(found), None)

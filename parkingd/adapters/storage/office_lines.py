@@ -94,10 +94,10 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
     for match in MATCHES:
         latest: dict[str, tuple[int, int]] = {}
         for newest_ms, first, last, plates in blocks:
-            settled = {plate for plate, (at_ms, _) in latest.items() if at_ms >= newest_ms}
-            if len(seqs) + len(settled) >= count:
+            final = {plate for plate, (at_ms, _) in latest.items() if at_ms >= newest_ms}
+            if len(seqs) + len(final) >= count:
                 break
-            found = (it for it in search.find(plates, match) if it not in settled)
+            found = (it for it in search.find(plates, match) if it not in final)
             if wanted := [it for it in found if not is_unreadable(it)]:
                 values = first, last, json.dumps(wanted), query.since_ms
                 for plate, at_ms, seq in _rows(connection, "plate, at_ms, seq", _CARS, *values):

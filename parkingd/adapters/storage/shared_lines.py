@@ -34,7 +34,7 @@ from parkingd.protocol.past.verdicts import (
     TWIN_MS,
     VERDICT,
     Line,
-    Verdict,
+    LineVerdict,
     plates_of,
     replay_ms,
 )
@@ -302,7 +302,7 @@ def neighbours(
 
 
 def put_verdicts(
-    connection: sqlite3.Connection, verdicts: Sequence[tuple[Line, Verdict | None]]
+    connection: sqlite3.Connection, verdicts: Sequence[tuple[Line, LineVerdict | None]]
 ) -> None:
     """Store or remove the verdicts of these lines."""
     patches = [(line.seq, {VERDICT: verdict and verdict.text}) for line, verdict in verdicts]

@@ -30,7 +30,7 @@ from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED
 def open_latest(
     data_dir: DataDir, *, wall_ms: int, damage: str | None = None
 ) -> tuple[Database, StoredState]:
-    """Load what is stored, settle the replica id and commit a new incarnation. A database that is
+    """Load what is stored, choose the replica id and commit a new incarnation. A database that is
     damaged, or of which the caller knows ``damage``, is rebuilt first.
 
     Raises StorageError when the disk cannot be used, ConfigError when the database is of a newer
@@ -84,7 +84,7 @@ def continue_in_copy(original: DataDir, copy: DataDir) -> None:
 
 
 def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: int) -> StoredState:
-    """Settle the replica id and the incarnation of this start, and commit them."""
+    """Choose the replica id and the incarnation of this start, and commit them."""
     own = contents.own
     data_dir.check_identity(
         cluster=own.get("cluster", data_dir.cluster), name=own.get("name", data_dir.name)

@@ -129,7 +129,7 @@ class PlateList:
         self._by_plate: dict[str, tuple[Listed, ...]] = {}
         """Bare key -> the entries of that text, of all regions."""
         self._similar, self._similar_denied = SimilarPlates(), SimilarPlates()
-        """The indexes of `alike`. They are always current, so that no car waits for a build."""
+        """The indexes of `similar_plates`. They are always current, so no car waits for a build."""
         self.shared_count = 0
         """The number of entries that name a permit; read only."""
         self.checksum = 0
@@ -210,7 +210,7 @@ class PlateList:
         """The bare keys of all entries."""
         return self._by_plate.keys()
 
-    def same_text(self, key: str) -> tuple[Listed, ...]:
+    def entries_matching(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whether or not it is in effect."""
         found = self._by_plate.get(without_region(key), ())
         return tuple([entry for entry in found if may_be_same_car(entry[PLATE], key)])
@@ -239,10 +239,10 @@ class PlateList:
 
     def candidates(self, key: str) -> list[Listed]:
         """The entries of which `find` returns the first that applies."""
-        latest = {entry[PLATE]: entry for entry in sorted(self.same_text(key), key=_recency)}
+        latest = {entry[PLATE]: entry for entry in sorted(self.entries_matching(key), key=_recency)}
         return sorted(latest.values(), key=lambda it: (it[PLATE] == key, _recency(it)))[::-1]
 
-    def alike(self, key: str, *, only_denied: bool = False) -> dict[str, int]:
+    def similar_plates(self, key: str, *, only_denied: bool = False) -> dict[str, int]:
         """The other listed plates that are like this key, with their distance, the most similar
         first. Each has the region of the key. Their entries need not be in effect."""
         if not self.entries:
@@ -250,7 +250,7 @@ class PlateList:
         found = (self._similar_denied if only_denied else self._similar).like(without_region(key))
         if found and (region := region_of(key)):
             keys = {text + REGION_MARK + region: cost for text, cost in found.items()}
-            return {each: cost for each, cost in keys.items() if self.same_text(each)}
+            return {each: cost for each, cost in keys.items() if self.entries_matching(each)}
         return found
 
     def counting(self) -> list[Listed]:

@@ -157,7 +157,7 @@ def is_imported(stay: Stay) -> bool:
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
 
 
-def is_restamped(stay: Stay) -> bool:
+def is_read_again(stay: Stay) -> bool:
     """Whether a further reading of its car has recorded this stay again."""
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REREAD)
 
@@ -357,7 +357,7 @@ class Stays(StayTable):
         made = self.stays_of_cause(request)
         return stay_effect(made[0]) if made else None
 
-    def is_settled(self, request: bytes) -> bool:
+    def is_ended_or_corrected(self, request: bytes) -> bool:
         """Whether the stay of this request has ended, or was corrected by an operator."""
         if request in self._closed or request in self._removed:
             return True

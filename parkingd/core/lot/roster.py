@@ -37,7 +37,7 @@ class Roster:
                 self.named[origin] = None
                 self._cache_key = None
 
-    def name(self, replicas: Iterable[ReplicaId]) -> None:
+    def add_replicas(self, replicas: Iterable[ReplicaId]) -> None:
         """Add these replicas to the roster: no event is discarded before their disks have it."""
         for replica in replicas:
             self.named[replica] = None
@@ -66,7 +66,7 @@ class Roster:
             )
         return self._covered
 
-    def settled(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
+    def causally_stable(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
         """`covered_by_all`, but empty while a replica reports events that have not arrived here:
         its own, or those of a released replica, which may be its earlier id.
 
@@ -74,7 +74,7 @@ class Roster:
         Every event that it records afterwards is later.
 
         A released replica may have left a gap that nobody can fill, so that no vector covers its
-        later events. They count as settled when all disks have everything else.
+        later events. They count as stable when all disks have everything else.
         """
         covered = self.covered_by_all(vector, released)
         for member in self.members(vector, released) if covered else ():

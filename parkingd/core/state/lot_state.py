@@ -532,7 +532,7 @@ class LotState:
                 stays.early[dot] = None
         for seal in self.metadata.seals.values():
             self._void(seal)
-        self.roster.name(origin for origin in context.replicas() if context.highest(origin))
+        self.roster.add_replicas(origin for origin in context.replicas() if context.highest(origin))
 
     def join_metadata(self, events: Iterable[Event]) -> None:
         """Join the events of lot metadata, which a later version may have saved or sent."""

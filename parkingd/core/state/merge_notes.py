@@ -98,7 +98,7 @@ def keys_of(metadata: LotMetadata) -> list[Keys]:
     return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
 
 
-def held(metadata: LotMetadata, keys: Keys) -> RegisterState:
+def register_state(metadata: LotMetadata, keys: Keys) -> RegisterState:
     """The current values of these registers, with their note."""
     values = tuple(value_of(metadata, key) for key in keys)
     writes = [event for key in keys if (event := metadata.setting_event(key)) is not None]
@@ -171,7 +171,7 @@ def size_of(metadata: LotMetadata, vector: Mapping[ReplicaId, int]) -> tuple[int
 def weight_of(state: LotState, context: CausalContext) -> Weight:
     """The weight of the history in ``context``, whose events ``state`` must contain."""
     origins = {origin: upto for origin, upto in context.vector.items() if upto}
-    settings = (held(state.metadata, keys) for keys in keys_of(state.metadata))
+    settings = (register_state(state.metadata, keys) for keys in keys_of(state.metadata))
     return Weight(
         *size_of(state.metadata, origins),
         any(record[ORIGIN] in origins for record in state.stays.cut())

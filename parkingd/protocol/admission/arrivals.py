@@ -155,7 +155,7 @@ class Arrivals:
         rereads, is_final = self._rereads, self._shared.replies.acts is None
         alike: tuple[str, ...] = ()
         if not (is_final and rereads.note_if_distinct(car.key, car.gate, now)):
-            alike = rereads.alike(car.key, car.gate, now)
+            alike = rereads.recent_similar_plates(car.key, car.gate, now)
             self._note(car.key, car.gate, now)
         self._denied.pop(car.gate, None)
         if car.placed is not None:

@@ -31,7 +31,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.arrivals import Arrivals
 from parkingd.protocol.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
 from parkingd.protocol.admission.incoming_asks import LATE_MS, IncomingAsks
-from parkingd.protocol.admission.modes import AdmissionMode, Verdict
+from parkingd.protocol.admission.modes import AdmissionMode, ModeResult
 from parkingd.protocol.admission.passback import end_earlier_stay
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import look_up, refusal_of
@@ -199,12 +199,12 @@ class Entering:
         """Respond to the request, or forward it to the owner and keep it pending."""
         is_ours = self._gates.served_under(car.gate) is not None
         car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
-        if self._settle(car, now):
+        if self._try_respond(car, now):
             self.waiting.pop(car, None)
         else:
             self.waiting[car] = None
 
-    def _settle(self, car: PendingEnter, now: Now) -> bool:
+    def _try_respond(self, car: PendingEnter, now: Now) -> bool:
         """Respond to the request if that is possible now. Returns False if it stays pending."""
         shared = self._shared
         if not self._resolve_plate(car):
@@ -230,10 +230,10 @@ class Entering:
         )
         if not is_left_to_owner and self._replay_if_repeated(car):
             return True
-        return self._settle_new(car, now, is_served=is_served)
+        return self._try_respond_new(car, now, is_served=is_served)
 
-    def _settle_new(self, car: PendingEnter, now: Now, *, is_served: bool) -> bool:
-        """The part of `_settle` for a request id that has had no effect yet."""
+    def _try_respond_new(self, car: PendingEnter, now: Now, *, is_served: bool) -> bool:
+        """The part of `_try_respond` for a request id that has had no effect yet."""
         shared = self._shared
         if now.mono_ms > car.deadline_ms + LATE_MS:
             # The process stalled. The car may have entered at another gate since then.
@@ -255,7 +255,7 @@ class Entering:
         return self._await_owner(car, now)
 
     def _await_owner(self, car: PendingEnter, now: Now) -> bool:
-        """The part of `_settle` for a client's request at a gate that this node does not serve."""
+        """The part of `_try_respond` for a client's request at a gate that is not served here."""
         shared = self._shared
         is_due = now.mono_ms >= car.deadline_ms
         if not is_due:
@@ -370,7 +370,7 @@ class Entering:
         verdict = mode.decide(car, now)
         if isinstance(verdict, Denial):
             return self._deny(car, verdict, now, mode.hint(verdict))
-        if verdict is Verdict.WAIT:
+        if verdict is ModeResult.WAIT:
             return self._expire(car, Denial.NOT_READY, now)
         earlier = end_earlier_stay(self._shared, car, now)
         flags = FLAG_ADMITTED | (FLAG_MISSED_EXIT if WARNING_MISSED_EXIT in earlier else 0)
@@ -440,7 +440,7 @@ class Entering:
     def _record(self, car: PendingEnter, flags: int, now: Now) -> int:
         """Record that the car is inside; returns the seq of the event."""
         shared = self._shared
-        with shared.reading(car.by):
+        with shared.attributed_to(car.by):
             event = mint_entry(
                 shared.replica,
                 car.key,

@@ -22,7 +22,7 @@ from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.fair_shares import FairShares
-from parkingd.protocol.admission.modes import Verdict
+from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import AwaitedAck, PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
@@ -63,11 +63,11 @@ class LocalAdmission:
         self._kept_from: KeptSpaces | None = None
         """The reserved spaces that were withheld from the last car that was denied."""
 
-    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. A gate that is held open skips the capacity check."""
         state = self._shared.replica.state
         if state.metadata.mode(car.gate) == OPEN:
-            return Verdict.ADMIT
+            return ModeResult.ADMIT
         others = self._owners_in_time(car, now)  # First, because it may reserve shares.
         groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
         free = groups.room(car.group) + freed_spaces(state, car.key) - self.fair_shares.total
@@ -77,10 +77,10 @@ class LocalAdmission:
         self._is_blocked = not self.may_admit(free, others)
         if self._is_blocked:
             self._await_acks(car, others, now)
-            return Verdict.WAIT
+            return ModeResult.WAIT
         if state.count.spaces_of(car.key):
             self.fair_shares.on_readmission()
-        return Verdict.ADMIT
+        return ModeResult.ADMIT
 
     def hint(self, denial: Denial) -> str:
         """Name the groups and members for which the free spaces are reserved."""

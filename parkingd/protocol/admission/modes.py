@@ -16,7 +16,7 @@ from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.denials import Denial
 
 
-class Verdict(Enum):
+class ModeResult(Enum):
     """The result for a car that the mode does not deny."""
 
     ADMIT = "admit"
@@ -27,7 +27,7 @@ class Verdict(Enum):
 class AdmissionMode(Protocol):
     """A strategy by which the owners of all gates together enforce the capacity."""
 
-    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide whether this car may enter now."""
 
     def hint(self, denial: Denial) -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
-from parkingd.protocol.admission.modes import Verdict
+from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import is_permit_drafted
@@ -26,20 +26,20 @@ class StrongAdmission:
         self._kept_from: KeptSpaces | None = None
         """The reserved spaces that were withheld from the last car that was denied."""
 
-    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. It waits for the next round if drafts may take the last space, or
         its permit."""
         replica, now_ms = self._shared.replica, self._shared.clock.cluster_time_ms(now)
         if replica.state.metadata.mode(car.gate) == OPEN:
-            return Verdict.ADMIT
+            return ModeResult.ADMIT
         if is_permit_drafted(replica.state, car, replica.drafts or (), now_ms):
-            return Verdict.WAIT
+            return ModeResult.WAIT
         groups = replica.state.group_spaces(now_ms)
         room = groups.room(car.group) + freed_spaces(replica.state, car.key)
         if room <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL
-        return Verdict.WAIT if drafted_entries(replica.drafts) >= room else Verdict.ADMIT
+        return ModeResult.WAIT if drafted_entries(replica.drafts) >= room else ModeResult.ADMIT
 
     def hint(self, denial: Denial) -> str:
         """Name the groups for which the free spaces are reserved."""

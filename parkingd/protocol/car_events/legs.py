@@ -15,7 +15,7 @@ from parkingd.core.cars.stays import (
     VERB_REREAD,
     Stays,
     is_imported,
-    is_restamped,
+    is_read_again,
     stay_since_ms,
 )
 from parkingd.core.cars.unmatched import settling_request
@@ -133,12 +133,12 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
     if record is None or record[GATE] != (effect[EFFECT_GATE] or gate):
         is_same = False
     elif len(record) == STAY_FIELDS:  # A second reading may have restamped the stay.
-        is_entry = stays.is_settled(request) if is_reread else verb != VERB_EXIT
+        is_entry = stays.is_ended_or_corrected(request) if is_reread else verb != VERB_EXIT
         is_earlier = is_reread and time_of(record) <= time
-        is_same = is_entry and not is_imported(record) and (is_earlier or is_restamped(record))
+        is_same = is_entry and not is_imported(record) and (is_earlier or is_read_again(record))
         is_same = is_same and stays.latest_mark_time(plate) < time
     else:
-        is_exit = is_reread and not stays.is_settled(request)
+        is_exit = is_reread and not stays.is_ended_or_corrected(request)
         origin, seq = effect_dot(effect)  # The next event may have restamped the exit.
         is_earlier = time_of(record) <= time or dot_of(record) == (origin, seq + 1)
         is_same = record[REQUEST] == request or (is_exit and is_earlier)
@@ -235,7 +235,7 @@ class _Ended(NamedTuple):
 def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. The event after a replacing entry closes its
     request: see `mint_entry`. So does the event after a second reading, which replaces no visit."""
-    entries = (it for it in stays.stays_of_cause(stay_cause(stay)) if not is_restamped(it))
+    entries = (it for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it))
     following = {(it[ORIGIN], it[SEQ] + 1) for it in entries}
     left = stays.latest_mark_time(stay[PLATE])
     found = [

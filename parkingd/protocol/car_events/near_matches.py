@@ -38,11 +38,11 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     state = shared.replica.state
     if not _was_ever_set(state):
         return key
-    stays, is_listed = state.stays, bool(state.plate_list.same_text(key))
+    stays, is_listed = state.stays, bool(state.plate_list.entries_matching(key))
     effect = None if request is None else stays.request_effect(request)
     if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
         first = effect[EFFECT_PLATE]
-        is_match = not is_listed and first in state.plate_list.alike(key)
+        is_match = not is_listed and first in state.plate_list.similar_plates(key)
         if first == key or is_match or _was_counted_as(state, request, key, first):
             return first
     matches = () if is_listed else _matches(state, key)
@@ -78,7 +78,7 @@ def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) 
 
 def may_be_named(state: LotState, key: str) -> bool:
     """False if the list has no effect on the key and the response of a `track`."""
-    return bool(state.plate_list.alike(key, only_denied=state.metadata.near_match == OFF))
+    return bool(state.plate_list.similar_plates(key, only_denied=state.metadata.near_match == OFF))
 
 
 def near_match_warnings(
@@ -91,7 +91,7 @@ def near_match_warnings(
     reading = normalise_plate(text) or UNREADABLE
     if may_be_same_car(reading, key):
         return ()
-    is_counted = state.plate_list.same_text(key) or (
+    is_counted = state.plate_list.entries_matching(key) or (
         _was_counted_as(state, request, reading, key)
         and not _is_look_alike_reread(state, request, reading)
     )
@@ -111,8 +111,12 @@ def likeness_warnings(
     now_ms, reading = shared.clock.cluster_time_ms(now), misread_key(text, key) or key
     if plates.find(reading, now_ms) is not None:
         return ()
-    denied = [it for it in plates.alike(reading, only_denied=True) if plates.denies(it, now_ms)]
-    listed = () if reading != key else plates.alike(key) if is_denied else _matches(state, key)
+    denied = [
+        it for it in plates.similar_plates(reading, only_denied=True) if plates.denies(it, now_ms)
+    ]
+    listed = (
+        () if reading != key else plates.similar_plates(key) if is_denied else _matches(state, key)
+    )
     warnings: tuple[str, ...] = ()
     for access, alike in (("deny", denied), ("allow", [it for it in listed if it not in denied])):
         named = [it for it in alike if it != key][:NAMED_MAX]
@@ -127,5 +131,5 @@ def likeness_warnings(
 def _matches(state: LotState, key: str) -> list[str]:
     """The listed plates that the setting takes for this reading."""
     setting = state.metadata.near_match
-    alike = {} if setting == OFF or is_unreadable(key) else state.plate_list.alike(key)
+    alike = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
     return [plate for plate, cost in alike.items() if setting != LOOK_ALIKES or cost < EDIT_COST]

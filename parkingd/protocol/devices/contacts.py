@@ -203,7 +203,7 @@ class Contacts:
 
     def _may_be_device(self, contact: DeviceContact) -> bool:
         """Whether one of this node's devices was last heard from this sender, or by no node."""
-        reports = [held.report.state for held in self._exchange.held()]
+        reports = [held.report.state for held in self._exchange.current_reports()]
         for kind, name in self._configured:
             heard = {it.sender for it in reports if it[:2] == (kind, name) and it.heard_ms}
             if kind == contact.kind and (not heard or contact.sender in heard):

@@ -70,18 +70,18 @@ class Endpoints:
             for name in [it for it in self._slots if it not in names and it not in attached]:
                 self._exchange.put(self._slots.pop(name), DeviceState(ENDPOINT, "", False), now)
 
-    def held(self) -> list[Held]:
+    def current_reports(self) -> list[Held]:
         """The reports about the endpoints that exist, by endpoint and node."""
         held = [
             it
-            for it in self._exchange.held()
+            for it in self._exchange.current_reports()
             if it.report.state.kind in (ENDPOINT, ATTACHED) and it.report.state.is_configured
         ]
         return sorted(held, key=lambda it: (it.report.state.name, it.report.node))
 
     def rows(self) -> tuple[EndpointRow, ...]:
         """One row for each endpoint and each node that has contacted it."""
-        return tuple(map(self.row, self.held()))
+        return tuple(map(self.row, self.current_reports()))
 
     def row(self, held: Held) -> EndpointRow:
         """One report, for an operator."""
@@ -95,7 +95,7 @@ class Endpoints:
     def warnings(self) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use."""
         failed: dict[tuple[str, str], list[str]] = {}
-        for report in (held.report for held in self.held()):
+        for report in (held.report for held in self.current_reports()):
             fault = BARRIER_FAULTS.get(report.state.cause)
             if fault is not None and self._exchange.is_current(report):
                 name = report.state.name

@@ -53,7 +53,7 @@ class ReportExchange:
         self._erasure_stamp: object = None
         self._erasures = 0
 
-    def held(self) -> list[Held]:
+    def current_reports(self) -> list[Held]:
         """The reports that are not obsolete, without the texts that a `forget` has cleared."""
         self._erase()
         best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
@@ -127,7 +127,7 @@ class ReportExchange:
         """Send the members what they lack."""
         if not self._slots:
             return
-        shared, every = self._shared, self.held()
+        shared, every = self._shared, self.current_reports()
         peers = shared.peers_in_lot()
         alive = {member.name for member in peers}
         unsourced = [held for held in every if held.report.node not in alive]

@@ -38,7 +38,7 @@ class Overview:
 
     def has_cameras(self) -> bool:
         """Whether the lot has a camera, replicated or in the file of a node."""
-        shared, states = self._shared, (it.report.state for it in self._exchange.held())
+        shared, states = self._shared, (it.report.state for it in self._exchange.current_reports())
         return (
             shared.settings.has_cameras
             or shared.replica.state.metadata.devices.has_cameras
@@ -69,7 +69,7 @@ class Overview:
 
     def _devices(self, kind: str) -> list[list[Held]]:
         """The reports of each device, the most recently heard first."""
-        held = [it for it in self._exchange.held() if it.report.state.kind == kind]
+        held = [it for it in self._exchange.current_reports() if it.report.state.kind == kind]
         held.sort(key=lambda it: (-it.report.state.heard_ms, it.report.node))
         configured = {it.report.state.name for it in held if it.report.state.is_configured}
         devices: dict[tuple[bool, str, str], list[Held]] = {}

@@ -94,7 +94,7 @@ class Claims:
         shared = self._shared
         return claim.owner == shared.settings.name and claim.incarnation == shared.incarnation
 
-    def held(self) -> list[tuple[Dot, Claim]]:
+    def owned(self) -> list[tuple[Dot, Claim]]:
         """(dot, claim) of the gates that this node owns, by gate. Gates with a greater claim that
         has not arrived yet are left out."""
         metadata = self._shared.replica.state.metadata
@@ -252,11 +252,11 @@ class Claims:
         if is_next and not self.is_unnamed(gate, before, 0, now):
             self._taken_over[gate] = (*claimant(before), claim.owner, now.mono_ms)
 
-    def settle(self, now: Now) -> bool:
+    def prune_unseen(self, now: Now) -> bool:
         """Drop the unseen claims that have arrived or expired. Returns whether there were any."""
-        has_settled = self.unseen.settle(now)
-        self._changes += has_settled  # Every heartbeat has to be compared with the claims again.
-        return has_settled
+        has_pruned = self.unseen.prune(now)
+        self._changes += has_pruned  # Every heartbeat has to be compared with the claims again.
+        return has_pruned
 
     def _note(self, claim: Claim) -> None:
         key = (claim.gate, claim.owner)

@@ -181,7 +181,7 @@ class Gates:
         """The gates this node serves, ascending."""
         if self._is_barred():
             return []
-        return [claim.gate for _, claim in self._claims.held()]
+        return [claim.gate for _, claim in self._claims.owned()]
 
     def named(self, now: Now) -> tuple[tuple[int, int], ...] | None:
         """(gate, epoch) of the gates that this node serves, for the next heartbeat. None while the
@@ -190,7 +190,7 @@ class Gates:
         A node that began to serve alone keeps serving when a member appears, even before the first
         exchange with that member.
         """
-        held = self._claims.held()
+        held = self._claims.owned()
         if not held or self._is_barred():
             return () if self.is_leaving or self.can_serve(now) else None
         own, durable_seq = self._shared.replica.id, self._shared.replica.durable_seq
@@ -367,7 +367,7 @@ class Gates:
         self._shared.counters["gates_taken_over"] += 1
         self._claims.note_moved(gate, now)  # The owner's claim may not have arrived here.
         self._mint(gate, epoch + 1, now)
-        self._claims.settle(now)
+        self._claims.prune_unseen(now)
         self._failure_detector.beat_wanted = True
         return True
 
@@ -394,7 +394,7 @@ class Gates:
         self._is_polling = now.mono_ms - self._waiting_ms < POLL_FOR_MS and not self._is_steady
         if self._is_polling:
             self._next_ms = now.mono_ms + RETRY_MS
-        self.has_changed |= self._claims.settle(now)
+        self.has_changed |= self._claims.prune_unseen(now)
         view = frozenset(live.items())
         if view != self._view:
             self._view, self._view_ms = view, now.mono_ms

@@ -88,7 +88,7 @@ class UnseenClaims:
         self._named[gate] = NamedClaim(fence, member.name, member.incarnation)
         return True
 
-    def settle(self, now: Now) -> bool:
+    def prune(self, now: Now) -> bool:
         """Drop the claims that have arrived or expired. Returns whether there were any."""
         if not self._named:
             return False

@@ -45,7 +45,7 @@ class Checks:
         """Answer the requests that have every report, or no more time."""
         for each in list(self.waiting):
             name = barrier_name(each.gate)
-            held = [it for it in self._endpoints.held() if it.report.state.name == name]
+            held = [it for it in self._endpoints.current_reports() if it.report.state.name == name]
             nodes = self._relays.nodes(each.gate)
             rows = {
                 it.report.node: self._endpoints.row(it)

@@ -174,7 +174,7 @@ class Relays:
                 self.check(gate, now)
         self._endpoints.keep_only([barrier_name(gate) for gate in self._attached], now)
         self._attached_to = {}
-        for report in (held.report for held in self._endpoints.held()):
+        for report in (held.report for held in self._endpoints.current_reports()):
             is_other = report.state.kind == ATTACHED and report.node != self._shared.settings.name
             if is_other and (number := gate_of_barrier(report.state.name)) is not None:
                 self._attached_to.setdefault(number, set()).add(report.node)

@@ -43,7 +43,7 @@ CLOCK_ERROR_MS: Final = 5_000
 difference may be the delay of the message."""
 
 
-class ExitQueue(Protocol):
+class QueuedExits(Protocol):
     """What a handover needs of `requests.changes.late_exits`."""
 
     def as_events(self, now: Now) -> Iterator[Event]:
@@ -57,10 +57,14 @@ class Handovers:
     """Sends this node's handover, and receives those of other nodes."""
 
     def __init__(
-        self, shared: NodeContext, late_exits: ExitQueue, may_mint: Callable[[Now], bool], now: Now
+        self,
+        shared: NodeContext,
+        exit_queue: QueuedExits,
+        may_mint: Callable[[Now], bool],
+        now: Now,
     ) -> None:
         self._shared = shared
-        self._late_exits = late_exits
+        self._exit_queue = exit_queue
         self._may_mint = may_mint
         self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
         self._started = shared.replica.state.clock.last
@@ -136,7 +140,7 @@ class Handovers:
         records = exits_first(filter(is_due, state.cut()))
         events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
         if shared.is_strong:
-            records, events = [], list(self._late_exits.as_events(now))
+            records, events = [], list(self._exit_queue.as_events(now))
         inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
         newer = [self._caught_up(it) for it in records if not self._inherited.contains(*dot_of(it))]
         for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
@@ -203,7 +207,7 @@ class Handovers:
                 record_again(
                     shared, records, events, source, now, ahead_ms=ahead_ms, age_ms=handover.age_ms
                 )
-            elif not self._late_exits.adopt(events, now):
+            elif not self._exit_queue.adopt(events, now):
                 return
             self._received = (sender, handover.nonce, shared.replica.covering_token)
         if shared.replica.durable_token >= self._received[-1]:

@@ -84,9 +84,9 @@ class Leaving:
             row = replica.state.roster.durable.get(member.replica, {})
             if row.get(replica.id, 0) >= replica.own_seq:
                 safe_with = member.name
-        settled = replica.durable_seq >= replica.own_seq or replica.failing
+        is_flushed = replica.durable_seq >= replica.own_seq or replica.failing
         is_drained = not self._must_decommission and self._gates.is_drained(now)
-        is_safe = settled and is_drained and (safe_with is not None or not peers)
+        is_safe = is_flushed and is_drained and (safe_with is not None or not peers)
         if (is_safe and not self._push.has_only_copy) or now.mono_ms >= self._deadline_ms:
             self._finish(safe_with, now)
         elif now.mono_ms >= self._pull_ms:

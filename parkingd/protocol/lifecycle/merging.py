@@ -27,9 +27,9 @@ from parkingd.core.state.merge_notes import (
     Keys,
     Note,
     RegisterState,
-    held,
     keys_of,
     read,
+    register_state,
     size_of,
     weight_of,
     write,
@@ -91,7 +91,9 @@ class PreMergeState:
         self._name = name
         self._own_names = {state.metadata.name_of(it) for it in self.context.vector}
         self._dropped: dict[Keys, tuple[Dropped, ...]] = {}
-        self._registers = {keys: held(state.metadata, keys) for keys in keys_of(state.metadata)}
+        self._registers = {
+            keys: register_state(state.metadata, keys) for keys in keys_of(state.metadata)
+        }
         self._adopted: dict[Keys, Proposal] = {}
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
@@ -341,7 +343,7 @@ class LotMerge:
 
     def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
         state, own = self._shared.replica.state, before.proposal(keys)
-        current = held(state.metadata, keys)
+        current = register_state(state.metadata, keys)
         if current.dot is None or before.context.contains(*current.dot):
             return
         if before.is_brought(current.dot, current.set_ms):

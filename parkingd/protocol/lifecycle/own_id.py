@@ -70,7 +70,9 @@ class OwnId:
 
     def next_deadline(self, now_ms: int) -> int | None:
         """A new id is taken as soon as the disk has what was recorded under the old one."""
-        return now_ms if self._given_up is not None and self._shared.replica.is_settled else None
+        return (
+            now_ms if self._given_up is not None and self._shared.replica.is_all_durable else None
+        )
 
     @property
     def is_sure(self) -> bool:
@@ -131,7 +133,7 @@ class OwnId:
             self._replace_superseded(now)
         if self._unconfirmed and has_waited:
             self.give_up(UNCONFIRMED)
-        if self._given_up is None or not shared.replica.is_settled or shared.lot is None:
+        if self._given_up is None or not shared.replica.is_all_durable or shared.lot is None:
             return False
         if shared.outbox.outgoing:
             return False

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from parkingd.protocol.journal import CLOSED, MORE
-from parkingd.protocol.past.verdicts import Line, Verdict, default_more, order
+from parkingd.protocol.past.verdicts import Line, LineVerdict, default_more, order
 
 CONFLICT: Final = "conflict"
 """The type of a local line about a double stay, and how the exit of one is matched."""
@@ -32,7 +32,7 @@ def _stays(line: Line) -> int:
     return line.integer("stays") if line.type == CONFLICT else 0
 
 
-def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, Verdict]]:
+def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
     """The final verdicts among these lines, which are ascending by seq. They include all lines of
     each plate that had a double stay, with the local lines of type `CONFLICT`."""
     entries: dict[str, list[Line]] = defaultdict(list)
@@ -41,17 +41,17 @@ def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, Verdict]]:
         plate, stays = line.plate, _stays(line)
         if plate is None:
             if line.type != CONFLICT and _counted(line) != default_more(line):
-                yield line, Verdict(1, _counted(line))
+                yield line, LineVerdict(1, _counted(line))
             continue
         if stays > 1:
             yield from (
-                (it, Verdict(1, 1)) for it in sorted(entries[plate][-stays:], key=order)[1:]
+                (it, LineVerdict(1, 1)) for it in sorted(entries[plate][-stays:], key=order)[1:]
             )
         if line.type == CONFLICT:
             doubled.add(plate)
             continue
         if stays > 1 or plate in doubled:  # This line ends or changes the double stay.
-            yield line, Verdict(1, -stays if stays > 1 else _counted(line))
+            yield line, LineVerdict(1, -stays if stays > 1 else _counted(line))
             doubled.discard(plate)
         if default_more(line) > 0:
             entries[plate].append(line)

@@ -101,7 +101,7 @@ def placeholder_name(replica: int) -> str:
     return f"{replica % 2**64:016x}"
 
 
-class Verdict(NamedTuple):
+class LineVerdict(NamedTuple):
     """What a line counts. Of two final verdicts for one line, that with the smaller `precedence`
     wins."""
 
@@ -124,7 +124,7 @@ class Verdict(NamedTuple):
         return " ".join(map(str, self))
 
 
-DISTANT: Final = Verdict(0, 0, basis_ms=-1)
+DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
 """The verdict of `distant_repeats`. Its basis has always expired, so it is final. No line repeats
 such a line, because a repair may move it before the one that counts."""
 
@@ -132,11 +132,11 @@ IsGone: TypeAlias = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
 
 
-def stored_verdict(line: Line) -> Verdict | None:
+def stored_verdict(line: Line) -> LineVerdict | None:
     """The verdict of this line, unless it is the default."""
     if VERDICT in line.detail and (found := _STORED.fullmatch(str(line.detail[VERDICT]))):
-        return Verdict(*map(int, found.groups()))
-    return Verdict(1, line.integer(MORE)) if line.type == RECOUNTED else None
+        return LineVerdict(*map(int, found.groups()))
+    return LineVerdict(1, line.integer(MORE)) if line.type == RECOUNTED else None
 
 
 def default_more(line: Line) -> int:
@@ -189,23 +189,23 @@ def _is_inside_after(line: Line) -> bool | None:
     return _IS_INSIDE_AFTER.get(line.type)
 
 
-def _against(line: Line, was_inside: bool | None, basis_ms: int) -> Verdict | None:
+def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict | None:
     """The verdict of a line that is no repeat, given the previous state of its car."""
     is_inside = _is_inside_after(line)
     if is_inside is None:
-        return Verdict(1, 0) if line.type == "removed" else None
+        return LineVerdict(1, 0) if line.type == "removed" else None
     if was_inside is None:
         return None
     more = is_inside - was_inside - (line.type == "corrected")  # The old plate leaves.
     if more == default_more(line):
         return None
     stay_s = (line.at_ms - basis_ms) // 1_000 if line.type == "unmatched_exit" else -1
-    return Verdict(1, more, stay_s, basis_ms)
+    return LineVerdict(1, more, stay_s, basis_ms)
 
 
 def judge(
     plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone
-) -> Iterator[tuple[Line, Verdict | None]]:
+) -> Iterator[tuple[Line, LineVerdict | None]]:
     """The lines from ``since_ms`` on whose verdicts change. ``lines``: consecutive lines of this
     plate, with those that the first one depends on."""
     requests: dict[tuple[str, str], tuple[int, int]] = {}
@@ -229,7 +229,7 @@ def judge(
             if stored is not None and is_final and not stored.is_counted:
                 pass
             elif place - seen_place <= REPEAT_LINES and at_ms - seen_ms < REPEAT_MS:
-                verdict = Verdict(0, 0, -1, seen_ms)
+                verdict = LineVerdict(0, 0, -1, seen_ms)
             elif stored is None or not is_final or last_ms > stored.basis_ms != NO_BASIS:
                 verdict = _against(line, is_inside, last_ms)
             if verdict != stored:
@@ -246,7 +246,7 @@ class Twins:
     """Finds the repeats that `judge` cannot: denials, and requests that two nodes have recorded
     under different plates or more than `REPEAT_LINES` apart."""
 
-    VERDICT: Final = Verdict(0, 0)
+    VERDICT: Final = LineVerdict(0, 0)
 
     def __init__(self) -> None:
         self._firsts: dict[tuple[str, str], tuple[Line, int]] = {}

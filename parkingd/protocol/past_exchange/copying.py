@@ -182,8 +182,8 @@ class Copying:
             self._send(round_, round_.request, now)
         if not self._has_copied and self._access.sources():
             self._alone_ms = now.mono_ms
-        is_settled = self._has_copied or now.mono_ms - self._alone_ms >= ALONE_MS
-        self._is_census_due = is_settled and not shared.clock.is_time_unknown(now)
+        is_caught_up = self._has_copied or now.mono_ms - self._alone_ms >= ALONE_MS
+        self._is_census_due = is_caught_up and not shared.clock.is_time_unknown(now)
 
     def on_pause(self, gap_ms: int) -> None:
         """A pause of this process says nothing about the members, so it counts for no timeout."""

@@ -50,12 +50,12 @@ from parkingd.protocol.replica.saved_values import (
     META_AGREED,
     META_CONTEXT,
     META_EARLY,
+    META_EXIT_QUEUE,
     META_FLOORS,
     META_HYBRID,
     META_INCOMPLETE,
     META_INTENDED_TIMES,
     META_JOIN_KNOWN,
-    META_LATE_EXITS,
     META_LOT,
     META_LOT_METADATA,
     OPAQUE_KEYS,
@@ -238,7 +238,7 @@ class Replica:
 
     def renew(self, replica: ReplicaId) -> None:
         """Mint under a new id from now on. All stored data and all events are kept."""
-        assert self.is_settled
+        assert self.is_all_durable
         self.id = replica
         self.is_lot_on_disk |= self.durable_seq > 0
         self.own_seq = self.durable_seq = 0
@@ -565,7 +565,7 @@ class Replica:
             self._trimmed += count - self.log.count
 
     @property
-    def is_settled(self) -> bool:
+    def is_all_durable(self) -> bool:
         """Everything applied is on disk."""
         return self.durable_token >= self.covering_token
 
@@ -578,7 +578,7 @@ class Replica:
     def covering_token(self) -> int:
         """Token of the batch that covers everything applied so far, taken or not."""
         waiting = self._runs or self._has_unsaved_records or self.state.metadata.changed
-        return self._token + 1 if waiting or self._is_unsaved(META_LATE_EXITS) else self._token
+        return self._token + 1 if waiting or self._is_unsaved(META_EXIT_QUEUE) else self._token
 
     @property
     def _has_unsaved_records(self) -> bool:

@@ -25,10 +25,10 @@ from parkingd.protocol.replica.saved_values import (
     META_AGREED,
     META_CONTEXT,
     META_EARLY,
+    META_EXIT_QUEUE,
     META_FLOORS,
     META_HYBRID,
     META_INCOMPLETE,
-    META_LATE_EXITS,
     META_LOT,
     META_LOT_METADATA,
     PackedLot,
@@ -103,7 +103,7 @@ def salvage(found: Readable) -> Persist | None:
         meta = _incomplete_meta(meta, state, replayed)
     if state.metadata.founding() is None and state.context.highest(AGREED):
         # Such a state matches no position of the agreed log, from which an empty node can start.
-        return Persist(meta=((META_LATE_EXITS, meta.get(META_LATE_EXITS, b"")),))
+        return Persist(meta=((META_EXIT_QUEUE, meta.get(META_EXIT_QUEUE, b"")),))
     floors = {origin: _floor(origin, state, log) for origin in state.context.replicas()}
     meta[META_FLOORS] = pack_floors({origin: seq for origin, seq in floors.items() if seq})
     rows = zip(records, pack_rows(list(records.values())), strict=True)
@@ -152,10 +152,10 @@ def _decodable_meta(found: dict[str, bytes]) -> dict[str, bytes]:
             meta = {key: value for key, value in meta.items() if key not in keys}
     if META_AGREED in meta and not _decoded(lambda: head_of(meta[META_AGREED].decode())):
         del meta[META_AGREED]
-    if META_LATE_EXITS in meta:
-        meta[META_LATE_EXITS] = framed(
+    if META_EXIT_QUEUE in meta:
+        meta[META_EXIT_QUEUE] = framed(
             packed
-            for packed in unframed(meta[META_LATE_EXITS])
+            for packed in unframed(meta[META_EXIT_QUEUE])
             if (event := _decoded(unpack_event_untrusted, AGREED, 1, packed))
             and isinstance(event.body, Exit)
         )

@@ -39,7 +39,7 @@ META_AWAITS_SHARE = "awaits_share"
 """Not empty while a new node has met only members without a share: see `admission.fair_shares`."""
 META_AGREED = "agreed"
 """The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
-META_LATE_EXITS = "late_exits"
+META_EXIT_QUEUE = "late_exits"
 """Exits that wait for a quorum: see `requests.changes.late_exits`."""
 META_TIME_LOWER_BOUND = "trusted_time"
 """A lower bound of the current time: see `clock.source.lower_bound`."""
@@ -68,7 +68,7 @@ BATCH_STARTING_KEYS = (
     META_INCOMPLETE,
     META_KEPT_SPACES,
     META_AWAITS_SHARE,
-    META_LATE_EXITS,
+    META_EXIT_QUEUE,
 )
 OPAQUE_KEYS = (
     *BATCH_STARTING_KEYS,

@@ -98,7 +98,7 @@ class ExitMarks:
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0
-        held = state.roster.settled(state.context.vector, state.metadata.released)
+        held = state.roster.causally_stable(state.context.vector, state.metadata.released)
         dropped = 0
         for mark in marks:
             is_held = mark[SEQ] <= held.get(mark[ORIGIN], 0)
@@ -117,7 +117,7 @@ class ExitMarks:
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
             return  # The usual case: every unthinned mark is less than a day old.
-        held = state.roster.settled(state.context.vector, state.metadata.released)
+        held = state.roster.causally_stable(state.context.vector, state.metadata.released)
         left = SLICE_MAX
         for origin in due:
             after = self._thinned.get(origin, 0)

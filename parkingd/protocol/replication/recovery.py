@@ -203,7 +203,7 @@ def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correctio
         is_here = any(it[TIME] == time for it in same_car)
         is_restamped = time > latest and _has_cause(state, plate, cause)
         return None if is_here or is_restamped else entry._replace(cause=None)
-    if stays.is_settled(cause):
+    if stays.is_ended_or_corrected(cause):
         return None
     if same_car and is_corrected(stay) and all(it[PLATE] != plate for it in same_car):
         old = same_car[0][PLATE]

@@ -447,7 +447,7 @@ class Replication:
         # An id that has minted nothing yet, not even its join, may never do so.
         unnamed = theirs.vector.keys() - roster.named.keys()
         if unnamed:
-            roster.name(origin for origin in unnamed if theirs.highest(origin))
+            roster.add_replicas(origin for origin in unnamed if theirs.highest(origin))
 
     # --- time ----------------------------------------------------------------------------
 

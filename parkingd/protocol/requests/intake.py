@@ -66,7 +66,7 @@ from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes.device_settings import apply_devices
 from parkingd.protocol.requests.changes.erasure import forget_plate
 from parkingd.protocol.requests.changes.known_plates import KnownPlates
-from parkingd.protocol.requests.changes.late_exits import LateExits
+from parkingd.protocol.requests.changes.late_exits import ExitQueue
 from parkingd.protocol.requests.changes.lot_settings import LotSettings
 from parkingd.protocol.requests.changes.passage_recording import PassageRecording
 from parkingd.protocol.requests.changes.recording import Recording
@@ -117,7 +117,7 @@ class Intake:
         self._listing = KnownPlates(shared)
         self._consensus = consensus
         self._lanes = lanes
-        self.late_exits = LateExits(shared, consensus, self._recording)
+        self.exit_queue = ExitQueue(shared, consensus, self._recording)
         self._decommissioning = decommissioning
         self._leaving = leaving
         self._reports = reports
@@ -200,7 +200,7 @@ class Intake:
         """Fail a request that the quorum has not confirmed. An exit is queued for later instead."""
         if failure.code == Code.NO_MAJORITY and not isinstance(command, Write):
             failure = replace(failure, reason=MAY_BE_STALE, hint="try another node, or retry later")
-        late = self.late_exits.enqueue(command, now) if isinstance(command, RecordExit) else None
+        late = self.exit_queue.enqueue(command, now) if isinstance(command, RecordExit) else None
         self._shared.replies.answer(handle, late or failure)
 
     def _import(
@@ -260,7 +260,9 @@ class Intake:
         replies = self._shared.replies
         if isinstance(command, Write):
             acting = self._shared.replica.acting
-            with (self._shared.reading if isinstance(command, Reading) else acting)(command.by):
+            with (self._shared.attributed_to if isinstance(command, Reading) else acting)(
+                command.by
+            ):
                 outcome = self._refusal() or self._write(command, now)
             if isinstance(outcome, Revocation):
                 self._access.revocations.answer(handle, outcome, deadline_ms, now)

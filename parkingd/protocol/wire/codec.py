@@ -55,6 +55,7 @@ from parkingd.protocol.wire.part_arrays import (
 )
 from parkingd.protocol.wire.plain_entries import PlainEntries, entry_arrays, plain_entries
 from parkingd.protocol.wire.record_arrays import (
+    decode_requests,
     effects_of_rows,
     record_columns,
     record_of,
@@ -62,7 +63,6 @@ from parkingd.protocol.wire.record_arrays import (
     records_of,
     records_of_rows,
     request_columns,
-    requests_of,
 )
 
 ValueT = TypeVar("ValueT")
@@ -294,7 +294,7 @@ def pack_requests(requests: Sequence[tuple[bytes, RequestEffect]]) -> bytes:
 
 def unpack_requests_untrusted(packed: bytes) -> list[tuple[bytes, RequestEffect]]:
     """The inverse of `pack_requests`."""
-    return requests_of(_unpack(packed))
+    return decode_requests(_unpack(packed))
 
 
 def pack_context(parts: Sequence[Part]) -> bytes:

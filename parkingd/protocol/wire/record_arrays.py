@@ -161,7 +161,7 @@ def request_columns(requests: Sequence[tuple[bytes, RequestEffect]]) -> Column:
     return _packed([(request, *effect) for request, effect in requests], *_REQUEST_KEYS)
 
 
-def requests_of(column: object) -> list[tuple[bytes, RequestEffect]]:
+def decode_requests(column: object) -> list[tuple[bytes, RequestEffect]]:
     """The inverse of `request_columns`, in the same order. Raises WireError."""
     if column == ():
         return []

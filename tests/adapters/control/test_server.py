@@ -23,7 +23,7 @@ from parkingd.adapters.control.control_wire import (
     decode_reply,
     encode_request,
 )
-from parkingd.adapters.control.deadlines import SETTLE_MS, DeadlineTracker
+from parkingd.adapters.control.deadlines import HANDSHAKE_MS, DeadlineTracker
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.system.clock import boot_ms
 from parkingd.adapters.system.rundir import ControlLock
@@ -459,9 +459,9 @@ def test_requests_read_just_after_a_pause_are_treated_as_queued_during_it() -> N
     deadlines.note_empty(10_000)
     old = Request(1, "exit", {}, 5_000)
     assert deadlines.times_of(old, 10_001) == (5_000, None, None)
-    deadlines.note_poll(10_000 + SETTLE_MS)
-    deadlines.note_empty(10_000 + SETTLE_MS)
-    now_ms = 10_001 + SETTLE_MS
+    deadlines.note_poll(10_000 + HANDSHAKE_MS)
+    deadlines.note_empty(10_000 + HANDSHAKE_MS)
+    now_ms = 10_001 + HANDSHAKE_MS
     assert deadlines.times_of(old, now_ms) == (now_ms + 5_000, now_ms, None)
 
 

@@ -160,7 +160,7 @@ def test_a_roster_covers_nothing_until_every_replica_has_reported() -> None:
 def test_a_released_replica_is_not_waited_for() -> None:
     roster = Roster()
     roster.heard(1, {1: 5, 2: 3})
-    roster.name([2])
+    roster.add_replicas([2])
     assert roster.covered_by_all({1: 5, 2: 3}, frozenset({2})) == {1: 5, 2: 3}
 
 

@@ -37,7 +37,7 @@ from parkingd.protocol.clock.source.offsets import STEP_MS_MIN, Period
 from parkingd.protocol.lines import MovedLines
 from parkingd.protocol.node_context import NodeContext
 
-SETTLED_MS: Final = 2_000
+AFTER_JUMP_MS: Final = 2_000
 """Repair starts when the cluster time has not jumped for this long. Half: a time server that needs
 two steps makes the node restamp each event twice. Double: wrong times are shown longer."""
 
@@ -62,7 +62,7 @@ class Restamping:
         self._shared = shared
         self._may_mint = may_mint
         self._offset_ms = 0
-        self._settled_ms: int | None = None
+        self._jumped_ms: int | None = None
         """The monotonic time of the last jump of the cluster time."""
         self._lower_bound_ms: int | None = None
         """The offset with which this node has counted on from the time on its disk."""
@@ -81,16 +81,16 @@ class Restamping:
         shared = self._shared
         offset_ms = shared.event_time_ms(now) - now.mono_ms
         spread_ms = shared.settings.clock_spread_ms_max
-        if self._settled_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
-            self._settled_ms = now.mono_ms
+        if self._jumped_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
+            self._jumped_ms = now.mono_ms
             self._offset_ms = offset_ms
             self.corrected.check_all()
         if shared.clock.is_time_unknown(now):
             self._lower_bound_ms = offset_ms
             return 0
-        if now.mono_ms - self._settled_ms < SETTLED_MS:
+        if now.mono_ms - self._jumped_ms < AFTER_JUMP_MS:
             return 0
-        if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
+        if now.mono_ms - self._jumped_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
             shared.clock_offsets.trust()
         if not self._may_mint(now):
             return 0

@@ -28,7 +28,7 @@ from parkingd.core.cars.stays import (
     VERB_TRACK,
     Stays,
     is_corrected,
-    is_restamped,
+    is_read_again,
     stay_rank,
 )
 from parkingd.core.events.kinds import FLAG_ADMITTED, Correction, Event, Exit, Removal
@@ -128,7 +128,7 @@ class DisputedRereads:
         stays = shared.replica.state.stays
         *earlier, latest = sorted(stays.visible(plate), key=lambda it: (time_of(it), dot_of(it)))
         name = shared.replica.state.metadata.name_of(latest[ORIGIN])
-        if name != shared.settings.name or not is_restamped(latest):
+        if name != shared.settings.name or not is_read_again(latest):
             return
         # The event after a restamp closes the request of the stay that it has replaced.
         closing = [

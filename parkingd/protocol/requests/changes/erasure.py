@@ -45,7 +45,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         return invalid_plate(text)
     state = shared.replica.state
     stays = state.stays
-    listed = [entry[PLATE] for entry in state.plate_list.same_text(plate)]
+    listed = [entry[PLATE] for entry in state.plate_list.entries_matching(plate)]
     others = (
         without_region(plate),
         legacy_key(text) or plate,

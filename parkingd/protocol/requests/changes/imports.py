@@ -264,11 +264,11 @@ class Importer:
     ) -> _Skipped | RowFailure | None:
         replica = self._shared.replica
         stays = replica.state.stays
-        is_settled = stays.is_settled(row.request)
-        effect = None if is_settled else repeated(replica.state, row.request, VERB_IMPORT, plate)
+        is_ended = stays.is_ended_or_corrected(row.request)
+        effect = None if is_ended else repeated(replica.state, row.request, VERB_IMPORT, plate)
         if isinstance(effect, Failure):
             return RowFailure(row.line, REUSED)
-        if is_settled or effect is not None:
+        if is_ended or effect is not None:
             if not stays.visible(plate) and not stays.latest_mark_time(plate):
                 self._note_reading(row, plate)
             return _KNOWN
@@ -406,7 +406,7 @@ class Importer:
                 earliest_ms <= stay_since_ms(it) and time_of(it) <= ends
                 for it in stays.visible(plate)
             )
-            and not (stays.is_settled(request) or stays.request_effect(request))
+            and not (stays.is_ended_or_corrected(request) or stays.request_effect(request))
         ):
             mint_entry(
                 replica,

@@ -156,7 +156,7 @@ class KnownPlates:
         key = normalise_plate(text)
         if key is None:
             return invalid_plate(text)
-        known = self._shared.replica.state.plate_list.same_text(key)
+        known = self._shared.replica.state.plate_list.entries_matching(key)
         if not known:
             hint = "`parkingd-ctl list` shows the listed plates"
             return Failure(ErrorCode.NOT_LISTED, f"{key} is not on the list", hint)

@@ -30,7 +30,7 @@ from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import (
     META_ADDRESS_BOOK,
-    META_LATE_EXITS,
+    META_EXIT_QUEUE,
     framed,
     unframed,
 )
@@ -50,7 +50,7 @@ CLOCK_WAIT_MS: Final = 10_000
 members may not have reconnected yet. If doubled, the spaces of these cars stay taken for longer."""
 
 
-class LateExits:
+class ExitQueue:
     """The durable queue of exits that one node has yet to record."""
 
     def __init__(self, shared: NodeContext, consensus: Consensus, recording: Recording) -> None:
@@ -60,7 +60,7 @@ class LateExits:
         self._queued: dict[bytes, bytes] = {}
         """Request id -> the exit, packed as an event. Unless the client supplied the time,
         ``since`` holds the monotonic milliseconds and ``causes`` the machine's boot id."""
-        for packed in unframed(shared.replica.saved_values[META_LATE_EXITS]):
+        for packed in unframed(shared.replica.saved_values[META_EXIT_QUEUE]):
             body = unpack_event_untrusted(AGREED, 1, packed).body
             assert isinstance(body, ExitEvent)
             self._queued[body.request or b""] = packed
@@ -173,4 +173,4 @@ class LateExits:
         return min(queued_ms, now_ms)
 
     def _save(self) -> None:
-        self._shared.replica.saved_values[META_LATE_EXITS] = framed(self._queued.values())
+        self._shared.replica.saved_values[META_EXIT_QUEUE] = framed(self._queued.values())

@@ -165,7 +165,7 @@ class PassageRecording:
         return outcome
 
     def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
-        """What the gate has just recorded of this car, or of the last car if that may be it."""
+        """The gate's latest record of this plate or a look-alike."""
         stays, read_ms = self._shared.replica.state.stays, self._read_ms(command, now)
         age_ms = self._shared.event_time_ms(now) - read_ms
         for each in self._waiting_cars.spellings(plate, command.gate, now.mono_ms - age_ms):

@@ -197,7 +197,9 @@ class Recording:
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
             hand_counts.note_already_left(self._shared, inside, now)
-        for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
+        for other in (
+            self._rereads.recent_similar_plates(plate, command.gate, now) if at is None else ()
+        ):
             warnings += (just_read(other),)
         return Entry(
             plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
@@ -205,7 +207,7 @@ class Recording:
 
     def _let_in(self, command: LetIn, now: Now) -> Outcome:
         """Track the car, and record who has let it in. `lanes` opens the barrier."""
-        with self._shared.reading(command.by):
+        with self._shared.attributed_to(command.by):
             entry = self._track(Track(command.plate, command.gate, command.request), now)
         if not isinstance(entry, Entry):
             return entry

@@ -125,7 +125,7 @@ class Rereads:
         self._note((plate, gate, came), read_ms)
 
     def note_if_distinct(self, plate: str, gate: int, now: Now) -> bool:
-        """Like `note` for an entry, but returns False instead if `alike` may find a match."""
+        """`note` for an entry, but only returns False if there may be `recent_similar_plates`."""
         form, before = folded(plate), self._recent_entries[gate]
         for other in near(form, before):
             if plate_distance(plate, other):
@@ -261,7 +261,7 @@ class Rereads:
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
             shared.replica.mint(removal, shared.event_time_ms(now))
 
-    def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
+    def recent_similar_plates(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """The cars inside that this gate has just read under a plate similar to this one."""
         before = near(folded(plate), self._recent_entries.get(gate, ()))
         alike = {other: None for other in before if plate_distance(plate, other)}

@@ -11,7 +11,7 @@ from typing import Final
 
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CLOSED, MODES, OPEN, gate_of
-from parkingd.core.state.merge_notes import Keys, RegisterState, held, keys_of
+from parkingd.core.state.merge_notes import Keys, RegisterState, keys_of, register_state
 from parkingd.core.state.merge_rules import Values
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, Now
@@ -61,7 +61,7 @@ class DroppedSettings:
         key = (metadata, metadata.settings_changed)
         cached_key, noted = self._noted
         if cached_key != key:
-            registers = ((keys, held(metadata, keys)) for keys in keys_of(metadata))
+            registers = ((keys, register_state(metadata, keys)) for keys in keys_of(metadata))
             noted = [(keys, it) for keys, it in registers if it.note.dropped]
             self._noted = (key, noted)
         return noted

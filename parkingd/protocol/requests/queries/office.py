@@ -99,7 +99,7 @@ class OfficeQueries:
     def view(self, now: Now) -> OfficeView:
         """The state now."""
         reports, rows = self._reports, self._gates.rows(now)
-        held = (it.report for it in self._exchange.held())
+        held = (it.report for it in self._exchange.current_reports())
         urls = {it.node: it.state.sender for it in held if it.state.kind == OFFICE}
         return OfficeView(
             reports.lot(now) if self._shared.has_lot else None,

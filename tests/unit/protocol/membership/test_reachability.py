@@ -195,7 +195,7 @@ def test_lanes_without_a_link_to_each_other_learn_what_the_others_have_on_disk()
     stage.pass_ms(15_000)
     for lane in lanes:
         state = lane.node.state
-        settled = state.roster.settled(state.context.vector, state.metadata.released)
+        settled = state.roster.causally_stable(state.context.vector, state.metadata.released)
         assert settled.get(origin, 0) >= seq, lane.name
 
 
