@@ -79,7 +79,6 @@ from parkingd.adapters.storage.journal_table import (
     read_lines,
 )
 from parkingd.adapters.storage.loaded_rows import PAGE_ROWS, LoadedRows
-from parkingd.adapters.storage.shared_lines import UNINDEXED
 from parkingd.adapters.storage.statements import Value, insert_rows, row_capacity
 from parkingd.adapters.storage.wal_file import PAGE_SIZES
 from parkingd.core.time.ids import ReplicaId
@@ -516,7 +515,7 @@ class Database:
     def _write_lines(self, count: int) -> None:
         """Write the first ``count`` buffered journal lines."""
         for part in self._slices(self._lines[:count], self._lines_max):
-            insert_lines(self.connection, part, UNINDEXED)
+            insert_lines(self.connection, part, is_indexed=False)
         del self._lines[:count]
 
     def put_rows(self, table: str, rows: Sequence[Row]) -> None:

@@ -112,7 +112,7 @@ class History:
     def apply(self, batch: Persist) -> None:
         """Apply the journal's part of a batch, to its end. For a database in memory."""
         for line in batch.journal:
-            journal_table.insert_lines(self.connection, [line], shared_lines.UNINDEXED)
+            journal_table.insert_lines(self.connection, [line], is_indexed=False)
         self.update(batch)
         run_steps(self.finish_expiry())
 

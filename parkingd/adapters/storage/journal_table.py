@@ -16,7 +16,7 @@ from typing import Final, TypeAlias
 
 from parkingd.adapters.storage.columns import SIGN, signed
 from parkingd.adapters.storage.damage import decoding
-from parkingd.adapters.storage.shared_lines import DUPLICATE, FIRST_COPY
+from parkingd.adapters.storage.shared_lines import DUPLICATE, FIRST_COPY, UNINDEXED_SUFFIX
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car, without_region
@@ -112,15 +112,15 @@ def _detail_text(detail: Detail) -> str:
 
 
 def insert_lines(
-    connection: sqlite3.Connection, lines: Sequence[Occurrence], suffix: str = ""
+    connection: sqlite3.Connection, lines: Sequence[Occurrence], *, is_indexed: bool = True
 ) -> None:
-    """Insert lines with one statement, in the open transaction. ``suffix``: see
-    `shared_lines.UNINDEXED`. Raises sqlite3.Error.
+    """Insert lines with one statement, in the open transaction. ``is_indexed``: see
+    `UNINDEXED_SUFFIX`. Raises sqlite3.Error.
 
     The lines of an import differ in only half of their columns. Binding the common values once
     halves the time.
     """
-    count = len(lines)
+    count, suffix = len(lines), "" if is_indexed else UNINDEXED_SUFFIX
     if count <= 2:
         insert_rows(connection, "journal", [_row(line, suffix) for line in lines])
         return

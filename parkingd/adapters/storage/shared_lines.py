@@ -48,10 +48,12 @@ PERIOD_MS: Final = 4 * 24 * 3_600_000
 PERIODS_REACHED: Final = 8
 """A verdict may depend on a line that is this many periods older."""
 
-UNINDEXED: Final = " "
-"""Follows the JSON object in ``detail`` until a new own line is judged, and keeps the line out of
-the indexes on plates and denials meanwhile. Otherwise each car would write one more page, at a
-random place."""
+UNINDEXED_SUFFIX: Final = " "
+"""A flag in the column ``detail``: whitespace after the JSON object, which parsers ignore. A new
+own line has it until it is judged, and stays out of the indexes on plates and denials meanwhile.
+Otherwise each car would write one more page, at a random place."""
+_IS_INDEXED: Final = "detail GLOB '*}'"
+"""The line lacks `UNINDEXED_SUFFIX`. Stored partial indexes contain this exact condition."""
 
 DUPLICATE: Final = "duplicate"
 """The detail key of a second line for one event, which a node writes if it applies the event again
@@ -70,12 +72,12 @@ _AT: Final = f"CASE type WHEN 'corrected' THEN at_ms - max(0, min(at_ms, {_AFTER
 """See `verdicts.replay_ms`."""
 _PERIOD: Final = f"{_AT} / {PERIOD_MS}"
 _WAS: Final = f"json_extract(detail, '$.{WAS}')"
-_IS_JUDGED: Final = "detail GLOB '*}' AND event > 0 AND plate IS NOT NULL AND (" + (
+_IS_JUDGED: Final = f"{_IS_INDEXED} AND event > 0 AND plate IS NOT NULL AND (" + (
     " OR ".join(f"+type = '{it}'" for it in JUDGED_TYPES) + ")"
 )
 """With ``IN``, SQLite would build a temporary table for every inserted row."""
 _IS_DENIAL: Final = (
-    f"""+type = '{DENIED}' AND detail GLOB '*}}' AND request IS NOT NULL"""
+    f"""+type = '{DENIED}' AND {_IS_INDEXED} AND request IS NOT NULL"""
     f""" AND NOT instr(detail, '"{LOCAL}":')"""
 )
 
@@ -311,9 +313,9 @@ def put_verdicts(
 
 
 def index_plates(connection: sqlite3.Connection, first: int, last: int = -FIRST_COPY) -> None:
-    """Remove `UNINDEXED` from the own lines with these seqs."""
+    """Remove `UNINDEXED_SUFFIX` from the own lines with these seqs."""
     sql = "UPDATE journal SET detail = rtrim(detail) WHERE seq BETWEEN ? AND ? AND detail GLOB ?"
-    connection.execute(sql, (first, last, f"*{UNINDEXED}"))
+    connection.execute(sql, (first, last, f"*{UNINDEXED_SUFFIX}"))
 
 
 def hide_duplicates(connection: sqlite3.Connection, first: int, last: int) -> None:
