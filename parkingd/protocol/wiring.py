@@ -73,6 +73,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     _wire_replication(parts, reactions, readiness, now)
     _wire_lifecycle(parts, readiness, now)
     _wire_recording(parts, readiness)
+    _wire_devices(parts, readiness)
     _wire_admission(parts, readiness)
     _wire_reports(parts, readiness, now)
     _wire_requests(parts, readiness, now)
@@ -154,16 +155,20 @@ def _wire_recording(parts: Parts, readiness: Readiness) -> None:
     parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
 
 
+def _wire_devices(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    parts.device_exchange = ReportExchange(shared)
+    parts.endpoints = Endpoints(shared, parts.device_exchange)
+    parts.device_contacts = Contacts(shared, parts.device_exchange)
+    parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
+
+
 def _wire_admission(parts: Parts, readiness: Readiness) -> None:
     shared = parts.shared
     arrivals = Arrivals(shared, parts.rereads, parts.waiting_cars)
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
     parts.local_admission, parts.fair_shares = local, local.fair_shares
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
-    parts.device_exchange = ReportExchange(shared)
-    parts.endpoints = Endpoints(shared, parts.device_exchange)
-    parts.device_contacts = Contacts(shared, parts.device_exchange)
-    parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
     parts.entering = Entering(
         shared,
         parts.gates,
