@@ -593,7 +593,7 @@ def _has_no_line(body: Body) -> bool:
     """Whether this event gets no line: an internal or unknown register, an erased plate, or the
     closing of requests without a stay (as when a car was read twice)."""
     if isinstance(body, Removal):
-        return not (body.covers or body.withdrawn)
+        return body.is_bookkeeping
     if isinstance(body, Listing):
         return is_erased(body.plate)
     return isinstance(body, Setting) and not is_known_register(body.key, body.value)

@@ -106,7 +106,7 @@ class Exit(NamedTuple):
 
 
 class Removal(NamedTuple):
-    """An operator removed a car that is not inside: removes exactly the dots that it covers, and
+    """Ends exactly the stays that it covers, closes requests, or only remembers a request id. It
     hides no other stay of the plate."""
 
     plate: str
@@ -125,6 +125,11 @@ class Removal(NamedTuple):
     """As in the withdrawn exit."""
     by: str = ""
     """See `Setting.by`."""
+
+    @property
+    def is_bookkeeping(self) -> bool:
+        """Whether the event only closes or remembers requests: see `car_events.removals`."""
+        return not (self.covers or self.withdrawn)
 
 
 class Correction(NamedTuple):

@@ -11,8 +11,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.cars.stays import stay_since_ms
-from parkingd.core.cars.unmatched import likely_exit, settling_request
-from parkingd.core.events.kinds import Removal
+from parkingd.core.cars.unmatched import likely_exit
 from parkingd.core.events.records import EFFECT_PLATE, GATE
 from parkingd.core.lot.registers import FORGIVING, STRICT
 from parkingd.core.plates.normalization import is_unreadable
@@ -23,9 +22,8 @@ from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api import other_plates
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
-from parkingd.protocol.car_events import hand_counts
+from parkingd.protocol.car_events import hand_counts, removals
 from parkingd.protocol.car_events.entries import ended_without_exit, open_dots
-from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
 
 PASSBACK_MS: Final = 300_000
@@ -67,8 +65,8 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
         return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
     request, _ = found
     known = stays.stays_of(car.key)
-    causes = merged_into(car.entry_id, ended_without_exit(state, known))
-    body = Removal(car.key, settling_request(request), open_dots(known), causes)
+    causes = removals.merged_into(car.entry_id, ended_without_exit(state, known))
+    body = removals.settlement(car.key, request, open_dots(known), causes)
     # Within one millisecond, the shared past would replay the removal after the new entry.
     shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))
     hand_counts.note_settled(shared, request, now)

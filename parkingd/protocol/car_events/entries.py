@@ -16,7 +16,6 @@ from parkingd.core.events.kinds import (
     Enter,
     Event,
     Exit,
-    Removal,
 )
 from parkingd.core.events.records import (
     CAUSE,
@@ -31,8 +30,8 @@ from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.plate_keys import other_keys
-from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.wire.plain_entries import NewCar
@@ -84,7 +83,7 @@ def mint_entry(
     body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
     event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
     if requests:
-        replica.mint(Removal(plate, None, (), merged_into(request, requests)), physical_ms)
+        replica.mint(removals.merge(plate, request, requests), physical_ms)
     return event
 
 

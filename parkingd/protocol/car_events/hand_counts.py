@@ -8,6 +8,7 @@ from __future__ import annotations
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import EFFECT_TIME, Stay, time_of
 from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.legs import derived_id
 from parkingd.protocol.node_context import NodeContext
 
@@ -18,7 +19,7 @@ def note_unmatched_exit(
     """Note an exit that matched no car. Its car may be one that only the count knew."""
     count = shared.replica.state.metadata.hand_count
     if count.difference > 0 and at > count.time:
-        _write(shared, Removal(plate, _counted_id(request)), now)
+        _write(shared, removals.remembered_id(plate, _counted_id(request)), now)
         _write(shared, count.adjusted(-1), now)
 
 

@@ -18,17 +18,13 @@ from parkingd.core.cars.stays import (
     is_read_again,
     stay_since_ms,
 )
-from parkingd.core.cars.unmatched import settling_request
 from parkingd.core.events.kinds import (
     FLAG_IMPORTED,
     FLAG_REREAD,
     MATCHED_NONE,
-    WITHDRAWN_ENTRY,
-    WITHDRAWN_EXIT,
     Correction,
     Enter,
     Event,
-    Removal,
 )
 from parkingd.core.events.records import (
     CAUSES,
@@ -37,10 +33,8 @@ from parkingd.core.events.records import (
     EXTRA_FIELDS,
     GATE,
     MATCHED,
-    ORIGIN,
     PLATE,
     REQUEST,
-    SEQ,
     SINCE,
     STAY_FIELDS,
     Mark,
@@ -53,6 +47,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import ended_without_exit, open_dots
 from parkingd.protocol.limits import COVERS_MAX
 from parkingd.protocol.node_context import NodeContext
@@ -139,8 +134,7 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
         is_same = is_same and stays.latest_mark_time(plate) < time
     else:
         is_exit = is_reread and not stays.is_ended_or_corrected(request)
-        origin, seq = effect_dot(effect)  # The next event may have restamped the exit.
-        is_earlier = time_of(record) <= time or dot_of(record) == (origin, seq + 1)
+        is_earlier = time_of(record) <= time or removals.is_exit_recorded_again(record, effect)
         is_same = record[REQUEST] == request or (is_exit and is_earlier)
     if record is None or not is_same:
         return Leg(request, plate, time, effect_dot(effect))
@@ -161,22 +155,23 @@ def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
     replica, stays = shared.replica, shared.replica.state.stays
     plate, request, time = record[PLATE], id_of(record), time_of(record)
     # Another node may have recorded the leg too, even as an entry in place of this exit.
-    body = Removal(plate, withdrawal_id(request), (), (request,), gate=record[GATE])
+    causes: tuple[bytes, ...] = (request,)
     if len(record) == STAY_FIELDS:
         copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == request)
         replaced = _replaced_by(stays, record)
-        body = body._replace(covers=open_dots(copies), withdrawn=WITHDRAWN_ENTRY)
+        body = removals.entry_withdrawal(record, withdrawal_id(request), open_dots(copies), causes)
         event = replica.mint_at(body, time)
         _restore(shared, plate, replaced, time)
         return event
+    marks: tuple[Dot, ...] = ()
     if not record[CAUSES]:  # Otherwise the mark must go on hiding what it has closed.
-        marks = [dot_of(it) for it in stays.marks_of(plate) if id_of(it) == request]
-        body = body._replace(covers=tuple(marks[:COVERS_MAX]))
+        marks = tuple(dot_of(it) for it in stays.marks_of(plate) if id_of(it) == request)
     elif replica.state.metadata.is_likely:  # The count ignores a mark whose dot is closed.
-        body = body._replace(causes=(request, dot_cause(dot_of(record))))
-    event = replica.mint_at(body._replace(withdrawn=WITHDRAWN_EXIT, since=record[SINCE]), time)
+        causes += (dot_cause(dot_of(record)),)
+    body = removals.exit_withdrawal(record, withdrawal_id(request), marks[:COVERS_MAX], causes)
+    event = replica.mint_at(body, time)
     if record[MATCHED] == MATCHED_NONE:
-        replica.mint(Removal(plate, settling_request(request)), shared.event_time_ms(now))
+        replica.mint(removals.settlement(plate, request), shared.event_time_ms(now))
     elif (since_ms := record[SINCE]) is not None:
         ended = next(map(stays.request_effect, record[CAUSES]), None)
         gate = record[GATE] if ended is None else ended[EFFECT_GATE]
@@ -214,8 +209,8 @@ def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now:
     stays = shared.replica.state.stays
     replaced = _replaced_by(stays, stay)
     earlier = tuple(it for it in stays.visible(plate) if stay_cause(it) != stay_cause(stay))
-    closing = Removal(
-        plate, None, open_dots(earlier), ended_without_exit(shared.replica.state, earlier)
+    closing = removals.closing(
+        plate, ended_without_exit(shared.replica.state, earlier), open_dots(earlier)
     )
     event = mint_correction(shared, stay, plate, text, None, now)
     if earlier:
@@ -233,15 +228,13 @@ class _Ended(NamedTuple):
 
 
 def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
-    """The earlier stay that this one has replaced. The event after a replacing entry closes its
-    request: see `mint_entry`. So does the event after a second reading, which replaces no visit."""
-    entries = (it for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it))
-    following = {(it[ORIGIN], it[SEQ] + 1) for it in entries}
+    """The earlier stay that this one has replaced. A second reading replaces no visit."""
+    entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
     left = stays.latest_mark_time(stay[PLATE])
     found = [
         _Ended(cause, effect[EFFECT_GATE], physical_ms(effect[EFFECT_TIME]))
         for mark in stays.marks_of(stay[PLATE])
-        if is_of_removal(mark) and dot_of(mark) in following
+        if is_of_removal(mark) and removals.replacing_entry(mark) in entries
         for cause in mark[CAUSES]
         if (effect := stays.request_effect(cause)) and effect[EFFECT_GATE]
         if left < effect[EFFECT_TIME] < time_of(stay)

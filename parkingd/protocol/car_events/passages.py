@@ -19,7 +19,6 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import VERB_REREAD, Stays
-from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import CAUSES, EFFECT_PLATE, EFFECT_TIME, effect_dot
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
 from parkingd.core.plates.similarity import plate_distance
@@ -31,6 +30,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_READ_AGAIN,
     WARNING_SUPERSEDED,
 )
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.legs import (
     Leg,
@@ -156,15 +156,16 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
         return
     message, stays = placed.message, shared.replica.state.stays
     plate, revision = message.plate or UNREADABLE, message.passage.revision
-    notes = [] if (own_id := _own_id(message)) is None else [Removal(plate, own_id)]
+    own_id = _own_id(message)
+    notes = [] if own_id is None else [removals.remembered_id(plate, own_id)]
     if revision is not None and placed.warning != WARNING_SUPERSEDED:
         last, next_id = _last_revision(stays, message.passage)
         if revision != last and next_id not in stays.requests:
-            notes.append(Removal(str(revision), next_id))
+            notes.append(removals.remembered_revision(revision, next_id))
     if placed.step is Step.CORRECT and placed.leg is not None:
         stay = placed.leg.record
         if stay is not None and id_of(stay) != placed.leg.id:  # Only its plate leads to the stay.
-            notes.append(Removal(plate, placed.next_id, (), (placed.next_id,)))
+            notes.append(removals.second_entry_reading(plate, placed.next_id))
     for note in notes:
         shared.replica.mint(note, shared.event_time_ms(now))
 
@@ -172,13 +173,13 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
 def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
     """Close a leg whose record another request has made, after that record was withdrawn."""
     if leg.record is not None and id_of(leg.record) != leg.id:
-        shared.replica.mint_at(Removal(leg.plate, withdrawal_id(leg.id)), leg.time)
+        shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)
 
 
 def note_backed_out(shared: NodeContext, placed: Placed, now: Now) -> None:
     """End the passage, so that a delayed message does not record the car again."""
     plate = placed.leg.plate if placed.leg else placed.message.plate or UNREADABLE
-    ending = Removal(plate, ending_id(placed.next_id), (), (placed.next_id,))
+    ending = removals.advance_withdrawal(plate, ending_id(placed.next_id), placed.next_id)
     shared.replica.mint(ending, shared.event_time_ms(now))
 
 
@@ -197,12 +198,10 @@ def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
 
 
 def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:
-    """The revision of the last message that counted, and the id for the next one. A revision is
-    remembered in the place of a plate."""
+    """The revision of the last message that counted, and the id for the next one."""
     following = partial(derived_id, purpose="revision")
     ids, next_id = _chain(following(passage.id), following, stays.requests.__contains__)
-    text = stays.requests[ids[-1]][EFFECT_PLATE] if ids else ""
-    return int(text) if text.isdecimal() else None, next_id
+    return removals.revision_of(stays.requests[ids[-1]]) if ids else None, next_id
 
 
 def _chain(

@@ -5,35 +5,22 @@ entry that replaces a stay. It closes the request with a removal. The other requ
 *successor*, whose stay represents the car from then on. Nodes that lack each other's events may
 choose opposite successors. Then every request is closed, although the car has not left.
 
-So the removal of a merge names its successor, in a note: see `records.NOTE_PREFIX`.
+So the removal of a merge names its successor, in a note: see `removals.merge`.
 """
 
 from __future__ import annotations
-
-from collections.abc import Sequence
-from hashlib import blake2b
 
 from parkingd.core.cars.stays import Stays, is_corrected
 from parkingd.core.events.records import (
     CAUSES,
     NOTE_PREFIX,
-    ORIGIN,
     PLATE,
-    SEQ,
     Mark,
     dot_of,
     effect_dot,
     is_of_removal,
 )
-from parkingd.core.time.ids import REQUEST_ID_BYTES
-from parkingd.protocol.limits import CAUSES_MAX
-
-
-def merged_into(successor: bytes | None, requests: Sequence[bytes]) -> tuple[bytes, ...]:
-    """The causes of the removal that merges these requests. None: the successor has no id."""
-    if successor is None or not requests:
-        return tuple(requests)
-    return *requests[: CAUSES_MAX - 1], _name(successor)
+from parkingd.protocol.car_events import removals
 
 
 def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
@@ -52,12 +39,6 @@ def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
     for request in ended:
         ended.extend(merged.pop(request, ()))
     return sorted(closers.keys() - set(ended), key=lambda it: (it not in merged, it))
-
-
-def _name(successor: bytes) -> bytes:
-    return (
-        NOTE_PREFIX + blake2b(successor, digest_size=REQUEST_ID_BYTES - len(NOTE_PREFIX)).digest()
-    )
 
 
 def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
@@ -80,7 +61,7 @@ def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, by
     Older versions name no successor. Their replacing entry is the event before the removal. Their
     second reading belongs to the stay that the same request has replaced at another node.
     """
-    names = {_name(it): it for it in closers}
+    names = {removals.successor_note(it): it for it in closers}
     entries = {dot_of(stay): it for it in closers for stay in stays.stays_of_cause(it)}
     successors: dict[Mark, bytes] = {}
     replaced: dict[bytes, bytes] = {}
@@ -88,10 +69,10 @@ def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, by
     for request, marks in closers.items():
         effect = stays.requests.get(request)
         for mark in marks:
-            if mark[CAUSES][-1].startswith(NOTE_PREFIX):
-                successor = names.get(mark[CAUSES][-1])
+            if (note := removals.note_of(mark)) is not None:
+                successor = names.get(note)
             else:
-                successor = entries.get((mark[ORIGIN], mark[SEQ] - 1))
+                successor = entries.get(removals.replacing_entry(mark))
                 if effect and effect_dot(effect) == dot_of(mark):
                     second_readings[mark] = request
             if successor is not None and successor not in mark[CAUSES]:

@@ -33,12 +33,12 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
-from parkingd.core.events.kinds import Enter, Event, Removal
+from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
-from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
 from parkingd.protocol.effects import Consult, Level
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
@@ -262,7 +262,7 @@ class Consensus:
         return drafts, decided
 
     def _mint_fence(self, now: Now) -> None:
-        self._shared.replica.mint(Removal(UNREADABLE, None), self._shared.event_time_ms(now))
+        self._shared.replica.mint(removals.fence(), self._shared.event_time_ms(now))
 
     def _drafts_of(self, mint: Callable[[], None]) -> list[Event]:
         replica = self._shared.replica

@@ -21,11 +21,11 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.cars.mark_collection import hidden_by, marks_of_origin, oldest_marks
-from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.node_context import NodeContext
 
@@ -160,5 +160,5 @@ class ExitMarks:
         if overdue_ms < before_us * TURN_MS or not self._may_mint(now):
             return False
         for plate, dots in hidden.items():
-            shared.replica.mint(Removal(plate, None, tuple(dots)), shared.event_time_ms(now))
+            shared.replica.mint(removals.discard(plate, tuple(dots)), shared.event_time_ms(now))
         return True

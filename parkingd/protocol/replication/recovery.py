@@ -63,6 +63,7 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.effects import Level
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.exit_marks import MARKS_MS, exits_known_since_ms
@@ -243,7 +244,7 @@ def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
     )
     covers = tuple(dot_of(stay) for stay in stays.stays_of(plate) if stay_cause(stay) in causes)
     if is_of_removal(mark):
-        return Removal(plate, None, covers, causes) if covers else None
+        return removals.closing(plate, causes, covers) if covers else None
     is_outdated = stays.latest_mark_time(plate) >= min(time, state.clock.last)
     if not covers and (is_outdated or _was_restamped(state, mark)):
         return None

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple, cast
 
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.cars.stays import is_corrected
-from parkingd.core.events.kinds import Enter, Event, Removal
+from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.events.records import (
     GATE,
     PLATE,
@@ -29,6 +29,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now, dot_cause
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import is_before, open_dots, requests_of
 from parkingd.protocol.clock.repair.future_exits import WAIT_MS
 from parkingd.protocol.clock.repair.slow_times import latest_slow_time
@@ -192,13 +193,13 @@ class LateReadings:
             # An absent member may have restamped them, so their causes stay open. Closing that of a
             # corrected stay ends only its misread copies.
             misread = requests_of(stays, tuple(filter(is_corrected, earlier)))
-            shared.replica.mint(Removal(plate, None, open_dots(earlier), misread), physical_ms)
+            shared.replica.mint(removals.closing(plate, misread, open_dots(earlier)), physical_ms)
         # A later stay at the same gate is the same car. One at another gate remains a conflict,
         # because no client would learn of the merge.
         if own and any(it[GATE] == own[0][GATE] for it in left_open if it not in earlier):
             # The request stays open, because its retry at another node may have replaced that stay.
             copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == reading.entry)
-            shared.replica.mint(Removal(plate, None, open_dots(copies)), physical_ms)
+            shared.replica.mint(removals.discard(plate, open_dots(copies)), physical_ms)
 
     def _backdate(self, mark: Mark, at: HybridTime) -> None:
         """Restamp a future exit to before a reading, by the clock of any member."""

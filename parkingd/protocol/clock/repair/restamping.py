@@ -13,7 +13,6 @@ from typing import Final, cast
 
 from parkingd.core.cars.restamping import restamped_entry, restamped_exit
 from parkingd.core.cars.stays import is_corrected
-from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import (
     CAUSES,
     EXTRA,
@@ -29,6 +28,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import backdated_time
 from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
 from parkingd.protocol.clock.repair.slow_times import has_time_of_row
@@ -207,7 +207,7 @@ class Restamping:
         """A slow clock stamped this removal's mark, so the mark would expire too early. Mint a new
         mark that closes the same requests."""
         shared = self._shared
-        shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.event_time_ms(now))
+        shared.replica.mint(removals.closing(mark[PLATE], mark[CAUSES]), shared.event_time_ms(now))
 
     def _restamp(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
         """Restamp one record. Returns False if it was closed meanwhile or needs no repair."""

@@ -13,10 +13,8 @@ from parkingd.core.cars.stays import (
     stay_since_ms,
 )
 from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
-from parkingd.core.count.visits import since_note
 from parkingd.core.events.kinds import (
     MATCHED_NONE,
-    Removal,
 )
 from parkingd.core.events.records import (
     EFFECT_PLATE,
@@ -53,7 +51,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_LEFT_LATER,
     WARNING_UNMATCHED,
 )
-from parkingd.protocol.car_events import hand_counts
+from parkingd.protocol.car_events import hand_counts, removals
 from parkingd.protocol.car_events.entries import (
     ended_without_exit,
     mint_exit,
@@ -169,7 +167,7 @@ class CarRepairs:
         if not stays.visible(plate) or not dots:
             return not_inside(plate, command.dot if stays.visible(plate) else None)
         requests = ended_without_exit(self._shared.replica.state, known)
-        body = Removal(plate, command.request, dots, requests, command.reason)
+        body = removals.by_operator(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
             hand_counts.note_already_left(self._shared, stays.visible(plate), now)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
@@ -187,8 +185,7 @@ class CarRepairs:
             hint = "`parkingd-ctl unmatched` lists the unmatched exits"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
         request, (time, _, left_as, *_) = found
-        settling = settling_request(request)
-        effect = stays.request_effect(settling)
+        effect = stays.request_effect(settling_request(request))
         if effect is not None:
             _, _, settled_as, *_ = effect
             if settled_as != plate:
@@ -201,11 +198,11 @@ class CarRepairs:
         causes = [stay_cause(stay) for stay in inside]
         known = tuple(s for s in stays.stays_of(plate) if stay_cause(s) in causes)
         dots = open_dots(known)
-        body = Removal(plate, settling, dots, requests_of(stays, known), reason)
+        body = removals.settlement(plate, request, dots, requests_of(stays, known), reason)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
-        if self._shared.replica.state.metadata.is_likely:  # The note gives the exit its stay.
-            closing = Removal(left_as, None, (), (since_note(known),))
-            self._shared.replica.mint(closing, self._shared.event_time_ms(now))
+        if self._shared.replica.state.metadata.is_likely:
+            note = removals.visit_note(left_as, known)
+            self._shared.replica.mint(note, self._shared.event_time_ms(now))
         hand_counts.note_settled(self._shared, request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 

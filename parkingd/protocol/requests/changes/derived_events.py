@@ -19,7 +19,7 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, Now
-from parkingd.protocol.car_events import estimating
+from parkingd.protocol.car_events import estimating, removals
 from parkingd.protocol.car_events.entries import ended_without_exit
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
@@ -95,7 +95,7 @@ class DerivedEvents:
         for visit in gone[:REMOVALS_MAX]:
             known = tuple(it for it in state.stays.stays_of(visit.plate) if dot_of(it) == visit.dot)
             causes = ended_without_exit(state, known)
-            yield Removal(visit.plate, None, (visit.dot,), causes, "probably gone")
+            yield removals.expiry(visit.plate, visit.dot, causes)
 
     def _write(self, now: Now) -> None:
         shared = self._shared

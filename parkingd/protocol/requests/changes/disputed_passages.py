@@ -19,6 +19,7 @@ from parkingd.core.events.kinds import Correction, Enter, Removal
 from parkingd.core.events.records import CAUSE, EFFECT_PLATE, PLATE, Stay, stay_cause
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.ids import Now
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import open_dots
 from parkingd.protocol.car_events.legs import (
     ending_id,
@@ -80,7 +81,7 @@ class DisputedPassages:
             return
         stays = shared.replica.state.stays
         for stay in (*self._withdrawn(stays), *self._replaced(stays)):
-            removal = Removal(stay[PLATE], None, open_dots((stay,)))
+            removal = removals.discard(stay[PLATE], open_dots((stay,)))
             shared.replica.mint(removal, shared.event_time_ms(now))
 
     def _withdrawn(self, stays: Stays) -> list[Stay]:

@@ -1,20 +1,15 @@
 """Repair for readings of one car about which two nodes have decided differently.
 
-Each of two requests may be merged into the other, at different nodes: see `successors`. For
-example, one node takes a `track` for a second reading, and another replaces the earlier stay with
-its retry. Together the two decisions leave no stay.
+Invariant: once the nodes have each other's events, the merges of second readings leave exactly one
+stay for each car that has not left. Concurrent merges can break it in three ways:
 
-Every node that sees such a cycle records the car again. The cause is derived from a request id, so
-the records of several nodes are one car.
+- No stay: the merges form a cycle (see `successors`). Every node records the car again.
+- Two stays: two nodes have each recorded the stay again. The node of the later stay removes the
+  earlier one. No other node may, because the later one may be gone: see `Rereads.on_entered`.
+- One stay for two cars: two nodes have corrected one unreadable entry to different cars, or one has
+  corrected it after another recorded its exit. Every node records each car again.
 
-If the first node has restamped the earlier stay, and the second node restamps its stay for a
-further reading, two stays remain. The second node then removes the earlier one. No other node may,
-because the second node may have removed its own stay meanwhile: see `Rereads.on_entered`.
-
-Two nodes may also each take another car for the second reading of one unreadable entry. Only one
-correction of that entry is shown, and one exit ends both. So every node that sees both records each
-car again, with a cause of its own. The same holds for one such correction if another node has
-recorded the exit of that entry before the second reading.
+The cause of a new stay is derived from a request id, so the repairs of several nodes are one car.
 """
 
 from __future__ import annotations
@@ -24,7 +19,6 @@ from itertools import combinations
 
 from parkingd.core.cars.stays import (
     VERB_ENTER,
-    VERB_REREAD,
     VERB_TRACK,
     Stays,
     is_corrected,
@@ -39,7 +33,6 @@ from parkingd.core.events.records import (
     EFFECT_VERB,
     ORIGIN,
     PLATE,
-    SEQ,
     Stay,
     dot_of,
     is_of_removal,
@@ -48,8 +41,9 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import open_dots
-from parkingd.protocol.car_events.successors import merge_cycle, merged_into
+from parkingd.protocol.car_events.successors import merge_cycle
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.rereads import reread_entry, restamp_cause
 from parkingd.protocol.requests.changes.waiting_cars import may_be_one_car
@@ -108,7 +102,11 @@ class DisputedRereads:
         stays = replica.state.stays
         held = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)
         plates = received | {dot_of(stay): stay[PLATE] for stay in held}
-        readings = {dot: it for dot in plates if (it := _reading_before(stays, plates[dot], dot))}
+        readings = {
+            dot: it
+            for dot in plates
+            if (it := removals.correcting_reading(stays, plates[dot], dot))
+        }
         if all(may_be_one_car(plates[a], plates[b]) for a, b in combinations(readings, 2)):
             readings = {dot: it for dot, it in readings.items() if _left_before(stays, cause, it)}
         cars = {folded(it[PLATE]): it for it in held if dot_of(it) in readings}
@@ -121,7 +119,7 @@ class DisputedRereads:
                 body = reread_entry(stay, own_cause)._replace(covers=open_dots(same))
                 replica.mint_at(body, time_of(stay))
                 # No copy of the unreadable entry may take the place of the stay.
-                replica.mint(Removal(plate, None, (), (cause,)), self._shared.event_time_ms(now))
+                replica.mint(removals.closing(plate, (cause,)), self._shared.event_time_ms(now))
 
     def _remove_doubles(self, plate: str, now: Now) -> None:
         shared = self._shared
@@ -130,16 +128,13 @@ class DisputedRereads:
         name = shared.replica.state.metadata.name_of(latest[ORIGIN])
         if name != shared.settings.name or not is_read_again(latest):
             return
-        # The event after a restamp closes the request of the stay that it has replaced.
-        closing = [
-            it for it in stays.marks_of(plate) if dot_of(it) == (latest[ORIGIN], latest[SEQ] + 1)
-        ]
-        doubles = {restamp_cause(request) for mark in closing for request in mark[CAUSES]}
+        merges = (
+            it for it in stays.marks_of(plate) if removals.replacing_entry(it) == dot_of(latest)
+        )
+        doubles = {restamp_cause(request) for mark in merges for request in mark[CAUSES]}
         for stay in earlier:
             if (cause := stay_cause(stay)) in doubles:
-                removal = Removal(
-                    plate, None, (dot_of(stay),), merged_into(stay_cause(latest), (cause,))
-                )
+                removal = removals.merge(plate, stay_cause(latest), (cause,), (dot_of(stay),))
                 shared.replica.mint(removal, shared.event_time_ms(now))
 
     def _repair_cycle(self, plate: str, now: Now) -> None:
@@ -163,7 +158,7 @@ class DisputedRereads:
             cause = restamp_cause(cause)
         if stays.request_effect(cause) is None:
             replica.mint_at(reread_entry(stay, cause), came)
-            removal = Removal(stay[PLATE], None, (), merged_into(cause, cycle))
+            removal = removals.merge(stay[PLATE], cause, cycle)
             replica.mint(removal, self._shared.event_time_ms(now))
 
 
@@ -175,15 +170,6 @@ def _covered_stay(stays: Stays, request: bytes) -> Stay | None:
     time, verb, plate, origin, seq, gate, _, _ = effect
     extra = (None, None, FLAG_ADMITTED) if verb == VERB_ENTER else None
     return seq, origin, time, plate, gate, request, extra
-
-
-def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:
-    """The request of the second reading that has caused this correction, if any. The event before
-    the correction closes that request: see `WaitingCars.read_again`."""
-    origin, seq = correction
-    marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
-    effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
-    return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
 
 
 def _left_before(stays: Stays, cause: bytes, reading: bytes) -> bool:

@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.core.cars.stays import VERB_REREAD, stay_since_ms
-from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import GATE, STAY_FIELDS, Mark, Stay, dot_of, time_of
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable
 from parkingd.core.time.hybrid import physical_ms
@@ -20,7 +19,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_READ_AGAIN,
     WARNING_SUPERSEDED,
 )
-from parkingd.protocol.car_events import legs, passages
+from parkingd.protocol.car_events import legs, passages, removals
 from parkingd.protocol.car_events.exit_answers import exit_of_mark
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.near_matches import (
@@ -160,7 +159,7 @@ class PassageRecording:
             passages.note_backed_out(shared, placed, now)
             passages.note_message(shared, placed, now)
         elif command.request is not None:
-            note = Removal(plate or UNREADABLE, command.request)
+            note = removals.remembered_id(plate or UNREADABLE, command.request)
             shared.replica.mint(note, shared.event_time_ms(now))
         return outcome
 

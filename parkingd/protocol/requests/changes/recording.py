@@ -19,7 +19,6 @@ from parkingd.core.cars.stays import (
 )
 from parkingd.core.events.kinds import (
     MATCHED_NONE,
-    Removal,
 )
 from parkingd.core.events.records import (
     EFFECT_PLATE,
@@ -70,7 +69,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_READ_AGAIN,
     WARNING_UNMATCHED,
 )
-from parkingd.protocol.car_events import hand_counts
+from parkingd.protocol.car_events import hand_counts, removals
 from parkingd.protocol.car_events.entries import (
     backdated_time,
     is_before,
@@ -193,7 +192,7 @@ class Recording:
         elif not all(is_before(s, at, plausible) for s in kept) and self._is_dated(command, now):
             # The car has entered again since then, and the later stay takes precedence. The
             # request stays open, because its retry at another node may have replaced that stay.
-            replica.mint(Removal(plate, None, ((event.origin, event.seq),)), physical_ms)
+            replica.mint(removals.discard(plate, ((event.origin, event.seq),)), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
             hand_counts.note_already_left(self._shared, inside, now)

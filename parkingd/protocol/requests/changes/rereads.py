@@ -30,7 +30,6 @@ from parkingd.core.events.kinds import (
     Enter,
     Event,
     Exit,
-    Removal,
 )
 from parkingd.core.events.records import (
     CAUSE,
@@ -47,8 +46,8 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
+from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import requests_of
-from parkingd.protocol.car_events.successors import merged_into
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.last_cars import LastCars
 
@@ -185,10 +184,10 @@ class Rereads:
             is_earlier, at = False, time_of(stay) + 1
         if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
-        earlier = merged_into(cause, requests_of(stays, (stay,)))
+        earlier = requests_of(stays, (stay,))
         event = self._record(reread_entry(stay, cause), now, at)
         if earlier:
-            replica.mint(Removal(stay[PLATE], None, (), earlier), physical_ms)
+            replica.mint(removals.merge(stay[PLATE], cause, earlier), physical_ms)
         return event.origin, event.seq
 
     def left_again(self, mark: Mark, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
@@ -226,7 +225,11 @@ class Rereads:
         """Record the request id, so that a retry is idempotent on every node. ``into``: the request
         whose stay represents the car."""
         if request is not None:
-            body = Removal(plate, request, (), merged_into(into, (request,)) if came else ())
+            body = (
+                removals.second_entry_reading(plate, request, into)
+                if came
+                else removals.remembered_id(plate, request)
+            )
             self._shared.replica.mint(body, self._shared.event_time_ms(now))
 
     def has_just_read(self, now: Now) -> bool:
@@ -257,8 +260,8 @@ class Rereads:
         within_ms = shared.settings.ambiguous_ms
         kept = next((it for it in others if abs(_read_ms(latest) - _read_ms(it)) < within_ms), None)
         if kept is not None:
-            requests = merged_into(kept[CAUSE], requests_of(stays, (latest,)))
-            removal = Removal(body.plate, None, (dot_of(latest),), requests)
+            requests = requests_of(stays, (latest,))
+            removal = removals.merge(body.plate, kept[CAUSE], requests, (dot_of(latest),))
             shared.replica.mint(removal, shared.event_time_ms(now))
 
     def recent_similar_plates(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:

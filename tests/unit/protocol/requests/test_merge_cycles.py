@@ -5,8 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Correct, RecordExit, Remove
-from parkingd.protocol.car_events import entries
-from parkingd.protocol.requests.changes import rereads
+from parkingd.protocol.car_events import removals
 from tests.support.concurrent_readings import play, stays_after_delivery
 
 ENDINGS = {
@@ -63,6 +62,5 @@ def test_a_cycle_is_found_in_the_stored_marks_after_a_restart() -> None:
 def test_replacements_by_older_versions_are_repaired_without_a_named_successor(
     script: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for module in entries, rereads:
-        monkeypatch.setattr(module, "merged_into", lambda _, requests: tuple(requests))
+    monkeypatch.setattr(removals, "merged_into", lambda _, requests: tuple(requests))
     assert stays_after_delivery(*play(script)) == 1
