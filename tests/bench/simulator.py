@@ -1,12 +1,11 @@
 """Simulator speed: simulated hours of a five-node cluster per minute of processor time.
 
-The seeds are the simulator's own, except for the number of nodes. Runs include the checkers.
+The seeds are those of the tier site, except for the number of nodes. Runs include the checkers.
 """
 
 from __future__ import annotations
 
 import time
-from dataclasses import replace
 from typing import Final
 
 from tests.bench.figures import BenchError, Figure, Unavailable
@@ -20,8 +19,9 @@ MS_PER_HOUR: Final = 3_600_000
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Measure one figure over all seeds, and its spread over groups of seeds."""
     try:
-        from tests.sim.options import draw
+        from tests.sim.options import Tier
         from tests.sim.run import run
+        from tests.sim.tiers import draw
     except ImportError as error:
         raise Unavailable(f"the simulator cannot be loaded: {error}") from error
     seeds = SEEDS_QUICK if quick else SEEDS
@@ -32,7 +32,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         virtual_ms = 0
         begun = time.process_time()
         for seed in range(start, start + part):
-            result = run(seed, options=replace(draw(seed), nodes=NODES))
+            result = run(draw(Tier.SITE, seed, nodes=NODES))
             virtual_ms += result.virtual_ms
             if result.code:
                 failed.append(seed)

@@ -2,9 +2,8 @@
 
 - P2: a node that replies *admitted* has the record on its disk.
 - P9: a node that knows a request's record neither records the request again nor denies it.
-- P7': in a calm cluster where every car requests entry, the lot is overbooked by at most one car
-per gate owner (local mode promises no more, see docs/promises.md). The same holds under
-partitions, goodbyes and kills if the lot has the rule `share`.
+- P7: if every car requests entry and nothing fails, the lot is overbooked by at most one car per
+  gate owner. The same holds under partitions, goodbyes and kills if the lot has the rule `share`.
 """
 
 from __future__ import annotations
@@ -21,7 +20,6 @@ from parkingd.core.events.kinds import (
     Removal,
 )
 from parkingd.core.events.records import ORIGIN, SEQ
-from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.outcomes import Decision
@@ -34,9 +32,7 @@ from parkingd.protocol.wire.messages import (
     EnterAsk,
     Route,
 )
-from tests.sim.boot_clocks import OFF_MS
 from tests.sim.clock import EPOCH_MS
-from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.network import route_of
 from tests.sim.trace import dot_text
@@ -46,6 +42,9 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 ADMITTED = "admitted"
+
+OFF_MS = 60_000
+"""An event whose time is further ahead was stamped by a wrong clock."""
 
 
 class Acknowledged(NamedTuple):
@@ -77,10 +76,6 @@ class AdmissionChecker:
         self._inside: set[str] = set()
         self._admitters: set[int] = set()
         """The machines that have admitted a car, and so have owned a gate."""
-        self._overbooked = 0
-        """The overbooking that arose before every node knew the rule `share`."""
-        self._without_rule: list[Dot] = []
-        """The entries that nodes have recorded without that rule."""
 
     def sent(self, machine: Machine, effect: Send) -> None:
         """Check a request that is forwarded or delegated, or the reply to it."""
@@ -178,10 +173,9 @@ class AdmissionChecker:
             self._check_idempotent(machine, event, body)
             self._check_shown(machine, event, body)
             self._inside.add(body.plate)
-            if self._cluster.options.calm:
-                self._check_capacity(machine, body, self._cluster.checkers.owners.count())
-            elif self._cluster.options.share:
-                self._check_shares(machine, event, body)
+            self._admitters.add(machine.index)
+            if self._cluster.options.rush:
+                self._check_capacity(machine, body, len(self._admitters))
         elif isinstance(body, Exit):
             self._inside.discard(body.plate)
         elif isinstance(body, Removal) and body.request is not None and not body.covers:
@@ -227,25 +221,6 @@ class AdmissionChecker:
             if not checkers.history.is_covered(context, dot):
                 text = f"{machine.name} records {enter.plate}, and hides it behind {dot_text(dot)}"
                 raise Violation("P3", text, enter.plate)
-
-    def _check_shares(self, machine: Machine, event: Event, enter: Enter) -> None:
-        assert machine.node is not None
-        nodes = [each.node for each in self._cluster.machines if each.node is not None]
-        self._admitters.add(machine.index)
-        margin = len(self._admitters)
-        if machine.node.state.metadata.apart != SHARE:
-            self._without_rule.append(event[:2])
-        # A node without the rule may have stopped before this one has received its entries.
-        context = machine.node.state.context
-        unseen = sum(not context.contains(*dot) for dot in self._without_rule)
-        if all(node.state.metadata.apart == SHARE for node in nodes):
-            self._check_capacity(machine, enter, margin + self._overbooked + unseen)
-            if not unseen:
-                return
-        with self._cluster.checkers.excuses.under(Excuse.RULE_UNKNOWN):
-            self._check_capacity(machine, enter, margin)
-        spaces = machine.node.state.metadata.spaces
-        self._overbooked = max(self._overbooked, len(self._inside) - spaces)
 
     def _check_capacity(self, machine: Machine, enter: Enter, margin: int) -> None:
         assert machine.node is not None

@@ -109,9 +109,7 @@ class LastArrivals:
             self.open[command.gate] = str(outcome)
             if not isinstance(outcome, outcomes.Decision):
                 return
-            if outcome.reason == "full":
-                del self.open[command.gate]
-            elif outcome.fence is not None:
+            if outcome.fence is not None:
                 barriers = self._workload.barriers
                 if barriers.opens(outcome.gate, outcome.fence, command.plate):
                     del self.open[command.gate]

@@ -48,7 +48,6 @@ from parkingd.protocol.effects import (
 from parkingd.protocol.wire import codec, messages
 from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.admissions import Acknowledged, AdmissionChecker
-from tests.sim.commit_times import CommitTimes
 from tests.sim.deaths import DeathChecker
 from tests.sim.excuses import Excuses
 from tests.sim.history import History, Violation
@@ -59,8 +58,6 @@ from tests.sim.merges import MergeChecker
 from tests.sim.owners import OwnershipChecker
 from tests.sim.past import PastChecker
 from tests.sim.relays import Relay
-from tests.sim.replacements import Replacements
-from tests.sim.rereads import Rereads
 from tests.sim.trace import dot_text, event_text, short
 
 if TYPE_CHECKING:
@@ -87,7 +84,7 @@ class Checkers:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.history = History(codec.unpack_event_untrusted)
-        self.excuses = Excuses()
+        self.excuses = Excuses(cluster.options.tier)
         self.acknowledged: list[Acknowledged] = []
         self._free_above: dict[tuple[int, ReplicaId], int] = {}
         """(machine, replica) of a rolled-back disk -> the highest seq that it still has."""
@@ -96,10 +93,8 @@ class Checkers:
         """Machines whose disk was rolled back and that have not started since."""
         self._views: dict[int, View] = {}
         self.minted_ms: dict[tuple[ReplicaId, int], int] = {}
-        """The dot of each entry and exit -> when it was minted, unless it only stands in for a
-        record with a future time."""
+        """The dot of each entry and exit -> when it was minted."""
         self.checked = 0
-        self.commits = CommitTimes(cluster)
         self.lanes = LaneChecker(cluster)
         self.relay = Relay(cluster)
         self.owners = OwnershipChecker(cluster)
@@ -111,8 +106,6 @@ class Checkers:
         self.merges = MergeChecker(cluster)
         self.on_persist: Callable[[Machine, tuple[Persist, ...]], None] = lambda *_: None
         """A workload's check of the batches that a node is about to store."""
-        self.rereads = Rereads(cluster)
-        self.replacements = Replacements(self.history)
 
     @property
     def acknowledged_entries(self) -> dict[bytes, list[Acknowledged]]:
@@ -124,7 +117,6 @@ class Checkers:
     def before_effects(self, machine: Machine, effects: Effects) -> None:
         """Add newly minted events to the history, and check all output of the node."""
         persist, outgoing, replies, notices, occurrences, *_ = effects
-        self.owners.noticed(notices)
         for batch in persist:
             if batch.wipe:
                 self._reset_view(machine)
@@ -149,8 +141,7 @@ class Checkers:
             self.journal.persist(machine, persist, is_joining)
             self.past.persist(machine, persist)
             self.on_persist(machine, persist)
-        self.past.asked(machine, effects.past)
-        if notices:
+        if notices and not self._cluster.options.is_storm:
             self.deaths.noticed(machine, notices)
 
     def after_verb(self, machine: Machine, node: Node) -> None:
@@ -285,22 +276,17 @@ class Checkers:
         if self._cluster.trace is not None:
             self._cluster.trace_line(machine, "mint", event_text(event))
         assert machine.node is not None
-        self.rereads.minted(machine, event)
-        self.replacements.minted(event, machine.node.state.context)
         match event.body:
             case Claim() as claim:
                 self.owners.minted(machine, event, claim)
             case Removal():
                 self.admissions.minted(machine, event)
             case Enter() | Exit():
-                self._cluster.boot_clocks.recorded(machine, event)
+                self._cluster.boot_clocks.recorded(machine, event.body)
                 self.admissions.minted(machine, event)
-                if event[:2] not in machine.node._shared.replica.intended_times_ms:
-                    self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
+                self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
             case Correction():
-                self._cluster.boot_clocks.recorded(machine, event)
-            case Removal():
-                self.admissions.minted(machine, event)
+                self._cluster.boot_clocks.recorded(machine, event.body)
             case _:
                 pass
 
@@ -346,8 +332,6 @@ class Checkers:
     def _check_reply(self, machine: Machine, reply: Reply) -> None:
         outcome = reply.outcome
         dots: tuple[Dot, ...] = ()
-        if isinstance(outcome, outcomes.Entry):
-            self.replacements.replied(outcome)
         match outcome:
             case outcomes.Entry() | outcomes.Exit() | outcomes.Change():
                 dots = outcome.created if isinstance(outcome, outcomes.Change) else (outcome.dot,)
@@ -411,7 +395,6 @@ class Checkers:
         if machine.index in self.rolled_back:
             self.rolled_back.remove(machine.index)
             self._free_above[machine.index, machine.replica] = node.own_seq
-        self.merges.started(node)
         self.after_verb(machine, node)
         for one in self.acknowledged:
             if one.machine == machine.index and one.disk_generation == machine.disk_generation:
@@ -422,7 +405,6 @@ class Checkers:
         self._views.pop(machine.index, None)
         self.owners.closed(machine)
         self.deaths.closed(machine)
-        self.merges.died(machine)
         self.past.died(machine)
         committed = self._note_committed(machine)
         # A running clone has the same id, and the events that it has minted still exist.

@@ -30,7 +30,6 @@ from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
 from tests.sim.network import ROUTER_PORT
-from tests.sim.options import FAULTS_MS
 
 if TYPE_CHECKING:
     from tests.sim.disk import Image
@@ -155,7 +154,7 @@ class Clones:
         cluster = self._cluster
         origin = rng.choice(cluster.machines)
         if origin.node is not None and origin.node.is_synced() and not origin.settings.ephemeral:
-            at_ms = min(FAULTS_MS, cluster.time_ms + rng.choice((0, 1_000, 15_000)))
+            at_ms = cluster.time_ms + min(cluster.episode_left_ms, rng.choice((0, 1_000, 15_000)))
             self._unbooted.append(origin)
             cluster.at(at_ms, self._boot, origin, origin.disk.snapshot(), rng)
 
@@ -175,7 +174,9 @@ class Clones:
         found = Candidate(clone.machine.address, "mdns", clone.origin.name)
         for machine in self._cluster.running() if is_announced else ():
             self._cluster.observe(machine, machine.process, found)
-        self._cluster.at(max(FAULTS_MS, self._cluster.time_ms) + 1, self._discover, clone)
+        self._cluster.at(
+            self._cluster.time_ms + self._cluster.episode_left_ms + 1, self._discover, clone
+        )
 
     def _discover(self, clone: Clone) -> None:
         """After the faults, let discovery report the original to a clone that knows no machine."""

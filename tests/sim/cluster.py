@@ -51,7 +51,7 @@ from tests.sim.entrances import SentRequest
 from tests.sim.machine import Machine
 from tests.sim.network import INBOX_MAX, PUB_PORT, ROUTER_PORT, Network
 from tests.sim.old_stays import JOURNAL_MS
-from tests.sim.options import TURNS_MS, Options, Streams
+from tests.sim.options import SPREAD, TURNS_MS, Options, Streams
 from tests.sim.trace import Trace, short
 
 if TYPE_CHECKING:
@@ -62,20 +62,19 @@ RETRY_MS = 1_000
 
 DISK_WAIT_MS = round(HANG_S * 1000)
 
-START_OVERS_MAX = 25
-"""More new replica ids than this on one machine in one run indicate a livelock."""
-
 
 class Cluster:
     """The simulated cluster and its event loop."""
 
     name = "sim"
 
-    def __init__(self, options: Options, trace: Trace | None = None) -> None:
+    def __init__(
+        self, options: Options, trace: Trace | None = None, *, full_digest: bool = False
+    ) -> None:
         self.options = options
-        self.streams = Streams(options.seed)
+        self.streams = Streams(options.tier, options.seed)
         self.trace = trace
-        self.digest = Digest()
+        self.digest = Digest(is_full=full_digest)
         self.time_ms = 0
         self._heap: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._count = 0
@@ -93,8 +92,8 @@ class Cluster:
         self.boot_clocks = BootClocks(self)
         self.lost_replicas: dict[int, set[str]] = {}
         """Replica ids of lost disks -> the names of their nodes; several if the disk was cloned."""
-        self.discovery_due_ms: dict[tuple[int, int], int] = {}
-        """(machine, other) -> when a late discovery reports the other machine to this one."""
+        self.cameras_buffer_until_ms = 0
+        """Until then the cameras reach no node, because of a power cut."""
         for index in range(options.nodes):
             machine = self._build(index)
             self.machines.append(machine)
@@ -102,12 +101,11 @@ class Cluster:
 
     def _build(self, index: int) -> Machine:
         options, rng = self.options, self.streams.stream(f"machine/{index}")
-        deviant = index == options.nodes - 1
         skew_ms = rng.randint(-options.skew_ms, options.skew_ms)
         clock = MachineClock(
             base_ms=rng.randrange(1_000, 10_000_000),
             drift_ppm=rng.randint(-options.drift_ppm, options.drift_ppm),
-            skew_ms=skew_ms + (options.deviant_ms if deviant else 0),
+            skew_ms=skew_ms,
         )
         lot = options.lots[index] if options.lots else 0
         settings = NodeSettings(
@@ -145,6 +143,12 @@ class Cluster:
     def steps(self) -> int:
         """The number of events executed so far."""
         return self._count - len(self._heap)
+
+    @property
+    def episode_left_ms(self) -> int:
+        """The time until all current faults end; 0 between episodes."""
+        now_ms = self.time_ms
+        return sum(end - now_ms for begin, end in self.options.episodes if begin <= now_ms < end)
 
     def run(self, until_ms: int) -> None:
         """Execute all events up to and including this time."""
@@ -190,9 +194,7 @@ class Cluster:
         seed = self._rng.getrandbits(48)
         settings = replace(machine.settings, boot=f"{machine.name} {machine.boots}")
         node = Node(settings, stored, now=now, seed=seed)
-        options = self.options
-        disk_faults = options.disk_full_every_ms, options.hang_every_ms, options.start_full_every_ms
-        if machine.index % 2 and not any(disk_faults) and not options.slow_disk_ms:
+        if machine.index % 2 and self.options.is_storm:
             _record_without_ids(node)
         machine.begin(
             node, time_ms=self.time_ms, replica=stored.replica, incarnation=stored.incarnation
@@ -213,7 +215,7 @@ class Cluster:
                 self._announce_address(machine, process, other)
             elif self.options.discovery_delay_ms:
                 later_ms = 1 + int(self._rng.expovariate(1 / self.options.discovery_delay_ms))
-                due_ms = self.discovery_due_ms[machine.index, other.index] = self.time_ms + later_ms
+                due_ms = self.time_ms + min(later_ms, self.episode_left_ms)
                 self.at(due_ms, self._announce_address, machine, process, other)
         self.observe(machine, process, DiscoveryReady(has_peers=False))
 
@@ -258,16 +260,12 @@ class Cluster:
     def _close(self, machine: Machine, *, can_restamp: bool) -> None:
         """End the process. ``can_restamp``: the machine keeps running and keeps its disk."""
         assert machine.node is not None
-        is_time_unknown = self.boot_clocks.is_time_unknown(machine)
         machine.node = None
         machine.process += 1
         machine.inbox.clear()
-        ran_until_ms = machine.asleep_ms if machine.paused else self.time_ms
         machine.paused = False
         self.checkers.died(machine)
-        self.boot_clocks.died(
-            machine, ran_until_ms, can_restamp=can_restamp, is_time_unknown=is_time_unknown
-        )
+        self.boot_clocks.died(machine, can_restamp=can_restamp)
 
     def _end(self, machine: Machine, end: Stop) -> None:
         """The node has requested a stop: flush its disk and close it."""
@@ -353,7 +351,7 @@ class Cluster:
             self.at(noticed_ms, self._abandon, machine, machine.process, handle)
         self.checkers.lanes.submitted(machine, handle, command, wait_ms)
         if self.options.lane_car_every_ms:
-            self.checkers.relay.submitted(machine, handle, command)
+            self.checkers.relay.submitted(machine, handle, command, first_ms)
         self._submit_request(machine, machine.process, request)
         return handle
 
@@ -546,9 +544,7 @@ class Cluster:
     def _commit_soon(self, machine: Machine, wait_ms: int = 0) -> None:
         if not machine.committing:
             machine.committing, machine.committing_since_ms = True, self.time_ms
-        delay_ms = wait_ms + 1 + int(self._rng.expovariate(1 / machine.commit_ms))
-        if not wait_ms:
-            self.checkers.commits.note(delay_ms)
+        delay_ms = wait_ms + 1 + int(min(self._rng.expovariate(1), SPREAD) * machine.commit_ms)
         self.at(self.time_ms + delay_ms, self._commit, machine, machine.process)
 
     def _commit(self, machine: Machine, process: int) -> None:

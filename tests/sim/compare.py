@@ -17,33 +17,36 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Final
 
-from tests.sim.__main__ import seeds_of, worlds_of
+from tests.sim.__main__ import seeds_of
+from tests.sim.corpus import Seed
 from tests.sim.digest import MESSAGES, PARTS
+from tests.sim.options import Tier
 
 ROOT: Final = Path(__file__).parents[2]
 
 PLAY: Final = """
 import json, sys
-from tests.sim.run import run
-from tests.sim.worlds import draw
-seeds, worlds = json.loads(sys.argv[1])
-print(json.dumps([run(seed, options=draw(seed, worlds)).digest for seed in seeds]))
+from tests.sim.__main__ import Task
+tasks = (Task(*it) for it in json.loads(sys.argv[1]))
+print(json.dumps([task.play(full_digest=True).digest for task in tasks]))
 """
 """The program that runs in each tree."""
 
 
-def digests(tree: Path, seeds: range, worlds: tuple[str, ...]) -> list[dict[str, str]]:
+def digests(tree: Path, seeds: list[Seed]) -> list[dict[str, str]]:
     """The digest of each seed, as the code in this folder plays it."""
-    command = [sys.executable, "-c", PLAY, json.dumps([list(seeds), worlds])]
+    command = [sys.executable, "-c", PLAY, json.dumps(seeds)]
     return json.loads(subprocess.run(command, cwd=tree, stdout=subprocess.PIPE, check=True).stdout)
 
 
-def report(seeds: range, before: list[dict[str, str]], after: list[dict[str, str]]) -> int:
+def report(seeds: list[Seed], before: list[dict[str, str]], after: list[dict[str, str]]) -> int:
     """Print one line for each part of the digest. Returns the exit status."""
     status = 0
     for part in PARTS:
         pairs = zip(seeds, before, after, strict=True)
-        differing = [str(seed) for seed, old, new in pairs if old[part] != new[part]]
+        differing = [
+            f"{tier} {seed}" for (tier, seed, *_), old, new in pairs if old[part] != new[part]
+        ]
         verdict = f"differ in seeds {', '.join(differing)}" if differing else "equal"
         print(f"{part:<9} {verdict}")
         if differing and part != MESSAGES:
@@ -55,9 +58,12 @@ def main() -> int:
     """Unpack the commit, play the seeds in both trees at once, and report."""
     parser = argparse.ArgumentParser(prog="python -m tests.sim.compare", description=__doc__)
     parser.add_argument("commit")
-    parser.add_argument("--seeds", type=seeds_of, default=range(40), metavar="FIRST:END")
-    parser.add_argument("--world", type=worlds_of, default=(), metavar="NAME[,NAME]")
+    parser.add_argument("--seeds", type=seeds_of, default=range(12), metavar="FIRST:END")
+    parser.add_argument("--world", default="", metavar="NAME[,NAME]")
+    parser.add_argument("--tier", type=Tier, choices=Tier, help="default: all three")
     arguments = parser.parse_args()
+    tiers = [arguments.tier] if arguments.tier else Tier
+    seeds = [(tier, seed, arguments.world) for tier in tiers for seed in arguments.seeds]
     archive = subprocess.run(
         ["git", "-C", str(ROOT), "archive", arguments.commit, "parkingd", "tests"],
         capture_output=True,
@@ -67,12 +73,10 @@ def main() -> int:
         parser.error(archive.stderr.decode().strip())
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor() as pool:
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
-        if not Path(folder, "tests/sim/digest.py").exists():
-            parser.error(f"the simulator of {arguments.commit} has no digest in parts")
-        before, after = pool.map(
-            lambda tree: digests(tree, arguments.seeds, arguments.world), (Path(folder), ROOT)
-        )
-    return report(arguments.seeds, before, after)
+        if not any(Path(folder, "tests/sim").rglob("tiers.py")):
+            parser.error(f"the simulator of {arguments.commit} has no tiers")
+        before, after = pool.map(lambda tree: digests(tree, seeds), (Path(folder), ROOT))
+    return report(seeds, before, after)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Failure detector checker: no live, connected and unpaused node may be declared dead.
 
-A member is connected if the network loses few messages and one of two conditions has held for
+A member is connected if one of two conditions has held for
 longer than the detection time. Either the declaring node hears the member, or most other nodes hear
 the member, have not accused it, and are heard by the declaring node. One broken link therefore
 never causes a death.
@@ -18,7 +18,6 @@ from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Heartbeat, Sender
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
-from tests.sim.owners import HEAVY_LOSS
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -80,9 +79,8 @@ class DeathChecker:
         # A node that thins its heartbeats answers only the roll calls that reach it.
         is_thinning = cluster.time_ms - self._thinned_ms.get(accused.index, NEVER_MS) < over_ms
         is_uncalled = is_thinning and cluster.network.up_ms(by.index, accused.index) < over_ms
-        excuse = Excuse.THINNED_HEARTBEATS if is_uncalled and not is_vouched_for else None
-        is_lossy = cluster.options.loss > HEAVY_LOSS
-        with cluster.checkers.excuses.under(Excuse.HEAVY_LOSS if is_lossy else excuse):
+        excuse = Excuse.LARGE_CLUSTER if is_uncalled and not is_vouched_for else None
+        with cluster.checkers.excuses.under(excuse):
             raise Violation(
                 "liveness",
                 f"{by.name} declares the running node {name} dead; the link has been up for"

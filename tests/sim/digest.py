@@ -32,7 +32,9 @@ WARNING_TYPES: Final = frozenset({"warning", "warning_ended"})
 class Digest:
     """The hashes of one run so far."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_full: bool = True) -> None:
+        """Without ``is_full``, replies and batches are left out, which are slow to hash."""
+        self._is_full = is_full
         self._hashes = {part: blake2b(digest_size=8) for part in PARTS}
 
     def add(self, part: str, value: object) -> None:
@@ -45,12 +47,16 @@ class Digest:
 
     def add_reply(self, time_ms: int, reply: Reply) -> None:
         """A reply, as the control socket sends it."""
+        if not self._is_full:
+            return
         kind, body = to_wire(reply.outcome)
         keys = MESSAGE_KEYS | {"reason"} if kind == "Error" else MESSAGE_KEYS
         self.add("replies", (time_ms, reply.handle, reply.last, kind, self._plain(body, keys)))
 
     def add_batch(self, batch: Persist) -> None:
         """A batch for the disk, with its journal lines."""
+        if not self._is_full:
+            return
         self._add_lines(batch.journal)
         self.add("rows", self._plain(batch._replace(journal=())))
 

@@ -10,8 +10,6 @@ from __future__ import annotations
 import random
 from typing import TYPE_CHECKING
 
-from tests.sim.options import FAULTS_MS
-
 if TYPE_CHECKING:
     from tests.sim.disk import Image
     from tests.sim.machine import Machine
@@ -30,7 +28,7 @@ class DiskFaults:
         cluster = self._cluster
         machine = rng.choice(cluster.machines)
         if not machine.disk_hangs(cluster.time_ms):
-            lasts_ms = min(rng.randrange(5_000, 60_000), FAULTS_MS - cluster.time_ms)
+            lasts_ms = min(rng.randrange(5_000, 60_000), cluster.episode_left_ms)
             machine.disk_hangs_until_ms = cluster.time_ms + lasts_ms
             cluster.trace_line(machine, "disk", f"hangs for {lasts_ms} ms")
 
@@ -46,6 +44,23 @@ class DiskFaults:
         cluster.at(begins_ms, cluster.start, machine)
         cluster.at(begins_ms + rng.randrange(500, 30_000), cluster.free_disk, machine)
 
+    def restore_backup(self, rng: random.Random) -> None:
+        """Back a disk up, and restore the backup some seconds later."""
+        cluster = self._cluster
+        machine = rng.choice(cluster.machines)
+        if machine.node is None or machine.settings.ephemeral:
+            return
+        image, generation = machine.disk.snapshot(), machine.disk_generation
+
+        def restore() -> None:
+            if machine.node is not None and machine.disk_generation == generation:
+                cluster.kill(machine, keep=False, torn=False)
+                machine.disk.restore(image, noticed=True)
+                cluster.trace_line(machine, "disk", "is restored from a backup")
+                cluster.at(cluster.time_ms + rng.randrange(100, 5_000), cluster.start, machine)
+
+        cluster.at(cluster.time_ms + rng.randrange(min(20_000, cluster.episode_left_ms)), restore)
+
     def roll_back(self, rng: random.Random) -> None:
         """Roll a disk back. In half of the cases its node restarts partitioned from all peers."""
         cluster = self._cluster
@@ -55,9 +70,8 @@ class DiskFaults:
         after_ms = rng.choice((1_000, 10_000, 30_000)) + rng.randrange(1_000)
         alone_ms = rng.choice((0, 0, 4_000, 20_000))
         copy = (machine.disk.snapshot(), machine.disk_generation)
-        at_ms = cluster.time_ms + after_ms
-        if at_ms < FAULTS_MS:
-            cluster.at(at_ms, self._restore, machine, *copy, alone_ms)
+        if after_ms < cluster.episode_left_ms:
+            cluster.at(cluster.time_ms + after_ms, self._restore, machine, *copy, alone_ms)
 
     def _restore(self, machine: Machine, image: Image, disk_generation: int, alone_ms: int) -> None:
         cluster = self._cluster
@@ -66,10 +80,7 @@ class DiskFaults:
         cluster.kill(machine, keep=True, torn=False, off=True)
         cluster.lose(machine)
         # A node whose roster has no peers cannot wait for them, and proceeds with those in reach.
-        is_noticed = image.has_no_peers() and (
-            alone_ms > 0 or not self._nemesis.is_head_known_to_peers(machine)
-        )
-        machine.disk.restore(image, noticed=is_noticed)
+        machine.disk.restore(image, noticed=image.has_no_peers())
         cluster.checkers.rolled_back.add(machine.index)
         cluster.trace_line(
             machine, "disk", f"is rolled back, and the node is isolated for {alone_ms} ms"

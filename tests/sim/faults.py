@@ -2,7 +2,7 @@
 
 This is mutation testing for the checkers. Each fault is a context manager that replaces functions
 of the product with a typical mistake. Where another system had the same bug, the docstring cites
-it. The product itself has no switch for any of them.
+it. The product itself has no switch for any of them. `corpus` has a seed that catches each.
 """
 
 from __future__ import annotations
@@ -60,24 +60,11 @@ Plant: TypeAlias = Callable[[], Iterator[None]]
 PLANTS: dict[str, Callable[[], AbstractContextManager[None]]] = {}
 """Name -> the context manager that plants the fault."""
 
-SHOWN_IN: dict[str, tuple[str, ...]] = {}
-"""Name -> the worlds that expose the fault quickly, if the default mix rarely does."""
-
 
 def plant(act: Plant) -> Plant:
     """Register a fault under the name of its function."""
     PLANTS[act.__name__.replace("_", "-")] = contextmanager(act)
     return act
-
-
-def plant_in(*worlds: str) -> Callable[[Plant], Plant]:
-    """Register a fault that only these worlds together expose quickly."""
-
-    def register(act: Plant) -> Plant:
-        SHOWN_IN[act.__name__.replace("_", "-")] = worlds
-        return plant(act)
-
-    return register
 
 
 @contextmanager
@@ -206,7 +193,7 @@ def published_before_the_commit() -> Iterator[None]:
         yield
 
 
-@plant_in("listings", "stragglers")
+@plant
 def removals_of_a_covered_event_skipped() -> Iterator[None]:
     """An event that was covered before it arrived does not remove the dots that it covers."""
     apply = LotState.apply
@@ -259,7 +246,7 @@ def misread_stay_outlives_the_exit() -> Iterator[None]:
         yield
 
 
-@plant_in("lists")
+@plant
 def imports_stamped_with_the_current_time() -> Iterator[None]:
     """Imported entries get the current time, so cars that have left reappear."""
 
@@ -270,7 +257,7 @@ def imports_stamped_with_the_current_time() -> Iterator[None]:
         yield
 
 
-@plant_in("broken-links")
+@plant
 def death_without_confirmation() -> Iterator[None]:
     """A node declares a member dead after two seconds of silence, without confirmation by peers."""
 
@@ -415,7 +402,7 @@ def journal_counts_a_car_twice() -> Iterator[None]:
         yield
 
 
-@plant_in("disks")
+@plant
 def no_timeout_for_a_hung_disk() -> Iterator[None]:
     """The store has no timeout, so a node with a hung disk keeps its gates and admits no car."""
 
@@ -426,7 +413,7 @@ def no_timeout_for_a_hung_disk() -> Iterator[None]:
         yield
 
 
-@plant_in("rush")
+@plant
 def admission_without_counting() -> Iterator[None]:
     """Every gate owner admits cars into all the spaces that it sees as free."""
 
@@ -437,7 +424,7 @@ def admission_without_counting() -> Iterator[None]:
         yield
 
 
-@plant_in("lots")
+@plant
 def fence_without_the_incarnation() -> Iterator[None]:
     """A node that lost its disk claims a gate with a fencing token that it has used before."""
 
@@ -448,7 +435,7 @@ def fence_without_the_incarnation() -> Iterator[None]:
         yield
 
 
-@plant_in("lots")
+@plant
 def exit_marks_lost_in_a_merge() -> Iterator[None]:
     """A node that adopts the other lot id in a merge keeps its stays but drops its exit marks."""
     belong_to = Replica.belong_to
@@ -465,7 +452,7 @@ def exit_marks_lost_in_a_merge() -> Iterator[None]:
         yield
 
 
-@plant_in("lots")
+@plant
 def settings_of_the_older_lot_kept() -> Iterator[None]:
     """In a merge, the settings of a spare machine's older lot override those of the live lot."""
 
@@ -476,7 +463,7 @@ def settings_of_the_older_lot_kept() -> Iterator[None]:
         yield
 
 
-@plant_in("blackout")
+@plant
 def addresses_of_members_forgotten() -> Iterator[None]:
     """A restarted node knows only the addresses that discovery gives it."""
 
@@ -487,7 +474,7 @@ def addresses_of_members_forgotten() -> Iterator[None]:
         yield
 
 
-@plant_in("copies")
+@plant
 def minting_before_the_rollback_check() -> Iterator[None]:
     """A node with a rolled-back disk reuses old sequence numbers until a peer objects."""
 
@@ -498,14 +485,14 @@ def minting_before_the_rollback_check() -> Iterator[None]:
         yield
 
 
-@plant_in("late-requests")
+@plant
 def retries_stamped_with_the_current_time() -> Iterator[None]:
     """A much retried exit gets the current time and ends the stay of a car that has returned."""
     with replaced(recording, "LATE_MS", 3_600_000):
         yield
 
 
-@plant_in("shares")
+@plant
 def late_requests_performed_as_new() -> Iterator[None]:
     """A resumed node admits a car whose driver has given up, mostly because the lot was full."""
 
@@ -532,7 +519,7 @@ def events_of_a_decommissioned_member_dropped() -> Iterator[None]:
         yield
 
 
-@plant_in("clocks")
+@plant
 def clock_follows_future_timestamps() -> Iterator[None]:
     """The hybrid clock advances to the time of any received event, however far ahead."""
 
@@ -543,7 +530,7 @@ def clock_follows_future_timestamps() -> Iterator[None]:
         yield
 
 
-@plant_in("listings")
+@plant
 def replaced_plate_list_entry_applied() -> Iterator[None]:
     """A plate list entry that arrives after its replacement is applied anyway."""
     original = LotState._list
@@ -555,7 +542,7 @@ def replaced_plate_list_entry_applied() -> Iterator[None]:
         yield
 
 
-@plant_in("access")
+@plant
 def last_write_undoes_a_removal() -> Iterator[None]:
     """A tombstone loses against a later write to its token or account."""
     original = access.Access.__init__
@@ -569,21 +556,21 @@ def last_write_undoes_a_removal() -> Iterator[None]:
         yield
 
 
-@plant_in("permits")
+@plant
 def permit_used_by_two_cars() -> Iterator[None]:
     """A shared permit is never in use."""
     with replaced(LotState, "permit_users", lambda *_: []):
         yield
 
 
-@plant_in("permits")
+@plant
 def hours_of_permits_ignored() -> Iterator[None]:
     """An entry applies on all days and at all hours."""
     with replaced(plate_list, "weekly_phase", lambda *_: Phase(True, 0, plate_list.NEVER_MS)):
         yield
 
 
-@plant_in("clocks")
+@plant
 def future_exit_mark_not_restamped() -> Iterator[None]:
     """A car whose exit is stamped in the future cannot enter again until then."""
 
@@ -594,7 +581,7 @@ def future_exit_mark_not_restamped() -> Iterator[None]:
         yield
 
 
-@plant_in("clocks")
+@plant
 def no_restamping_after_a_clock_correction() -> Iterator[None]:
     """Events are not restamped after a wrong clock is corrected."""
 
@@ -605,7 +592,7 @@ def no_restamping_after_a_clock_correction() -> Iterator[None]:
         yield
 
 
-@plant_in("clones")
+@plant
 def clone_taken_for_a_restart() -> Iterator[None]:
     """A member admits a second process with the name of a live node, as in tailscale#506."""
 
@@ -616,7 +603,7 @@ def clone_taken_for_a_restart() -> Iterator[None]:
         yield
 
 
-@plant_in("clones")
+@plant
 def clone_exits_without_a_handover() -> Iterator[None]:
     """A clone that has lost its name takes the cars that it has acknowledged with it."""
 
@@ -627,10 +614,7 @@ def clone_exits_without_a_handover() -> Iterator[None]:
         yield
 
 
-__all__ = ["PLANTS", "SHOWN_IN", "plant", "plant_in", "replaced"]
-
-
-@plant_in("broken-links")
+@plant
 def owner_asked_only_directly() -> Iterator[None]:
     """A request is neither relayed nor is its gate taken over, so one broken link shuts a gate."""
     hops = forwarding.Forwarding._hops
@@ -645,21 +629,21 @@ def owner_asked_only_directly() -> Iterator[None]:
         yield
 
 
-@plant_in("disks")
+@plant
 def readings_refused_at_a_failing_disk() -> Iterator[None]:
     """A node whose disk fails refuses entries and exits, although its members are healthy."""
     with replaced(delegation.Delegation, "_members", lambda _: []):
         yield
 
 
-@plant_in("barriers")
+@plant
 def pulse_on_an_old_id() -> Iterator[None]:
     """The retry of a request opens the barrier, however old its id is."""
     with replaced(LaneRequests, "_first_effect_ms", lambda _, __, now, **___: now.mono_ms):
         yield
 
 
-@plant_in("barriers")
+@plant
 def pulse_after_a_restart() -> Iterator[None]:
     """A node that starts opens the barrier for the cars on its disk."""
     original = Lanes.housekeep
@@ -676,21 +660,21 @@ def pulse_after_a_restart() -> Iterator[None]:
         yield
 
 
-@plant_in("stragglers")
+@plant
 def no_objection_to_an_old_id() -> Iterator[None]:
     """A node follows the opening of a member that lacks the first record of its id."""
     with replaced(pulses.Pulses, "_is_outdated", lambda *_: False):
         yield
 
 
-@plant_in("barriers")
+@plant
 def hold_is_renewed_too_late() -> Iterator[None]:
     """The barrier of an open gate closes between two pulses."""
     with replaced(pulses, "RENEW_MS", 12_000):
         yield
 
 
-@plant_in("barriers")
+@plant
 def only_the_owner_pulses() -> Iterator[None]:
     """No other node takes its turn."""
     original = pulses.Pulses._pulse
@@ -703,35 +687,35 @@ def only_the_owner_pulses() -> Iterator[None]:
         yield
 
 
-@plant_in("camera-lanes")
+@plant
 def waiting_car_taken_for_parked() -> Iterator[None]:
     """The second reading of a car is skipped, whether or not the first has had its pulse."""
     with replaced(approaches, "is_standing", lambda car: car.seen_ms > car.began_ms):
         yield
 
 
-@plant_in("calm-barriers")
+@plant
 def every_node_pulses_at_once() -> Iterator[None]:
     """No node waits for its turn."""
     with replaced(pulses, "RANK_MAX", 0):
         yield
 
 
-@plant_in("cameras")
+@plant
 def camera_message_survives_forget() -> Iterator[None]:
     """The last message of a camera keeps a plate that was forgotten."""
     with replaced(exchange, "_without_texts", lambda report: report):
         yield
 
 
-@plant_in("devices")
+@plant
 def tables_share_their_registers() -> Iterator[None]:
     """Every version of a table is written to the same registers."""
     with replaced(texts, "_piece_key", lambda place, index: f"P{'a' * 13}{index:02}"):
         yield
 
 
-@plant_in("goodbyes")
+@plant
 def share_taken_after_a_goodbye() -> Iterator[None]:
     """A node that starts after its goodbye takes a share that the others have released."""
     original = OwnGoodbye.__init__
@@ -757,7 +741,7 @@ def late_failover() -> Iterator[None]:
         yield
 
 
-@plant_in("past")
+@plant
 def copies_numbered_as_own_lines() -> Iterator[None]:
     """Copies get positive line numbers, so `watch` reads them."""
 
@@ -768,21 +752,21 @@ def copies_numbered_as_own_lines() -> Iterator[None]:
         yield
 
 
-@plant_in("past")
+@plant
 def lines_copied_before_their_events() -> Iterator[None]:
     """A page is stored although the node lacks events of its sender."""
     with replaced(copying, "from_wire", lambda _: CausalContext()):
         yield
 
 
-@plant_in("past")
+@plant
 def expired_lines_copied() -> Iterator[None]:
     """A node takes every line that a member still has."""
     with replaced(Access, "oldest_ms", lambda *_: 0):
         yield
 
 
-@plant_in("past", "erasures")
+@plant
 def copies_keep_erased_plates() -> Iterator[None]:
     """An erasure changes only the lines that the node wrote itself."""
     original = ErasedLines.without
@@ -794,21 +778,21 @@ def copies_keep_erased_plates() -> Iterator[None]:
         yield
 
 
-@plant_in("bookkeeping")
+@plant
 def counts_not_copied() -> Iterator[None]:
     """Only lines are copied, so a new disk lacks the counts of expired lines."""
     with replaced(merging, "merged_counts", lambda own, *_, **__: own):
         yield
 
 
-@plant_in("bookkeeping")
+@plant
 def repeated_requests_counted() -> Iterator[None]:
     """A request that two nodes have recorded counts twice, on every node alike."""
     with replaced(verdicts, "REPEAT_MS", 0), replaced(verdicts, "TWIN_MS", -1):
         yield
 
 
-@plant_in("bookkeeping")
+@plant
 def occupancy_summed_by_type() -> Iterator[None]:
     """An entry raises the occupancy even if its car was inside, on every node alike."""
     with replaced(verdicts, "_against", lambda *_: None):

@@ -2,7 +2,7 @@
 
 `convergence` reports what still differs between nodes (P1). `misassigned_gates` reports gates that
 are not assigned correctly (P5). `FinalChecker` compares the state with the acknowledgements (P2)
-and with what physically happened (P3, P4).
+and, except after a storm, with what physically happened (P3, P4).
 """
 
 from __future__ import annotations
@@ -147,29 +147,32 @@ class FinalChecker:
 
     def check_final(self) -> None:
         """Raise a `Violation` for the first broken promise."""
-        for car in self.workload.cars:
-            self._check_no_late_admission(car)
         for machine in self.cluster.machines:
             node = machine.node
             assert node is not None
             for plate in self._all_plates():
                 self.checkers.check_plate(machine, node, plate)
-            for car in self.workload.cars:
-                excuse = self.cluster.boot_clocks.excuse_for(car.plate, node.state.context)
-                with self.checkers.excuses.under(excuse or self.checkers.rereads.excuse_for(car)):
-                    self._check_car(machine.name, node, car)
             self._check_acknowledged(machine.name, node)
             self._check_imports(machine.name, node)
-            self.workload.misreadings.check_final(machine.name, node, self.survives)
             self.workload.erasures.check_final(machine.name, node, self.survives)
             self.workload.listings.check_final(machine.name, node, self.survives)
-            self.workload.passages.check_final(machine.name, node)
             self.workload.hand_counts.check_final(machine.name, node)
             self.workload.device_settings.check_final(machine.name, node)
             self.workload.access.check_final(machine.name, node)
-            self.checkers.merges.check_final(machine.name, node)
-            for twin in self.workload.twins:
-                self._check_twins(machine.name, node, twin)
+            if not self.cluster.options.is_storm:
+                self._check_ground_truth(machine.name, node)
+
+    def _check_ground_truth(self, name: str, node: Node) -> None:
+        workload, distrusted = self.workload, self.cluster.boot_clocks.distrusted
+        for check, cars in ((self._check_car, workload.cars), (self._check_twins, workload.twins)):
+            for car in cars:
+                self._check_no_late_admission(car)
+                excuse = Excuse.WRONG_CLOCK if car.plate in distrusted else None
+                with self.checkers.excuses.under(excuse):
+                    check(name, node, car)
+        workload.misreadings.check_final(name, node, self.survives)
+        workload.passages.check_final(name, node)
+        self.checkers.merges.check_final(name, node)
 
     def _all_plates(self) -> list[str]:
         return sorted({*self.history.stays, *self.history.exits})
@@ -190,12 +193,12 @@ class FinalChecker:
     def _check_acknowledged(self, name: str, node: Node) -> None:
         context = node.state.context
         for one in self.checkers.acknowledged:
-            is_held = context.contains(*one.dot)
-            if not self.survives(one):
-                self.checkers.excuses.grant(Excuse.LOST_DISK, is_needed=not is_held)
-            elif not is_held:
-                text = dot_text(one.dot)
-                raise Violation("P2", f"{name} lacks {text}, acknowledged by n{one.machine}", text)
+            if not context.contains(*one.dot):
+                with self.checkers.excuses.under(None if self.survives(one) else Excuse.LOST_DISK):
+                    dot = dot_text(one.dot)
+                    raise Violation(
+                        "P2", f"{name} lacks {dot}, acknowledged by n{one.machine}", dot
+                    )
 
     def _check_imports(self, name: str, node: Node) -> None:
         history, context = self.history, node.state.context
@@ -222,8 +225,9 @@ class FinalChecker:
             return
         last = events[-1]
         if not last.happened:
-            is_shown = bool(node.state.stays.visible(car.plate))
-            self.checkers.excuses.grant(Excuse.UNUSED_ADMISSION, is_needed=is_shown)
+            with self.checkers.excuses.under(Excuse.UNUSED_ADMISSION):
+                if node.state.stays.visible(car.plate):
+                    raise Violation("P3", f"{name} shows {car.plate}, which drove off", car.plate)
             return
         dots = self._surviving(last)
         if not dots:
@@ -244,17 +248,16 @@ class FinalChecker:
         expected.update(map(self._cause, self._corrections[last.request]))
         if expected.isdisjoint(causes):
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
-        if self.cluster.options.boot_errors_ms:
-            self._check_entry_time(name, node, car.plate, last)
+        self._check_entry_time(name, node, car.plate, last)
         before = events[-2] if len(events) > 1 else None
         clean = before is None or (
             before.recorded and before.happened and bool(self._surviving(before))
         )
         origins = {stay[ORIGIN] for stay in node.state.stays.visible(car.plate)}
-        if len(origins) > 1 and set(causes) == {last.request, last.again}:
-            self.checkers.excuses.grant(Excuse.READ_APART, is_needed=clean)
-        elif clean and len(causes) != 1:
-            raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
+        is_apart = len(origins) > 1 and set(causes) == {last.request, last.again}
+        with self.checkers.excuses.under(Excuse.READ_APART if is_apart else None):
+            if clean and len(causes) != 1:
+                raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
 
     @cached_property
     def _corrections(self) -> defaultdict[bytes | None, list[Dot]]:
@@ -268,10 +271,8 @@ class FinalChecker:
         return corrections
 
     def _admissions(self, event: GateEvent) -> list[Dot]:
-        """The stays that were first recorded for this request. An entry that is recovered from a
-        clone or in a repair keeps its time, and is the same admission."""
-        first = {it.time: it for it in reversed(self.history.by_cause.get(event.request, ()))}
-        dots = [(stay.origin, stay.seq) for stay in first.values()]
+        """The stays that were first recorded for this request."""
+        dots = [(stay.origin, stay.seq) for stay in self.history.by_cause.get(event.request, ())]
         entries = [dot for dot in dots if not self._is_replacement(dot)]
         return entries + self._corrections[event.request]
 
@@ -304,23 +305,9 @@ class FinalChecker:
 
     def _cause(self, dot: Dot) -> bytes:
         """The request that first recorded this stay."""
-        dot = self._original(dot)
         body = self.history.events[dot].body
         assert isinstance(body, Enter | Correction)
         return self._cause(body.covers[0]) if self._is_replacement(dot) else body.cause or b""
-
-    def _original(self, dot: Dot) -> Dot:
-        """The restamped stay of which this entry is a copy, or else the dot itself. A copy from a
-        clone or a repair has the cause, the plate and the time, but no flag and no covers."""
-        _, _, time, body = self.history.events[dot]
-        if isinstance(body, Enter) and body.cause is not None and not body.covers:
-            for stay in self.history.by_cause[body.cause]:
-                other = stay.origin, stay.seq
-                if other == dot:
-                    break
-                if (stay.plate, stay.time) == (body.plate, time) and self._is_replacement(other):
-                    return other
-        return dot
 
     def _is_replacement(self, dot: Dot) -> bool:
         body = self.history.events[dot].body
@@ -343,12 +330,6 @@ class FinalChecker:
         ):
             return
         if any(map(self._was_superseded, (*firsts, *seconds))):
-            return
-        first, second = (event.request for event in twin.events[:2])
-        is_replaced = self.checkers.replacements.is_replaced
-        if (causes == [second] and is_replaced(firsts, seconds)) or (
-            causes == [first] and is_replaced(seconds, firsts)
-        ):
             return
         for event in twin.events:
             if event.request not in causes:

@@ -38,6 +38,8 @@ class HandCounts:
         """Check that only the latest count corrects the node's number of cars, by no more than its
         difference, and that the number hides no deficit."""
         state, history = node.state, self._workload.cluster.checkers.history
+        if state.metadata.is_likely:
+            return  # The first camera has turned the estimate on, which `tests/month` judges.
         counts = [
             (event.time, event.origin, event.body.value)
             for dot, event in history.events.items()

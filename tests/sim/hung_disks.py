@@ -24,7 +24,7 @@ class HungDiskChecker:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        if cluster.options.hang_every_ms:
+        if "disks" in cluster.options.kinds:
             cluster.at(CHECK_MS, self._check_all)
 
     def _check_all(self) -> None:

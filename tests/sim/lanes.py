@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Final
 from parkingd.protocol.api.commands import AskToEnter, Command, RecordExit, Track
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure, Outcome
-from tests.sim.commit_times import SLOW_COMMIT_MS
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 
@@ -27,7 +26,6 @@ PROMISED_MS: Final = 3_000
 SAMPLE_MS: Final = 250
 """How often the conditions of a promise are checked while a request is open."""
 
-SET_BACK_MS: Final = 500
 
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY, Denial.DRAINING)
 UNRECORDED: Final = (
@@ -60,6 +58,8 @@ class LaneChecker:
 
     def submitted(self, machine: Machine, handle: int, command: Command, wait_ms: int) -> None:
         """Start the clock for a client's request."""
+        if self._cluster.options.is_storm:
+            return
         if wait_ms <= PROMISED_MS or not isinstance(command, AskToEnter | Track | RecordExit):
             return
         if isinstance(command, AskToEnter) or self._has_bad_disk(machine):
@@ -84,7 +84,8 @@ class LaneChecker:
             return
         node = request.machine.node
         if node is not None and any(it.handle == handle for it, *_ in node._lanes.requests.held):
-            request.excuse = Excuse.AWAITED_BARRIER
+            del self._open[handle]  # It is decided. P12 covers the wait for the relay.
+            return
         request.excuse = request.excuse or self._excuse(request)
         if cluster.time_ms - request.sent_ms < PROMISED_MS:
             cluster.at(cluster.time_ms + SAMPLE_MS, self._sample, handle)
@@ -106,34 +107,18 @@ class LaneChecker:
         """The limit of the promise that applies at this moment, if any."""
         cluster, machine = self._cluster, request.machine
         if machine.process != request.process or not machine.is_up or machine.slow_ms:
-            return Excuse.NOT_SERVING
+            return Excuse.UNHEALTHY
         if isinstance(request.command, AskToEnter):
-            if not self._is_healthy(machine):
-                return Excuse.NOT_SERVING
-        elif not _is_in_service(machine):
-            return Excuse.NOT_SERVING
-        elif not self._has_healthy_members(machine):
-            return Excuse.NO_HEALTHY_MEMBER
-        elif self._was_set_back(machine):
-            return Excuse.CLOCK_SET_BACK
-        elif cluster.options.loss:
-            return Excuse.LOST_DELEGATION
-        is_slow = cluster.checkers.commits.longest_ms(request.sent_ms) > SLOW_COMMIT_MS
-        return Excuse.SLOW_COMMIT if is_slow else None
+            return None if self._is_healthy(machine) else Excuse.UNHEALTHY
+        if not _is_in_service(machine) or not self._has_healthy_members(machine):
+            return Excuse.UNHEALTHY
+        if cluster.boot_clocks.is_repair_pending:
+            return Excuse.WRONG_CLOCK
+        return cluster.network.loss_excuse()
 
     def _has_bad_disk(self, machine: Machine) -> bool:
         is_full = machine.disk_full or machine.storage_failing
         return is_full or machine.disk_hangs(self._cluster.time_ms)
-
-    def _was_set_back(self, machine: Machine) -> bool:
-        """Whether a member would take a message that the machine sends now for an old one."""
-        time_ms = self._cluster.time_ms
-        wall_ms, sender = machine.clock.now(time_ms).wall_ms, machine.as_requester
-        return any(
-            other.node._shared.transit_ms(sender, wall_ms, other.clock.now(time_ms)) > SET_BACK_MS
-            for other in self._cluster.machines
-            if other.node is not None and other is not machine
-        )
 
     def _is_healthy(self, machine: Machine) -> bool:
         node, time_ms = machine.node, self._cluster.time_ms

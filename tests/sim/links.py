@@ -25,17 +25,15 @@ class Links:
         self._nemesis = nemesis
         self.cluster: Cluster = nemesis.cluster
         self._partition_id = 0
-        self._is_over = False
 
     def heal(self) -> None:
-        """End all network faults, including the scheduled ones."""
+        """End all network faults."""
         self._partition_id += 1
-        self._is_over = True
         self.cluster.network.heal()
 
     # --- partitions --------------------------------------------------------------------------
 
-    def partition(self, rng: random.Random) -> None:
+    def partition(self, rng: random.Random, *, one_way: bool = False) -> None:
         """Partition some machines from the others for a random time."""
         options = self.cluster.options
         nodes = options.nodes
@@ -47,7 +45,6 @@ class Links:
             group = sum(1 << index for index in chosen)
         else:
             group = rng.randrange(1, (1 << nodes) - 1)
-        one_way = options.one_way and rng.random() < 0.4
         cut = self.cut(group, one_way=one_way)
         lasts_ms = 500 + int(rng.expovariate(1 / 12_000))
         self.cluster.at(self.cluster.time_ms + lasts_ms, self.heal_partition, cut)
@@ -137,14 +134,17 @@ class Links:
         if rng.random() < 0.7:
             pairs += [(each, one) for each in others]
         at_ms = self.cluster.time_ms
+        end_ms = at_ms + self.cluster.episode_left_ms
         for _ in range(rng.randrange(2, FLAPS_MAX)):
+            if at_ms >= end_ms:
+                break
             self.cluster.at(at_ms, self._break, pairs)
             at_ms += rng.choice((50, 500, 1_200, 2_500)) + rng.randrange(0, 300)
             self.cluster.at(at_ms, self._heal_links, pairs)
             at_ms += rng.choice((50, 500, 2_000)) + rng.randrange(0, 300)
 
     def _break(self, pairs: list[tuple[int, int]]) -> None:
-        if self._is_over:
+        if not self.cluster.episode_left_ms:
             return
         for source, target in pairs:
             self.cluster.network.break_link(source, target)

@@ -53,8 +53,6 @@ class Machine:
         """How often the machine was powered on."""
         self.off = False
         """Powered off: the machine does not even refuse connections."""
-        self.starting_over = False
-        """Between two nodes of one process: its sockets listen but are not read."""
         self.crash_after_commit: Callable[[], None] | None = None
         """Called when the node's next own event is committed, before the commit is reported."""
         self.paused = False
@@ -121,7 +119,7 @@ class Machine:
     def begin(self, node: Node, *, time_ms: int, replica: int, incarnation: int) -> None:
         """Start a new process with empty sockets."""
         self.node = node
-        self.off = self.starting_over = False
+        self.off = False
         self.crash_after_commit = None
         self.asleep_ms = time_ms
         self.started_ms = self.awake_ms = time_ms

@@ -1,9 +1,9 @@
-"""The nemesis: it injects the faults that the options select, and heals them all at the end.
+"""The nemesis: it injects the faults that the options select, and heals them after each episode.
 
 This module covers machines, disks, clocks and operator commands. `links` covers the network.
 
-Each kind of fault has its own random generator and its own chain of events, so that disabling one
-kind does not change the timing of the others.
+In a storm, each act has its own random generator and its own chain of events, so that disabling one
+does not change the timing of the others. At a site, an episode has one act of each kind.
 """
 
 from __future__ import annotations
@@ -11,46 +11,68 @@ from __future__ import annotations
 import random
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.api.commands import Command, ForgetMember, Leave, SetGates, Track
+from parkingd.protocol.api.commands import Command, ForgetMember, Leave, Track
 from parkingd.protocol.effects import Reply
 from parkingd.protocol.wire.messages import Sender, forgotten_refusal
 from tests.sim.clones import Clones
-from tests.sim.disk import Image
 from tests.sim.disk_faults import DiskFaults
+from tests.sim.fault_kinds import FAST_CLOCKS_MS, SLOW_CLOCKS_MS
 from tests.sim.links import Links
-from tests.sim.options import FAULTS_MS
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
-
-DEVIANCE_BEGINS_MS = 10_000
-"""The deviant clock is correct until the members know each other, because a node without peers
-cannot detect that its clock is wrong.
-"""
 
 COMMAND_WAIT_MS = 5_000
 
 PAUSES_MS: Final = (100, 600, 1_400, 1_700, 3_000, 12_000, 40_000)
 LONG_PAUSES_MS: Final = (20_000, 30_000, 40_000)
 
-PARTITIONING: Final = frozenset({"partition", "doom"})
+PARTITIONING: Final = frozenset({"partition", "one_way", "lose_apart"})
 """Faults that replace the current partition. They are delayed until separate lots have merged."""
 
 
 class Nemesis:
-    """Injects faults until `FAULTS_MS`, then heals them all."""
+    """Injects the faults of one run."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.options = cluster.options
         self.counts: dict[str, int] = {}
-        self._copies: dict[int, tuple[Image, int, int]] = {}
         self._links = Links(self)
         self._disks = DiskFaults(self)
         self.clones = Clones(cluster)
+        self._acts: dict[str, Callable[[random.Random], None]] = {
+            "partition": self._links.partition,
+            "one_way": partial(self._links.partition, one_way=True),
+            "cut_owner": self._links.isolate_owner,
+            "link": self._links.link,
+            "flap": self._links.flap,
+            "topology": self._links.topology,
+            "drop_events": self._links.drop_events,
+            "crash": self._crash,
+            "crash_after_commit": self._crash_after_commit,
+            "power_cut": self._cut_power,
+            "restart": self._restart,
+            "leave": self._leave,
+            "reboot_apart": self._reboot_apart,
+            "pause": self._pause,
+            "slow": self._slow,
+            "disk_full": self._fill,
+            "hang": self._disks.hang,
+            "start_full": self._disks.start_full,
+            "lose_disk": self._lose_disk,
+            "lose_apart": self._lose_and_decommission,
+            "restore": self._disks.restore_backup,
+            "roll_back": self._disks.roll_back,
+            "clone": self._disks.clone,
+            "running_clone": self.clones.copy_disk,
+            "jump": self._jump,
+            "new_id": self._refuse_id,
+        }
 
     def begin(self) -> None:
         """Start the machines and every schedule."""
@@ -62,46 +84,29 @@ class Nemesis:
             cluster.at(at_ms, self._start, machine)
         if options.lots:
             self._found_apart(options.lots, self._rng("lots"))
-        elif options.apart_ms:
-            half = max(1, options.nodes // 2)
-            cut = self._links.cut((1 << half) - 1)
-            cluster.at(options.apart_ms, self._links.heal_partition, cut)
-        if options.blackout_ms:
-            cluster.at(options.blackout_ms, self._black_out)
-        if options.deviant_ms:
-            deviant = cluster.machines[-1]
-            deviant.clock.skew_ms -= options.deviant_ms
-            cluster.at(DEVIANCE_BEGINS_MS, self._deviate, deviant, options.deviant_ms)
-        for name, every_ms, act in (
-            ("partition", options.partition_every_ms, self._links.partition),
-            ("crash", options.crash_every_ms, self._crash),
-            ("disk_full", options.disk_full_every_ms, self._fill),
-            ("pause", options.pause_every_ms, self._pause),
-            ("slow", options.slow_every_ms, self._slow),
-            ("leave", options.leave_every_ms, self._leave),
-            ("churn", options.churn_every_ms, self._churn),
-            ("jump", options.jump_every_ms, self._jump),
-            ("copy", 20_000 if options.disk_restored else 0, self._copy),
-            ("doom", options.lost_replica_every_ms, self._lose_and_decommission),
-            ("deaf", options.drop_events_every_ms, self._links.drop_events),
-            ("link", options.link_every_ms, self._links.link),
-            ("topology", options.topology_every_ms, self._links.topology),
-            ("cut_owner", options.cut_owner_every_ms, self._links.isolate_owner),
-            ("reboot_apart", options.reboot_apart_every_ms, self._reboot_apart),
-            ("flap", options.flap_every_ms, self._links.flap),
-            ("restart", options.restart_every_ms, self._restart),
-            ("betray", options.commit_crash_every_ms, self._crash_after_commit),
-            ("set_gates", options.set_gates_every_ms, self._set_gates),
-            ("forget", 25_000 if options.forget else 0, self._forget_lost_member),
-            ("hang", options.hang_every_ms, self._disks.hang),
-            ("start_full", options.start_full_every_ms, self._disks.start_full),
-            ("set_back", options.rollback_every_ms, self._disks.roll_back),
-            ("clone", options.clone_every_ms, self._disks.clone),
-            ("running_clone", options.running_clone_every_ms, self.clones.copy_disk),
-            ("new_id", options.new_id_every_ms, self._refuse_id),
-        ):
-            if every_ms:
-                self._schedule(name, every_ms, act, self._rng(name))
+        for begin_ms, end_ms in options.episodes:
+            cluster.at(end_ms, self._heal)
+            if end_ms <= options.apart_ms:
+                continue  # The merge of the lots is an episode of its own.
+            cluster.at(begin_ms, cluster.network.disturb, options)
+            for acts in options.faults:
+                if options.is_storm:
+                    self._schedule_storm(acts, end_ms)
+                else:
+                    name = rng.choice(list(acts))
+                    after_ms = 0 if name == "power_cut" else rng.randrange((end_ms - begin_ms) // 2)
+                    cluster.at(begin_ms + after_ms, self._act, name, rng)
+
+    def _schedule_storm(self, acts: dict[str, int], end_ms: int) -> None:
+        for name, every_ms in acts.items():
+            rng = self._rng(name)
+            at_ms = max(3_000, self.options.apart_ms if name in PARTITIONING else 0)
+            while (at_ms := at_ms + 1 + int(rng.expovariate(1 / every_ms))) < end_ms:
+                self.cluster.at(at_ms, self._act, name, rng)
+
+    def _act(self, name: str, rng: random.Random) -> None:
+        self.counts[name] = self.counts.get(name, 0) + 1
+        self._acts[name](rng)
 
     def _found_apart(self, groups: tuple[int, ...], rng: random.Random) -> None:
         """Start the groups partitioned. Of three groups, two merge before the last one joins."""
@@ -114,23 +119,6 @@ class Nemesis:
 
     def _rng(self, name: str) -> random.Random:
         return self.cluster.streams.stream(f"nemesis/{name}")
-
-    def _schedule(
-        self, name: str, every_ms: int, act: Callable[[random.Random], None], rng: random.Random
-    ) -> None:
-        cluster = self.cluster
-
-        def again() -> None:
-            if cluster.time_ms >= FAULTS_MS:
-                return
-            self._count(name)
-            act(rng)
-            cluster.at(cluster.time_ms + 1 + int(rng.expovariate(1 / every_ms)), again)
-
-        is_held = not self.options.lots or name in PARTITIONING
-        quiet_ms = max(3_000, self.options.apart_ms) if is_held else 3_000
-        first_ms = quiet_ms + int(rng.expovariate(1 / every_ms))
-        cluster.at(first_ms, again)
 
     def _random_machine(self, rng: random.Random) -> Machine:
         return rng.choice(self.cluster.machines)
@@ -177,77 +165,44 @@ class Nemesis:
     def _start(self, machine: Machine) -> None:
         self.cluster.start(machine)
 
-    def _black_out(self) -> None:
+    def _cut_power(self, rng: random.Random) -> None:
+        """Switch all machines off, or all but one with a battery, and start them one by one."""
         cluster = self.cluster
-        for machine in cluster.running():
-            cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False, off=True)
-            down_ms = 1_000 * machine.index or 50_000
+        spared = self._random_machine(rng) if rng.random() < 1 / 5 else None
+        dark_ms = min(rng.randrange(7_000, 10_000), cluster.episode_left_ms)
+        cluster.cameras_buffer_until_ms = cluster.time_ms + dark_ms
+        for machine in cluster.machines:
+            if machine is spared:
+                continue
+            cluster.kill(machine, keep=not machine.settings.ephemeral, torn=True, off=True)
+            down_ms = dark_ms + rng.choice((0, 0, 3_000, 12_000)) + rng.randrange(2_000)
             cluster.at(cluster.time_ms + down_ms, self._start, machine)
+            if rng.random() < 3 / 4:
+                error_ms = rng.choice((-down_ms, *SLOW_CLOCKS_MS))
+                lasts_ms = down_ms + rng.randrange(1_000, 20_000)
+                # Later in this millisecond, when all machines are off.
+                set_wrong = cluster.boot_clocks.set_wrong
+                cluster.at(cluster.time_ms, set_wrong, machine, error_ms, lasts_ms)
 
     def _crash(self, rng: random.Random) -> None:
         machine = self._random_machine(rng)
-        fate = rng.random()
-        torn = self.options.torn and rng.random() < 0.8
-        down_ms = rng.choice((100, 1_000, 5_000, 30_000)) + rng.randrange(0, 500)
-        options = self.options
-        if machine.node is None:
-            return
-        lost = fate < options.disk_lost or machine.settings.ephemeral
-        off = rng.random() < options.power
-        self.cluster.kill(machine, keep=not lost, torn=torn, off=off)
-        copy = self._copies.pop(machine.index, None)
-        if lost:
-            self._count("disk_lost")
-            if options.forget and rng.random() < 0.5:
-                soon_ms = self.cluster.time_ms + rng.randrange(2_000, 8_000)
-                self.cluster.at(soon_ms, self._forget_lost_member, rng)
-        elif copy is not None and fate < options.disk_lost + options.disk_restored:
-            image, disk_generation, own_seq = copy
-            if disk_generation == machine.disk_generation:
-                noticed = not (
-                    own_seq < machine.durable_seq and self.is_head_known_to_peers(machine)
-                )
-                self._count("disk_restored" if noticed else "disk_set_back")
-                kind = "" if noticed else ", unnoticed"
-                self.cluster.trace_line(machine, "disk", f"an older copy is restored{kind}")
-                self.cluster.lose(machine)
-                machine.disk.restore(image, noticed=noticed)
-                down_ms = down_ms if noticed else 100
-        self.cluster.at(self.cluster.time_ms + down_ms, self._start, machine)
+        self._take_down(machine, rng, keep=not machine.settings.ephemeral)
 
-    def is_head_known_to_peers(self, machine: Machine) -> bool:
-        """Whether the other nodes are certain to report the machine's highest seq to it.
+    def _lose_disk(self, rng: random.Random) -> None:
+        """Replace a disk, or the whole machine under a new name."""
+        cluster, machine = self.cluster, self._random_machine(rng)
+        is_renamed = self._is_renaming_safe(machine) and rng.random() < 1 / 4
+        self._take_down(machine, rng, keep=False)
+        if is_renamed:
+            machine.settings = replace(machine.settings, name=f"{machine.name}x")
+        if rng.random() < 1 / 2:
+            cluster.at(cluster.time_ms + rng.randrange(2_000, 8_000), self._forget_lost_member, rng)
 
-        A node can detect an unnoticed disk rollback only by querying its peers. If it reaches none
-        for two seconds it proceeds, and the promise does not cover that case.
-        """
-        options = self.options
-        if options.partition_every_ms or options.pause_every_ms or options.leave_every_ms:
-            return False
-        if options.link_every_ms or options.flap_every_ms or options.restart_every_ms:
-            return False
-        if options.commit_crash_every_ms or options.churn_every_ms:
-            return False
-        others = [other for other in self.cluster.machines if other is not machine]
-        dot = (machine.replica, machine.durable_seq)
-        return (
-            options.loss <= 0.05
-            and not options.slow_every_ms
-            and len(others) > 1
-            and all(
-                other.node is not None and other.node.state.context.contains(*dot)
-                for other in others
-            )
-        )
-
-    def _count(self, name: str) -> None:
-        self.counts[name] = self.counts.get(name, 0) + 1
-
-    def _copy(self, rng: random.Random) -> None:
-        machine = self._random_machine(rng)
+    def _take_down(self, machine: Machine, rng: random.Random, *, keep: bool) -> None:
+        down_ms = rng.choice((100, 1_000, 5_000, 20_000)) + rng.randrange(0, 500)
         if machine.node is not None:
-            copy = (machine.disk.snapshot(), machine.disk_generation, machine.durable_seq)
-            self._copies[machine.index] = copy
+            self.cluster.kill(machine, keep=keep, torn=rng.random() < 0.5, off=rng.random() < 0.4)
+            self.cluster.at(self.cluster.time_ms + down_ms, self._start, machine)
 
     def _fill(self, rng: random.Random) -> None:
         machine = self._random_machine(rng)
@@ -279,16 +234,8 @@ class Nemesis:
         machine.slow_ms = 0
 
     def _leave(self, rng: random.Random) -> None:
-        self._leave_and_rejoin(self._random_machine(rng), rng.randrange(9_000, 25_000))
-
-    def _churn(self, rng: random.Random) -> None:
-        self._leave_and_rejoin(self._random_machine(rng), rng.randrange(4_000, 9_000))
-
-    def _leave_and_rejoin(self, machine: Machine, away_ms: int) -> None:
-        others = [it.node for it in self.cluster.running() if it.node and it is not machine]
-        if self.cluster.options.calm:  # A node that returns to an empty cluster is partitioned.
-            others = [it for it in others if not it.is_leaving]
-        if machine.is_up and others:
+        machine, away_ms = self._random_machine(rng), rng.randrange(4_000, 15_000)
+        if machine.is_up:
             self.cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
             self.cluster.at(self.cluster.time_ms + away_ms, self._start, machine)
 
@@ -308,25 +255,15 @@ class Nemesis:
         cluster.at(start_ms, self._start, machine)
 
     def _restart(self, rng: random.Random) -> None:
-        """Restart a process, possibly at another address or under a new name."""
+        """Restart a process at once, or two that swap their addresses."""
         cluster = self.cluster
-        machine, other = rng.sample(cluster.machines, 2)
-        kind = rng.choices(("same", "swap", "rename"), (5, 3, 1))[0]
-        down_ms = rng.choice((5, 30, 150, 1_200)) + rng.randrange(0, 100)
-        if kind == "rename" and not self._is_renaming_safe(machine):
-            kind = "same"
-        self._count(f"restart_{kind}")
-        kept = kind != "rename" and not machine.settings.ephemeral
-        cluster.kill(machine, keep=kept, torn=False)
-        if kind == "swap":
-            cluster.kill(other, keep=not other.settings.ephemeral, torn=False)
-            if machine.node is None and other.node is None:
-                cluster.swap_addresses(machine, other)
-            cluster.at(cluster.time_ms + down_ms + rng.randrange(0, 50), self._start, other)
-        elif kind == "rename":
-            self._copies.pop(machine.index, None)
-            machine.settings = replace(machine.settings, name=f"{machine.name}x")
-        cluster.at(cluster.time_ms + down_ms, self._start, machine)
+        machines = [it for it in rng.sample(cluster.machines, rng.choice((1, 1, 2))) if it.node]
+        down_ms = rng.choice((5, 30, 150, 1_200))
+        for machine in machines:
+            cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False)
+            cluster.at(cluster.time_ms + down_ms + rng.randrange(100), self._start, machine)
+        if len(machines) == 2:
+            cluster.swap_addresses(*machines)
 
     def _is_renaming_safe(self, machine: Machine) -> bool:
         """Whether the node runs and its name is short enough to be extended. A clone would become
@@ -349,10 +286,6 @@ class Nemesis:
 
     # --- clocks ----------------------------------------------------------------------------------
 
-    def _deviate(self, machine: Machine, by_ms: int) -> None:
-        machine.clock.skew_ms += by_ms
-        self.cluster.trace_line(machine, "clock", f"jumps by {by_ms} ms")
-
     def _refuse_id(self, rng: random.Random) -> None:
         """Notify a node that its replica id was decommissioned, as a 0.1.0 member does."""
         machine = rng.choice(self.cluster.machines)
@@ -362,13 +295,11 @@ class Nemesis:
             )
 
     def _jump(self, rng: random.Random) -> None:
-        self._deviate(self.cluster.machines[-1], rng.randrange(-600_000, 600_000))
+        error_ms = rng.choice(SLOW_CLOCKS_MS + FAST_CLOCKS_MS)
+        lasts_ms = rng.randrange(2_000, 40_000)
+        self.cluster.boot_clocks.set_wrong(self._random_machine(rng), error_ms, lasts_ms)
 
     # --- operators -------------------------------------------------------------------------------
-
-    def _set_gates(self, rng: random.Random) -> None:
-        wanted = max(1, self.options.gates + rng.randrange(-2, 4))
-        self.submit(self._random_machine(rng), SetGates(wanted, rng.randbytes(16)))
 
     def _forget_lost_member(self, rng: random.Random) -> None:
         lost = sorted({name for names in self.cluster.lost_replicas.values() for name in names})
@@ -379,8 +310,8 @@ class Nemesis:
 
     # --- the end ---------------------------------------------------------------------------------
 
-    def heal(self) -> None:
-        """End all faults. Clocks keep their constant error."""
+    def _heal(self) -> None:
+        """End all faults."""
         cluster = self.cluster
         self._links.heal()
         cluster.trace_line(None, "healed", "everything")

@@ -14,12 +14,14 @@ machine without power does not respond.
 from __future__ import annotations
 
 import struct
+from itertools import permutations
 from math import log
 from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, PullReply, Route, Sender
+from tests.sim.excuses import Excuse
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -40,6 +42,9 @@ ANY_PROCESS: Final = -1
 HANG_UP_MS_MAX: Final = 10
 """The maximum delay from the death of a process until its peers try to reconnect."""
 
+RETRIES_MS: Final = 6_000
+"""What lost messages may add to a deadline: three rounds of anti-entropy."""
+
 ALWAYS_MS: Final = -1_000_000
 """The up time stamp of a link that has never been down."""
 
@@ -57,11 +62,11 @@ class Network:
         self._random = self._rng.random
         self._base_ms = options.delay_ms
         self._rate = 1 / options.delay_mean_ms if options.delay_mean_ms else 0.0
-        self._loss = options.loss
-        self._duplication = options.duplication
-        self._replay = options.replay
+        self._loss = self._duplication = self._replay = self._reorder = 0.0
         self._replay_ms_max = options.replay_ms_max
-        self._reorder = options.reorder
+        self._lost_ms = ALWAYS_MS
+        self._uneven_ms: int | None = ALWAYS_MS
+        """When the links last became a clean partition again; None while they are not."""
         machines = range(options.nodes)
         self._latest = [[[0, 0] for _ in machines] for _ in machines]
         """By source and target: the arrival time of the last direct frame and of the last
@@ -79,10 +84,24 @@ class Network:
         self.sent = 0
         self.lost = 0
 
+    def disturb(self, options: Options) -> None:
+        """Lose, repeat and reorder frames until `heal`."""
+        self._loss, self._duplication = options.loss, options.duplication
+        self._replay, self._reorder = options.replay, options.reorder
+
+    def loss_excuse(self) -> Excuse | None:
+        """The excuse for a delay, if a frame has recently been lost."""
+        return Excuse.LOSS if self._cluster.time_ms - self._lost_ms < RETRIES_MS else None
+
+    def was_uneven(self, within_ms: int) -> bool:
+        """Whether a link has recently worked in one direction only, or two nodes were connected
+        only through others."""
+        return self._uneven_ms is None or self._cluster.time_ms - self._uneven_ms < within_ms
+
     def heal(self) -> None:
         """No faults from here on."""
         self._loss = self._duplication = self._replay = 0.0
-        self._rate = 0.5 if self._rate else 0.0
+        self._rate = self._rate and max(self._rate, 0.1)
         self._reorder = 0.0
         self._broken = [0] * len(self.cuts)
         self.part([0] * len(self.cuts))
@@ -113,6 +132,11 @@ class Network:
                 if before >> target & 1 and not cut >> target & 1:
                     self._healed_ms[source][target] = self._cluster.time_ms
             self.cuts[source] = cut
+        links = permutations(range(len(self.cuts)), 2)
+        if any(self.cuts[a] != self.cuts[b] and not self.is_cut(a, b) for a, b in links):
+            self._uneven_ms = None
+        elif self._uneven_ms is None:
+            self._uneven_ms = self._cluster.time_ms
 
     def is_cut(self, source: int, target: int) -> bool:
         """Whether frames from source to target are dropped."""
@@ -191,6 +215,7 @@ class Network:
         rng = self._random
         self.sent += 1
         if self._loss and rng() < self._loss:
+            self._lost_ms = self._cluster.time_ms
             self.lost += 1
             return
         cluster, arrive = self._cluster, self._arrive
@@ -251,7 +276,7 @@ class Network:
 
     def _refuse(self, source: Machine, target: Machine, after_ms: int) -> None:
         """Refuse a connection, if the target has power and its refusal can reach the source."""
-        if target.off or target.starting_over or self.is_cut(target.index, source.index):
+        if target.off or self.is_cut(target.index, source.index):
             return
         self._fail(source, target, LinkFailure.REFUSED, after_ms)
 

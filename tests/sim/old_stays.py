@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 EXPIRING_MS: Final = EPOCH_MS - EPOCH_MS % QUARTER_MS - 25 * DAY_MS
 """The start of the quarter of an hour that begins to expire during the run."""
 
-JOURNAL_MS: Final = EPOCH_MS + 40_000 - EXPIRING_MS
+JOURNAL_MS: Final = EPOCH_MS + 25_000 - EXPIRING_MS
 """Longer than the error of a clock that boots with the time of its last shutdown."""
 
 STARTS_MS: Final = (EXPIRING_MS - DAY_MS, EXPIRING_MS, EXPIRING_MS, EPOCH_MS - DAY_MS // 2)

@@ -10,8 +10,9 @@ claim or must stop serving. The invariants:
   that has asked no member yet claims no gate from an owner that it could hear.
   - P6: no fencing token belongs to two incarnations, and a node shows the greatest claim in its
   context, so the token that it shows never decreases.
-  - P5: a gate moves at most once in 5 s, and never to a node whose recent start the owner can know
-  of.
+  - P5: a gate moves at most once in 5 s, and never to a node whose recent start the owner knows of.
+
+A storm checks only P6.
 """
 
 from __future__ import annotations
@@ -23,14 +24,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from parkingd.core.events.kinds import Claim, Event
 from parkingd.core.lot.gates import PHASE_RELEASED, FencingToken, fence_of
 from parkingd.core.time.ids import HybridTime, ReplicaId
-from parkingd.protocol.effects import Notice
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.membership.unknown_nodes import was_heard
-from tests.sim.commit_times import SLOW_COMMIT_MS
-from tests.sim.discovery import DiscoveryChecker
+from tests.sim.discovery import check_connections
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
-from tests.sim.options import TURNS_MS
+from tests.sim.network import RETRIES_MS
+from tests.sim.options import SPREAD, TURNS_MS
 from tests.sim.views import SharedView, Views
 
 if TYPE_CHECKING:
@@ -44,11 +43,8 @@ CHECK_MS: Final = 250
 DETECTION_MS: Final = 2_300
 """The time of P5 without delays: 2 s of silence, and the heartbeat that confirms a suspicion."""
 
-RETRIES_MS: Final = 6_000
-"""What lost messages may add to that time: three rounds of anti-entropy."""
-
-HEAVY_LOSS: Final = 0.05
-"""At a higher loss rate, eight consecutive heartbeats may well be lost."""
+HEARD_MS: Final = 5_000
+"""An owner that was heard on a one-way link keeps its gates for this long."""
 
 NONE: Final = frozenset[int]()
 
@@ -107,35 +103,26 @@ class OwnershipChecker:
         self._since_ms: dict[tuple[int, int], int] = {}
         """(machine, gate) -> when the machine began to serve the gate."""
         self._views = Views(cluster)
-        self.discovery = DiscoveryChecker(cluster)
         self._stable_since: dict[SharedView, int] = {}
         """Since when each view has been shared and stable."""
         self._misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         """(view, gate) -> its number of owners, if that is not one, and since when."""
-        self._taken_over: set[object] = set()
-        """The gates that the node whose effects are being checked has taken over for a car."""
         options = cluster.options
-        self._slack_ms = 400 + 4 * (options.delay_ms + 3 * options.delay_mean_ms)
-        self._slack_ms += 8 * max(options.commit_ms, options.slow_disk_ms)
-        if options.loss or options.reorder or options.duplication:
-            self._slack_ms += 3_000
-        self._stable_ms = 3_000 + self._slack_ms
+        delay_ms = options.delay_ms + SPREAD * options.delay_mean_ms + max(TURNS_MS) * options.turns
+        self._move_ms = 4 * delay_ms + 4 * (1 + SPREAD * options.commit_ms)
+        self._stable_ms = 3_400 + self._move_ms
         """After this long without faults, nodes have exchanged all claims and addresses."""
         self.claims = 0
         self.moves = 0
         self.checked = 0
-        cluster.at(CHECK_MS, self._check_views)
+        if not options.is_storm:
+            cluster.at(CHECK_MS, self._check_views)
 
     def claimant(self, gate: int, fence: FencingToken) -> Claimant | None:
         """The process that claimed this gate with this fencing token."""
         return self._claimants.get((gate, fence))
 
     # --- claims --------------------------------------------------------------------------------
-
-    def noticed(self, notices: tuple[Notice, ...]) -> None:
-        """Note the log entries of the effects whose claims are checked next."""
-        taken = (it for it in notices if it.event == "gate_taken_over")
-        self._taken_over = {dict(notice.values)["gate"] for notice in taken}
 
     def minted(self, machine: Machine, event: Event, claim: Claim) -> None:
         """Check a newly minted claim."""
@@ -155,6 +142,8 @@ class OwnershipChecker:
                 f"{fence} of gate {claim.gate} belongs to {known} and {claimant}",
                 _gate_text(claim),
             )
+        if self._cluster.options.is_storm:
+            return
         known = self._known(machine, claim.gate)
         before = max(known, key=_rank).claim if known else None
         made = MintedClaim(self._cluster.time_ms, event, claim)
@@ -201,36 +190,18 @@ class OwnershipChecker:
                 f"{machine.name} moves gate {claim.gate} {passed_ms} ms after it had moved",
                 _gate_text(claim),
             )
-        target = next((m for m in cluster.running() if m.name == claim.target), None)
-        if target is not None and not target.starting_over:
+        assert machine.node is not None
+        member = machine.node._shared.members.get(claim.target)
+        for target in cluster.running():
             lived_ms = cluster.time_ms - target.started_ms
-            is_young = lived_ms < settings.young_ms * DRIFT
-            if is_young and not self._may_miss_restart(machine, target, lived_ms):
+            is_known = member is not None and member.incarnation == target.incarnation
+            if target.name == claim.target and is_known and lived_ms < settings.young_ms * DRIFT:
                 raise Violation(
                     "P5",
                     f"{machine.name} moves gate {claim.gate} to {target.name},"
                     f" which started {lived_ms} ms ago",
                     _gate_text(claim),
                 )
-
-    def _may_miss_restart(self, machine: Machine, target: Machine, lived_ms: int) -> bool:
-        """Whether the machine could not know that the target restarted: it was partitioned or
-        paused, or the restart is more recent than the suspicion timeout, which thinning extends.
-        """
-        assert machine.node is not None
-        assert target.node is not None
-        known = machine.node._shared.members.get(target.name)
-        # Two starts from cloned disks can have the same incarnation.
-        if known is not None and known.process == target.node._shared.process:
-            # The claim predates this check by up to a turn, and maybe also the target's hello.
-            known_ms = machine.clock.mono_ms(self._cluster.time_ms) - known.alive_since_ms
-            return self._cluster.options.turns and known_ms <= max(TURNS_MS)
-        up_ms = self._cluster.network.up_ms
-        linked_ms = min(up_ms(target.index, machine.index), up_ms(machine.index, target.index))
-        awake_ms = self._cluster.time_ms - machine.awake_ms
-        is_cut_off = min(linked_ms, awake_ms) < lived_ms
-        thinned_ms = 0 if known is None else known.pause_ms
-        return is_cut_off or lived_ms < machine.settings.suspect_after_ms + thinned_ms
 
     def _check_taken(self, machine: Machine, claim: Claim, before: Claim | None) -> None:
         """Check that the gate is not taken from an owner that all nodes can hear. An owner is
@@ -249,25 +220,13 @@ class OwnershipChecker:
                 continue
             if not (self._is_quiet(machine) or self._has_not_asked(machine, owner)):
                 continue
-            with self._cluster.checkers.excuses.under(self._why_taken(machine, owner, claim.gate)):
+            with self._cluster.checkers.excuses.under(self._cluster.network.loss_excuse()):
                 raise Violation(
                     "P5",
                     f"{machine.name} takes gate {claim.gate} from {owner.name}, which has served it"
                     f" for {serves_ms} ms and can be heard",
                     _gate_text(claim),
                 )
-
-    def _why_taken(self, machine: Machine, owner: Machine, gate: int) -> Excuse | None:
-        """The limit of P5, if any, under which the machine may take a gate from a live owner."""
-        cluster = self._cluster
-        if cluster.options.loss > HEAVY_LOSS:
-            return Excuse.HEAVY_LOSS
-        if self.discovery.may_miss(machine, owner):
-            return Excuse.UNDISCOVERED
-        is_slow = cluster.checkers.commits.longest_ms(cluster.time_ms - 3_000) > SLOW_COMMIT_MS
-        if gate in self._taken_over and (cluster.options.loss or is_slow):
-            return Excuse.UNANSWERED_CAR
-        return None
 
     def _is_quiet(self, newcomer: Machine) -> bool:
         """Whether all nodes but the newcomer, and all links, have been free of faults for long."""
@@ -295,7 +254,6 @@ class OwnershipChecker:
         return (
             machine.is_up
             and not machine.is_degraded(cluster.time_ms)
-            and not cluster.network.without_events
             and cluster.time_ms - machine.awake_ms >= self._stable_ms
         )
 
@@ -389,10 +347,6 @@ class OwnershipChecker:
         self._served.pop(machine.index, None)
         self.forgotten(machine)
 
-    def count(self) -> int:
-        """The number of nodes that currently serve a gate."""
-        return sum(1 for served in self._served.values() if served.gates)
-
     def _owners(self, gate: int) -> list[int]:
         return [index for index, served in self._served.items() if gate in served.gates]
 
@@ -408,8 +362,6 @@ class OwnershipChecker:
         }
         misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         for view, since_ms in self._stable_since.items():
-            if cluster.time_ms - since_ms >= self._stable_ms:
-                self.discovery.record_view(view.members)
             self.checked += 1
             for gate in range(1, view.gates + 1):
                 owners = [index for index in self._owners(gate) if index in view.members]
@@ -419,7 +371,7 @@ class OwnershipChecker:
                     misowned[view, gate] = len(owners), from_ms
                     self._check_misowned(view, gate, owners, since_ms, from_ms)
         self._misowned = misowned
-        self.discovery.check()
+        check_connections(cluster)
         cluster.at(cluster.time_ms + CHECK_MS, self._check_views)
 
     def _check_misowned(
@@ -427,22 +379,19 @@ class OwnershipChecker:
     ) -> None:
         """Judge a gate that has not had exactly one owner since ``from_ms``, in a view whose last
         fault was at ``stable_ms``."""
-        cluster, options = self._cluster, self._cluster.options
-        delay_ms = options.delay_ms + 5 * options.delay_mean_ms + max(TURNS_MS) * options.turns
-        commit_ms = cluster.checkers.commits.longest_ms(from_ms - DETECTION_MS)
-        due_ms = max(stable_ms + DETECTION_MS, from_ms) + 4 * delay_ms + 4 * commit_ms
-        if cluster.time_ms <= due_ms:
-            if self._views.has_lasting_fault(view):  # Then ``stable_ms`` is the current time.
-                is_late = cluster.time_ms - from_ms > due_ms - stable_ms
-                cluster.checkers.excuses.grant(Excuse.LASTING_FAULT, is_needed=is_late)
-            return
+        cluster = self._cluster
+        late_ms = cluster.time_ms - max(stable_ms + DETECTION_MS, from_ms) - self._move_ms
         excuse = None
-        if not owners and (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
-            excuse = Excuse.ONE_WAY_LINK
-        elif cluster.time_ms <= due_ms + self._thinning_ms(view):
-            excuse = Excuse.LATE_SUSPICION
-        elif options.loss and cluster.time_ms <= due_ms + self._thinning_ms(view) + RETRIES_MS:
-            excuse = Excuse.LOSS
+        if self._views.has_lasting_fault(view):
+            excuse = Excuse.UNHEALTHY
+        elif late_ms <= 0:
+            return
+        elif not owners and cluster.network.was_uneven(HEARD_MS + DETECTION_MS):
+            excuse = Excuse.BROKEN_LINK
+        elif late_ms <= self._thinning_ms(view):
+            excuse = Excuse.LARGE_CLUSTER
+        elif late_ms <= self._thinning_ms(view) + RETRIES_MS:
+            excuse = cluster.network.loss_excuse()
         names = [cluster.machines[index].name for index in owners]
         with cluster.checkers.excuses.under(excuse):
             raise Violation(
@@ -461,48 +410,14 @@ class OwnershipChecker:
         outside = (it for it in peers if (it.name, it.incarnation) not in view.incarnations)
         return max((peer.pause_ms for peer in outside), default=0)
 
-    def _is_owner_heard(self, view: SharedView, gate: int) -> bool:
-        """Whether the owner is outside this view, because its replies to hellos are lost, but has
-        recently sent a request to a node of the view. The owner is then known to be alive, so no
-        node may claim its gate. That holds even if it has since released the gate or died.
-        """
-        machines = self._cluster.machines
-        for machine in (machines[index] for index in view.members):
-            assert machine.node is not None
-            claim = machine.node.state.metadata.claim(gate)
-            if claim is not None:
-                known = machine.node._failure_detector._unknown_nodes.get(*_claimant_of(claim))
-                # The time of P5 starts when the owner no longer counts as heard.
-                now = machine.clock.now(self._cluster.time_ms)
-                if known is not None and was_heard(
-                    known, now._replace(mono_ms=now.mono_ms - DETECTION_MS)
-                ):
-                    return True
-        return False
-
-    def _is_witness_deaf(self, view: SharedView) -> bool:
-        """Whether a node of the view hears a member that has no lot yet and cannot hear that node.
-        Such a member is a witness, and cannot confirm a suspicion that it has not received.
-        """
-        cluster = self._cluster
-        for index in view.members:
-            node = cluster.machines[index].node
-            assert node is not None
-            for member in node._shared.members.alive():
-                there = cluster.at_host(member.address.host) if member.lot is None else None
-                if there is not None and cluster.network.is_cut(index, there.index):
-                    return True
-        return False
-
     def left(self, machine: Machine) -> None:
-        """Check that a node which left a stable view gracefully has left no gate without an owner.
+        """Check that a node which left a stable view gracefully has handed over all its gates.
 
         The view must still be shared. Views are compared four times a second, and a partition that
         has just healed may have ended this one. The formerly partitioned nodes then serve gates
         under greater claims, and the others have stepped down on hearing of them.
         """
         node = machine.node
-        options = self._cluster.options
         if node is None:
             return
         shared = self._views.shared()
@@ -516,26 +431,13 @@ class OwnershipChecker:
             if any(self._is_leaving(index) for index in others):
                 continue
             for gate in range(1, view.gates + 1):
-                if self._is_moving(machine, gate):
+                claim = node.state.metadata.claim(gate)
+                if claim is None or claim.owner != machine.name:
                     continue
-                with self._cluster.checkers.excuses.under(Excuse.LOSS if options.loss else None):
+                with self._cluster.checkers.excuses.under(self._cluster.network.loss_excuse()):
                     if not any(index in others for index in self._owners(gate)):
                         what = f"{machine.name} leaves gate {gate} without an owner"
                         raise Violation("P5", what, f"gate={gate}")
-
-    def _is_moving(self, machine: Machine, gate: int) -> bool:
-        """Whether another node has just released this gate, to the machine or to a third node.
-        The gate is then not the machine's to hand over, and `_check_views` judges how soon the
-        other node takes it back. The release need not be the greatest claim, because that claim may
-        come from a node outside the view.
-        """
-        for made in reversed(self._made.get(gate, ())):
-            claim = made.claim
-            if self._cluster.time_ms - made.time_ms > self._slack_ms or claim.owner == machine.name:
-                break
-            if claim.phase == PHASE_RELEASED:
-                return True
-        return False
 
     def _is_leaving(self, index: int) -> bool:
         node = self._cluster.machines[index].node

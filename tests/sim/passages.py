@@ -23,6 +23,7 @@ from parkingd.protocol.wire.messages import Passage
 from tests.sim.clock import EPOCH_MS
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
+from tests.sim.options import Tier
 
 if TYPE_CHECKING:
     from parkingd.core.time.ids import Dot
@@ -104,7 +105,9 @@ class Passages:
             if not open_calls[0]:
                 cluster = workload.cluster
                 delay_ms = self._rng.choice((5, 300, 600, 1_200))
-                if cluster.options.is_faultless:  # P16 needs time for replication.
+                if (
+                    cluster.options.tier is Tier.EXACT and cluster.options.keeps_lines
+                ):  # P16 needs time for replication.
                     delay_ms = max(delay_ms, 300)
                 cluster.at(cluster.time_ms + delay_ms, self._next, crossing)
 
@@ -150,6 +153,8 @@ class Passages:
         all its messages. Without an id, no other car may have passed the gate."""
         cluster = self._workload.cluster
         time_ms, lots = cluster.time_ms, set()
+        if cluster.options.is_storm:
+            return False
         if [machine.process for machine in cluster.machines] != crossing.processes:
             return False
         for machine in cluster.machines:

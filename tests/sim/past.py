@@ -17,12 +17,10 @@ from parkingd.core.events.erased import erased_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.clock.source.offsets import REPAIR_DELAY_MS
-from parkingd.protocol.clock.source.selection import STARTED_TOGETHER_MS
-from parkingd.protocol.effects import PastJob, Persist
+from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import PastDone
 from parkingd.protocol.lines import LineFilter, Occurrence
-from parkingd.protocol.past.values import ListChanges, ReadPast, Taken, TakePage
+from parkingd.protocol.past.values import ListChanges, ReadPast, Taken
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
 from tests.sim.past_oracle import PastOracle, StoredLine, stored_lines
@@ -35,7 +33,7 @@ if TYPE_CHECKING:
 SETTLE_MS_MAX: Final = 120_000
 """How long the nodes of a healed cluster may take to show the same past."""
 
-POLL_MS: Final = 4_000
+POLL_MS: Final = 3_000
 SINGLE_LINES: Final = 20
 """Pushed denials arrive one by one, so the disk is read only after every twentieth."""
 ALL_LINES: Final = 1_000_000
@@ -75,12 +73,6 @@ class PastChecker:
             if batch.journal_before is not None and machine.disk.keeps_lines:
                 self._expired_ms[machine.index] = batch.journal_before
                 self._due_ms[machine.index] = min(batch.journal_before, self._oldest_ms())
-
-    def asked(self, machine: Machine, jobs: tuple[PastJob, ...]) -> None:
-        """Note the jobs that a node is about to give to its store."""
-        for _, query in jobs:
-            if isinstance(query, TakePage) and machine.disk.keeps_lines:
-                self._oracle.received(query)
 
     def published(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
         """Note lines that are on this machine's disk."""
@@ -134,23 +126,16 @@ class PastChecker:
         for machine in keepers:
             self._check_disk(machine)
             self._check_own_journal(machine)
+        options = self._cluster.options
+        if options.is_storm:
+            return
         quarters = Quarters(shown.gates, shown.lot)
         self._oracle.check(workload, keepers[0], self._kept_ms(), shown.lines, quarters)
-        if len(keepers) > 1:
-            self._replace_disk(keepers[self._cluster.options.seed % len(keepers)], keepers)
+        if options.seed % 3 == 0:
+            self._replace_disk(keepers[options.seed // 6 % len(keepers)], keepers)
 
     def _replace_disk(self, machine: Machine, keepers: list[Machine]) -> None:
         cluster = self._cluster
-        assert machine.node is not None
-        if not machine.node._shared.clock.is_agreed:
-            # Among clocks that all differ, the longest uptime wins. So any restart may change the
-            # cluster time and move lines to other quarters. Let that happen with the old disk,
-            # and so late that the node does not count as started together with another.
-            cluster.run(cluster.time_ms + 2 * STARTED_TOGETHER_MS)
-            cluster.kill(machine, keep=True, torn=False)
-            cluster.start(machine)
-            cluster.run(cluster.time_ms + REPAIR_DELAY_MS)
-            self._settle(keepers)
         before = self._shown(machine)
         cluster.kill(machine, keep=False, torn=False)
         cluster.start(machine)

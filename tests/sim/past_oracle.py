@@ -20,9 +20,9 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REPLICA_MAX, Dot
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL, MOVED, SECOND_PLATES, Occurrence
-from parkingd.protocol.past.values import TakePage
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
+from tests.sim.options import Tier
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -97,10 +97,6 @@ class PastOracle:
         """(machine, disk generation) -> the lines that it has published."""
         self._unsummarized: Counter[tuple[int, int]] = Counter()
         """(machine, process) -> its denials over the limit that no line has counted yet."""
-        self._arrived: set[Identity] = set()
-        """The lines that a node with a disk has written, or has received before they expired."""
-        self._too_late: set[Identity] = set()
-        """The lines that a node with a disk has received after they expired."""
 
     def written(self, machine: Machine, lines: Iterable[Occurrence]) -> None:
         """Note lines that a node is about to store. After a crash a dot may name another event."""
@@ -110,18 +106,10 @@ class PastOracle:
                 line.replica == machine.replica or identity not in self._lines
             ):
                 self._lines[identity] = line
-            if identity is not None and machine.disk.keeps_lines:
-                self._arrived.add(identity)
             if line.type in DENIALS:
                 detail = dict(line.detail)
                 more = (LOCAL in detail) - detail.get(COUNT, 0)
                 self._unsummarized[machine.index, machine.process] += more
-
-    def received(self, page: TakePage) -> None:
-        """Note the lines that a node with a disk has received from another node."""
-        for line in (line for part in page.parts for line in part.lines):
-            if (identity := _identity_of(line)) is not None:
-                (self._too_late if line.at_ms < page.oldest_ms else self._arrived).add(identity)
 
     def published(self, machine: Machine, lines: Iterable[Occurrence]) -> None:
         """Note lines that are on this machine's disk."""
@@ -142,7 +130,7 @@ class PastOracle:
 
     @property
     def _clock_excuse(self) -> Excuse | None:
-        return Excuse.MISDATED_LINE if self._cluster.options.boot_errors_ms else None
+        return Excuse.WRONG_CLOCK if self._cluster.boot_clocks.were_wrong else None
 
     def _check_survivors(self, kept: list[StoredLine], kept_ms: int) -> None:
         """Every line is there that was written to a disk which still exists."""
@@ -199,23 +187,15 @@ class PastOracle:
                 for it in most
             )
         ):
-            excuse = Excuse.ERASED_REPEAT
+            excuse = Excuse.DELETED_LINE
         with self._cluster.checkers.excuses.under(excuse):
             if totals != expected:
                 raise Violation("P16", f"the counts are {totals}, and the requests {expected}")
 
     def _check_expired(self, kept_ms: int, totals: dict[str, int]) -> None:
-        options = self._cluster.options
         expired = [identity for identity, line in self._lines.items() if line.at_ms < kept_ms]
         expected = self._expected(expired, set())
-        if options.is_faultless:
-            # Only the lines may be missing that have expired while no node with a disk had them.
-            lost = self._too_late - self._arrived
-            rest = self._expected((it for it in expired if it not in lost), set())
-            is_apart = totals == rest != expected
-        else:
-            is_apart = any(expected.values())
-        excuse = Excuse.EXPIRED_APART if is_apart else self._clock_excuse
+        excuse = Excuse.DELETED_LINE if any(expected.values()) else self._clock_excuse
         with self._cluster.checkers.excuses.under(excuse):
             if totals != expected:
                 raise Violation("P16", f"the old counts are {totals}, and the requests {expected}")
@@ -234,7 +214,7 @@ class PastOracle:
                 if request is not None and count > 1:
                     plate, _ = requests.get(request, (request.hex(), None))
                     raise Violation("P16", f"{count} {column} are shown for {plate}", plate)
-        if self._cluster.options.calm:
+        if self._cluster.options.tier is Tier.EXACT:
             self._check_drivers(workload, shown)
 
     def _check_drivers(self, workload: Workload, shown: list[Occurrence]) -> None:
@@ -262,15 +242,12 @@ class PastOracle:
 
     def _check_peaks(self, machine: Machine, quarters: Quarters, first_kept: int) -> None:
         assert machine.node is not None
-        inside, is_faultless = machine.node.state.inside, self._cluster.options.is_faultless
+        inside = machine.node.state.inside
         for quarter, peak in dict(self._peaks(machine)).items():
             since, until = _time(quarter), _time(quarter + 1)
             (period,) = counted(quarters, HOUR, inside=inside, since=since, until=until)
-            excuse = None if is_faultless else Excuse.INEXACT_PEAK
-            with self._cluster.checkers.excuses.under(
-                Excuse.EXPIRED_PEAK if quarter < first_kept else excuse
-            ):
-                if period.peak != peak:
+            with self._cluster.checkers.excuses.under(Excuse.INEXACT_PEAK):
+                if quarter >= first_kept and period.peak != peak:
                     text = f"the peak of quarter {quarter} is {period.peak}, and was {peak}"
                     raise Violation("P16", text)
 

@@ -35,7 +35,6 @@ from tests.sim.history import Violation
 if TYPE_CHECKING:
     from parkingd.protocol.effects import Persist
     from parkingd.protocol.lines import Occurrence
-    from parkingd.protocol.node import Node
     from tests.sim.machine import Machine
     from tests.sim.workload import Workload
 
@@ -93,8 +92,9 @@ class Permits:
 
     def begin(self, every_ms: int) -> None:
         """Schedule requests at this mean interval."""
-        if every_ms:
+        if every_ms and not self._workload.cluster.options.is_storm:
             self._workload.cluster.checkers.on_persist = self._check
+        if every_ms:
             self._workload.cluster.at(4_000, self._act, every_ms)
 
     def _act(self, every_ms: int) -> None:
@@ -103,13 +103,6 @@ class Permits:
             workload.ask(self._command(), lambda _: None)
             delay_ms = 1 + int(rng.expovariate(1 / every_ms))
             cluster.at(cluster.time_ms + delay_ms, self._act, every_ms)
-
-    def admit_visitors(self, node: Node) -> None:
-        """Let the healed lot, of which this is a node, admit all cars again."""
-        if node.state.metadata.admits_only_known:
-            cluster = self._workload.cluster
-            self._workload.ask(SetRule("admit", "all", self._rng.randbytes(16)), lambda _: None)
-            cluster.run(cluster.time_ms + 5_000)
 
     def _command(self) -> Command:
         rng, options = self._rng, self._workload.cluster.options
@@ -160,9 +153,6 @@ class Permits:
             return
         (line,) = relevant
         if line.type == "admitted" and line.replica == machine.replica:
-            stays = self._workload.cluster.checkers.history.by_cause.get(line.request, ())
-            if len({it.time for it in stays}) < len(stays):
-                return  # A recovered copy has the time of its original, and is no decision.
             outcome = "ok"
         elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full"):
             outcome = line.reason

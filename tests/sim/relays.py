@@ -8,6 +8,8 @@
 - A node that has an old record of an id never pulses for it, whichever node gets the retry.
 - A node sends a long pulse exactly if it knows the gate as open, and such a node never lets the
   contact open while it reaches the relay.
+
+In a storm a pulse may be missing, but none may be sent without a reason.
 """
 
 from __future__ import annotations
@@ -38,6 +40,7 @@ from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Passage
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
+from tests.sim.options import Tier
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -90,15 +93,15 @@ class Relay:
         """The machine cannot reach the relay for this long."""
         self._away_ms[machine.index] = self._cluster.time_ms + duration_ms
 
-    def submitted(self, machine: Machine, handle: int, command: Command) -> None:
-        """Note a client's request."""
+    def submitted(self, machine: Machine, handle: int, command: Command, first_ms: int) -> None:
+        """Note a client's request, whose reading was made at ``first_ms``."""
         if not isinstance(command, Opener) or command.gate != GATE:
             return
         request, time_ms = command.request, self._cluster.time_ms
         if request is None or machine.node is None:
             return
         self._handles[handle] = request
-        self._first_ms.setdefault(request, time_ms)
+        self._first_ms.setdefault(request, first_ms)
         if isinstance(command, AskToEnter | RecordExit) and command.passage is not None:
             self._passages[request] = command.passage.id
         is_known = machine.node.state.stays.request_effect(request) is not None
@@ -141,6 +144,7 @@ class Relay:
             return
         if machine.node is not None and not machine.node._lanes.relays.is_own(GATE):
             self._unset_ms[machine.index] = self._cluster.time_ms
+        is_storm = self._cluster.options.is_storm
         for batch in effects.persist:
             for run in (it for it in batch.runs if it.origin == machine.replica):
                 for seq, packed in enumerate(run.events, run.first):
@@ -148,7 +152,7 @@ class Relay:
                     id_ = body.cause if isinstance(body, Enter) else getattr(body, "request", None)
                     self._recorded_ms[id_ or b""] = self._cluster.time_ms
             for line in batch.journal:
-                if line.type == "barrier_failed" and line.request is not None:
+                if line.type == "barrier_failed" and line.request and not is_storm:
                     self._judge_failure(machine, line.request)
         for order in effects.barriers:
             self._execute(machine, order)
@@ -207,19 +211,8 @@ class Relay:
             age_ms = cluster.time_ms - self._live_ms[request]
             if age_ms > PROMISED_MS:
                 raise Violation("P12", f"{name} pulses {age_ms} ms after {request.hex()}")
-            if self._commands[request] > 1 and self._has_no_fault():
+            if self._commands[request] > 1 and cluster.options.tier is Tier.EXACT:
                 raise Violation("P12", f"{name} sends a second command for {request.hex()}")
-
-    def _has_no_fault(self) -> bool:
-        """Whether the world is calm, and all nodes have long been running and know each other."""
-        cluster = self._cluster
-        return cluster.options.calm and all(
-            it.node is not None
-            and it.started_ms < cluster.time_ms - OLD_MS
-            and not it.node.is_leaving
-            and len(it.node._shared.peers_in_lot()) == len(cluster.machines) - 1
-            for it in cluster.machines
-        )
 
     def _judge_response(self, machine: Machine, request: bytes, outcome: Decision | Exit) -> None:
         first_ms, said = self._first_ms[request], outcome.barrier
@@ -228,7 +221,7 @@ class Relay:
         is_fresh = self._cluster.time_ms - first_ms < FRESH_MS
         is_news = not {"superseded", "passage_ended", "repeated"} & set(outcome.warnings)
         is_plain = is_news and machine.awake_ms < first_ms - PROMISED_MS and not machine.slow_ms
-        if said == "skipped" and is_fresh and is_plain:
+        if said == "skipped" and is_fresh and is_plain and not self._cluster.options.is_storm:
             raise Violation("P12", f"{machine.name} skips the pulse for {request.hex()}")
 
     def _judge_failure(self, machine: Machine, request: bytes) -> None:
@@ -268,6 +261,7 @@ class LaneTraffic:
             cluster.at(4_000, self._arrive, every_ms)
         if cluster.options.hold_every_ms:
             cluster.at(8_000, self._set_mode, OPEN)
+        if cluster.options.hold_every_ms and not cluster.options.is_storm:
             cluster.at(8_000, cluster.checkers.relay.check_hold)
 
     def _set_mode(self, mode: str) -> None:
@@ -285,7 +279,7 @@ class LaneTraffic:
         nodes = [it.node for it in cluster.running() if it.node]
         if not any(node.state.metadata.devices.barrier(GATE) for node in nodes):
             workload.device_settings.apply({f"gates.{GATE}": text_of(TABLE)})
-        if not cluster.options.calm and rng.random() < 0.15:
+        if cluster.episode_left_ms and rng.random() < 0.15:
             duration_ms = rng.choice((300, 2_000, 7_000))
             for machine in rng.sample(cluster.machines, rng.randint(1, len(cluster.machines))):
                 cluster.checkers.relay.cut_off(machine, duration_ms)

@@ -1,11 +1,15 @@
-"""One simulation run: two minutes of faults, after which the healed cluster must converge."""
+"""One simulation run: traffic and faults, after which the healed cluster must converge."""
 
 from __future__ import annotations
 
 import gc
 import traceback
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.effects import Reply
@@ -16,10 +20,9 @@ from tests.sim.final import FinalChecker, audit_roots, convergence, misassigned_
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
 from tests.sim.nemesis import COMMAND_WAIT_MS, Nemesis
-from tests.sim.options import FAULTS_MS, HEAL_MS_MAX, Options
+from tests.sim.options import GAP_MS, HEAL_MS_MAX, Options
 from tests.sim.trace import Trace
 from tests.sim.workload import Workload
-from tests.sim.worlds import draw
 
 PASSED = 0
 CRASHED = 127
@@ -28,7 +31,13 @@ UNSAFE = 129
 
 AUDIT_MS = 2_000
 
-LAST_ARRIVALS_MS = 6_000
+QUIET_MS = 5_000
+"""The time after the traffic in which drivers and operators finish what they have begun."""
+
+STORM_QUIET_MS = 11_000
+"""After this time no new reading counts as a second reading of a car in the storm."""
+
+ANSWERS_MS = 6_000
 
 QUERIES = (
     commands.ReadCandidates(),
@@ -70,9 +79,11 @@ class Result:
 class Run:
     """One simulation."""
 
-    def __init__(self, options: Options, trace: Trace | None = None) -> None:
+    def __init__(
+        self, options: Options, trace: Trace | None = None, *, full_digest: bool = False
+    ) -> None:
         self.options = options
-        self.cluster = Cluster(options, trace)
+        self.cluster = Cluster(options, trace, full_digest=full_digest)
         self.workload = Workload(self.cluster)
         self.nemesis = Nemesis(self.cluster)
         self.forgotten: dict[str, str] = {}
@@ -90,22 +101,23 @@ class Run:
         self.nemesis.begin()
         self.workload.begin()
         cluster.at(AUDIT_MS, self._audit)
-        cluster.run(FAULTS_MS)
-        self.nemesis.heal()
-        end_ms = FAULTS_MS + HEAL_MS_MAX
+        quiet_ms = self.options.busy_ms + (STORM_QUIET_MS if self.options.is_storm else QUIET_MS)
+        cluster.run(quiet_ms)
+        end_ms = quiet_ms + HEAL_MS_MAX
         reason: str | None = "nothing has run"
-        next_forget_ms = FAULTS_MS + 8_000
+        next_forget_ms = quiet_ms + 3_000
         while cluster.time_ms < end_ms:
             self._read_gates()
             cluster.run(cluster.time_ms + 1_000)
             self._restart_stopped()
-            if cluster.checkers.owners.discovery.is_awaited():  # The partition has not healed yet.
-                end_ms = cluster.time_ms + HEAL_MS_MAX
             if cluster.time_ms >= next_forget_ms:
                 self._forget_lost()
                 next_forget_ms += 6_000
             reason = (
-                cluster.boot_clocks.restamping_pending()
+                ("a client is waiting" if self.workload.open_calls else None)
+                or (
+                    "clock repair may be pending" if cluster.boot_clocks.is_repair_pending else None
+                )
                 or self.nemesis.clones.running()
                 or convergence(cluster)
                 or misassigned_gates(cluster, self.gate_lists)
@@ -117,25 +129,75 @@ class Run:
             refused = {name: text for name, text in self.forgotten.items() if text != "forgotten"}
             note = f"; could not be forgotten: {refused}" if refused else ""
             raise Violation("P1", f"{HEAL_MS_MAX // 1000} s after healing: {reason}{note}")
-        healed_ms = cluster.time_ms - FAULTS_MS
+        healed_ms = cluster.time_ms - quiet_ms
         final_checker = FinalChecker(cluster, cluster.checkers, self.workload)
         final_checker.check_final()
         self.nemesis.clones.check_final()
         self.cars_checked = final_checker.cars_checked
+        self._open_the_lot()
+        if self.options.is_storm:
+            self._pass_all_plates()
         self._let_cars_in()
         self._query_all()
         cluster.checkers.past.check_final(self.workload)
         return healed_ms
 
+    def _run_until(self, is_done: Callable[[], bool]) -> None:
+        cluster = self.cluster
+        end_ms = cluster.time_ms + ANSWERS_MS
+        while cluster.time_ms < end_ms and not is_done():
+            cluster.run(cluster.time_ms + 100)
+
+    def _open_the_lot(self) -> None:
+        """Make room, and end the rules that would deny the last cars or change their plates."""
+        workload = self.workload
+        request = partial(workload.rng.randbytes, 16)
+        for command in (
+            commands.SetSpaces(10_000, request()),
+            commands.SetRule("admit", "all", request()),
+            commands.SetRule("nearmatch", "off", request()),
+        ):
+            workload.ask(command, lambda _: None)
+        self._run_until(lambda: not workload.open_calls and convergence(self.cluster) is None)
+
+    def _pass_all_plates(self) -> None:
+        """Check that a new exit clears any plate and a new entry shows it, whatever the storm has
+        left behind. Of look-alikes only one passes, because they would count as one car."""
+        cluster, workload = self.cluster, self.workload
+        history, stays = cluster.checkers.history, cluster.machines[0].node.state.stays
+        plates = [car.plate for car in workload.cars] + workload.messy
+        plates += filter(stays.visible, history.stays)
+        plates = list({folded(it.partition(REGION_MARK)[0]): it for it in plates}.values())
+        self._pass(plates, commands.RecordExit, shown=0)
+        cluster.run(cluster.time_ms + GAP_MS)
+        self._pass(plates, commands.Track, shown=1)
+
+    def _pass(self, plates: list[str], reading: type, *, shown: int) -> None:
+        workload = self.workload
+
+        def wrong() -> list[tuple[str, str, int]]:
+            return [
+                (machine.name, plate, count)
+                for machine in self.cluster.machines
+                for plate in plates
+                if (count := len(machine.node.state.stays.visible(plate))) != shown
+            ]
+
+        for plate in plates:
+            workload.ask(reading(plate, 1, workload.rng.randbytes(16)), lambda _: None)
+        self._run_until(lambda: not workload.open_calls and not wrong())
+        for name, plate, count in wrong():
+            text = f"{name} shows {plate} {count} times after a new {reading.__name__}"
+            raise Violation("recovery", text, plate)
+
     def _let_cars_in(self) -> None:
-        """Check that every gate admits a car, unless the lot is full."""
+        """Check that every gate admits a car."""
         cluster = self.cluster
         arrivals = LastArrivals(self.workload)
         node = cluster.machines[0].node
         assert node is not None
-        self.workload.permits.admit_visitors(node)
         arrivals.begin(node.state.metadata.gates)
-        cluster.run(cluster.time_ms + LAST_ARRIVALS_MS)
+        self._run_until(lambda: not arrivals.open)
         if arrivals.open:
             gate, answer = min(arrivals.open.items())
             raise Violation("P5", f"no car is admitted at gate {gate}: {answer}", f"LAST{gate}")
@@ -163,7 +225,7 @@ class Run:
 
     def _restart_stopped(self) -> None:
         for machine in self.cluster.machines:
-            if machine.node is None and self.cluster.time_ms > FAULTS_MS + 1_000:
+            if machine.node is None:
                 self.cluster.start(machine)
 
     def _forget_lost(self) -> None:
@@ -236,7 +298,7 @@ class Run:
         )
 
 
-def run(seed: int, *, trace: Trace | None = None, options: Options | None = None) -> Result:
+def run(options: Options, trace: Trace | None = None, *, full_digest: bool = False) -> Result:
     """Run this seed. A failure is returned as a result, not raised.
 
     The garbage collector is disabled meanwhile, because nearly all objects live as long as the run
@@ -246,15 +308,14 @@ def run(seed: int, *, trace: Trace | None = None, options: Options | None = None
     was_enabled = gc.isenabled()
     gc.disable()
     try:
-        return _play(seed, trace, options)
+        return _play(Run(options, trace, full_digest=full_digest), trace)
     finally:
         gc.collect(YOUNG)
         if was_enabled:
             gc.enable()
 
 
-def _play(seed: int, trace: Trace | None, options: Options | None) -> Result:
-    played = Run(options or draw(seed), trace)
+def _play(played: Run, trace: Trace | None) -> Result:
     code, text, healed_ms = PASSED, "passed", 0
     subjects: tuple[str, ...] = ()
     try:
@@ -269,7 +330,7 @@ def _play(seed: int, trace: Trace | None, options: Options | None) -> Result:
     if code and trace is not None:
         trace.add(cluster.time_ms, "-", "fail", text.splitlines()[-1])
     return Result(
-        seed=seed,
+        seed=played.options.seed,
         code=code,
         text=text,
         subjects=subjects,

@@ -5,11 +5,13 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.schedule import Schedule
+from tests.sim.options import Tier
 from tests.sim.run import PASSED, run
+from tests.sim.tiers import draw
 
 
-@pytest.mark.parametrize("seed", [20, 32])
-def test_no_work_is_due_before_the_cached_deadline(seed, monkeypatch):
+@pytest.mark.parametrize("tier", [Tier.SITE, Tier.STORM])
+def test_no_work_is_due_before_the_cached_deadline(tier, monkeypatch):
     late, cached = [], Schedule.next_deadline
 
     def compared(schedule, now_ms):
@@ -18,5 +20,5 @@ def test_no_work_is_due_before_the_cached_deadline(seed, monkeypatch):
         return due_ms
 
     monkeypatch.setattr(Schedule, "next_deadline", compared)
-    assert run(seed).code == PASSED
+    assert run(draw(tier, 1)).code == PASSED
     assert (len(late) > 1_000, sum(late)) == (True, 0)

@@ -9,7 +9,9 @@ from parkingd.protocol.effects import Persist, Reply
 from parkingd.protocol.lines import Occurrence
 from tests.sim.compare import report
 from tests.sim.digest import PARTS, Digest
+from tests.sim.options import Tier
 from tests.sim.run import run
+from tests.sim.tiers import draw
 
 
 def differing(add, one, other):
@@ -49,12 +51,14 @@ def test_a_changed_output_changes_only_its_part(part, add, one, other):
 
 
 def test_a_run_feeds_every_part():
-    empty, played = Digest().parts(), run(5).digest
+    empty, played = Digest().parts(), run(draw(Tier.SITE, 0), full_digest=True).digest
     assert [part for part in PARTS if played[part] == empty[part]] == []
 
 
 @pytest.mark.parametrize(("part", "status"), [("replies", 1), ("messages", 0)])
 def test_a_comparison_names_the_seed_and_fails_unless_only_messages_differ(part, status, capsys):
     same = Digest().parts()
-    assert report(range(7, 9), [same, same], [same, same | {part: "other"}]) == status
-    assert f"{part:<9} differ in seeds 8\n" in capsys.readouterr().out
+    assert (
+        report([("site", 7), ("site", 8)], [same, same], [same, same | {part: "other"}]) == status
+    )
+    assert f"{part:<9} differ in seeds site 8\n" in capsys.readouterr().out

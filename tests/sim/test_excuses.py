@@ -6,6 +6,7 @@ import pytest
 
 from tests.sim.excuses import Excuse, Excuses
 from tests.sim.history import Violation
+from tests.sim.options import Tier
 
 PROMISES = Path(__file__).parents[2] / "docs" / "promises.md"
 
@@ -16,7 +17,7 @@ def test_excuse_is_a_documented_limit(excuse):
 
 
 def test_violation_under_an_excuse_is_counted_as_needed():
-    excuses = Excuses()
+    excuses = Excuses(Tier.SITE)
     with excuses.under(Excuse.LOST_DISK):
         pass
     with excuses.under(Excuse.LOST_DISK):
@@ -25,5 +26,10 @@ def test_violation_under_an_excuse_is_counted_as_needed():
 
 
 def test_violation_without_an_excuse_is_raised():
-    with pytest.raises(Violation), Excuses().under(None):
+    with pytest.raises(Violation), Excuses(Tier.SITE).under(None):
+        raise Violation("P2", "an entry is missing")
+
+
+def test_the_tier_exact_grants_no_excuse():
+    with pytest.raises(Violation), Excuses(Tier.EXACT).under(Excuse.LOST_DISK):
         raise Violation("P2", "an entry is missing")

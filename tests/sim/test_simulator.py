@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from dataclasses import replace
 
 import pytest
 
 from parkingd.core.events.kinds import Body, Correction, Enter, Event, Exit, Join, Removal, Seal
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import dot_cause
+from parkingd.protocol.api.commands import RecordExit, Track
 from parkingd.protocol.api.outcomes import Entry
 from parkingd.protocol.effects import Effects, Publish, Reply
 from parkingd.protocol.membership.address_book import AddressBook
@@ -21,11 +21,14 @@ from parkingd.protocol.wire.messages import Run as WireRun
 from tests.sim import __main__ as command
 from tests.sim import faults
 from tests.sim.cluster import Cluster
+from tests.sim.corpus import CAUGHT_BY
 from tests.sim.history import History, Violation
 from tests.sim.machine import Machine
-from tests.sim.options import calmed, draw
-from tests.sim.run import PASSED, Run, run
+from tests.sim.options import Options, Tier
+from tests.sim.run import PASSED, UNSAFE, Run, run
+from tests.sim.tiers import draw
 from tests.sim.trace import Trace
+from tests.sim.workload import Workload
 
 A, B = 0xA, 0xB
 CAUSE = b"c" * 16
@@ -52,45 +55,24 @@ def full_context(history: History) -> CausalContext:
 # --- seeds ---------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("seed", [0, 2, 3, 5, 8, 14])
-def test_a_seed_keeps_every_promise(seed: int) -> None:
-    result = run(seed)
-    assert result.code == PASSED, (
-        f"{result.text}\nreplay: python -m tests.sim --seed {seed} --trace"
-    )
-
-
-def test_a_seed_exercises_the_workload_and_the_checkers() -> None:
-    figures = dict(run(2).figures)
+@pytest.mark.parametrize("tier", Tier)
+def test_a_seed_passes_and_exercises_the_workload_and_the_checkers(tier: Tier) -> None:
+    result = run(draw(tier, 1, ("messy", "passages", "batches")))
+    assert result.code == PASSED, result.text
+    figures = dict(result.figures)
+    assert figures["batched"] > 0
     assert figures["minted"] > 100
     assert figures["acknowledged"] > 100
-    assert figures["plates_checked"] > 500
-    assert figures["cars_checked"] > 10
+    assert figures["plates_checked"] > 200
+    assert (figures["cars_checked"] > 10) == (tier is not Tier.STORM)
     assert figures["journal_lines"] > 100
-
-
-def test_a_third_of_the_seeds_is_free_of_each_fault() -> None:
-    seeds = [draw(seed) for seed in range(600)]
-    for fault in (
-        "loss",
-        "duplication",
-        "replay",
-        "partition_every_ms",
-        "crash_every_ms",
-        "disk_full_every_ms",
-        "pause_every_ms",
-        "slow_every_ms",
-        "skew_ms",
-    ):
-        free = sum(1 for options in seeds if not getattr(options, fault))
-        assert 150 < free < 260, fault
 
 
 def test_a_run_does_not_depend_on_the_hash_seed() -> None:
     digests = set()
     for hash_seed in ("1", "2"):
         done = subprocess.run(
-            [sys.executable, "-m", "tests.sim", "--seed", "5"],
+            [sys.executable, "-m", "tests.sim", "--tier", "storm", "--seed", "0"],
             env={**os.environ, "PYTHONHASHSEED": hash_seed},
             capture_output=True,
             text=True,
@@ -104,7 +86,8 @@ def test_a_run_does_not_depend_on_the_hash_seed() -> None:
 
 def test_tracing_does_not_change_the_digest_and_prints_fixed_columns() -> None:
     trace = Trace()
-    assert run(5, trace=trace).digest == run(5).digest
+    options = draw(Tier.SITE, 0)
+    assert run(options, trace, full_digest=True).digest == run(options, full_digest=True).digest
     lines = [str(line) for line in trace.lines]
     assert any(line[11:13] == "n0" and line[18:26].strip() == "start" for line in lines)
     minted = next(line for line in trace.lines if line.word == "mint" and "CAR" in line.text)
@@ -117,14 +100,13 @@ def test_tracing_does_not_change_the_digest_and_prints_fixed_columns() -> None:
 def test_a_failure_is_explained_with_the_command_that_replays_it(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    with faults.PLANTS["reply-before-the-commit"]():
-        result = run(1)
-    command.explain(result, "reply-before-the-commit")
+    command.explain(command.Task("site", 2, plant="reply-before-the-commit"))
     printed = capsys.readouterr().out
-    assert "seed=1 nodes=3" in printed
+    assert "tier=site seed=2" in printed
     assert "commit first: " in printed
-    assert "exit status 129; replay with: python -m tests.sim --seed 1 --trace" in printed
-    assert "NOT DETERMINISTIC" not in printed
+    assert (
+        "exit status 129; replay with: python -m tests.sim --tier site --seed 2 --trace" in printed
+    )
 
 
 # --- checkers can fail ---------------------------------------------------------------------------
@@ -137,17 +119,35 @@ def test_a_failure_is_explained_with_the_command_that_replays_it(
         "published-before-the-commit",
         "journal-published-before-the-commit",
         "truncated-reply-with-full-context",
+        "no-timeout-for-a-hung-disk",
+        "exit-marks-lost-in-a-merge",
+        "imports-stamped-with-the-current-time",
+        "clone-taken-for-a-restart",
+        "occupancy-summed-by-type",
     ],
 )
 def test_a_planted_fault_is_caught(name: str) -> None:
-    """Nearly every seed catches each of these; `.ci/search` plants all faults, in more seeds."""
-    with faults.PLANTS[name]():
-        assert any(run(seed).code != PASSED for seed in range(10))
+    """`.ci/search` plants all faults."""
+    first = command.Task(*CAUGHT_BY[name], plant=name)
+    assert any(first._replace(seed=first.seed + more).play().code == UNSAFE for more in range(20))
+
+
+@pytest.mark.parametrize("reading", [RecordExit, Track])
+def test_a_reading_without_an_effect_after_a_storm_is_a_violation(reading, monkeypatch) -> None:
+    options, ask = Options(Tier.STORM, 0, cars=10, busy_ms=10_000), Workload.ask
+
+    def dropping(workload, command, *rest):
+        if not (workload.is_over and isinstance(command, reading)):
+            ask(workload, command, *rest)
+
+    assert run(options).code == PASSED
+    monkeypatch.setattr(Workload, "ask", dropping)
+    assert run(options).text.endswith(f"after a new {reading.__name__}")
 
 
 def play_two_nodes_that_know_only_a_hub() -> None:
     """Two nodes know only the hub, and are never both up while the hub is."""
-    options = calmed(replace(draw(0), nodes=3, discovered=((), (0,), (0,))))
+    options = Options(Tier.SITE, 0, nodes=3, discovered=((), (0,), (0,)))
     cluster = Run(options).cluster
     hub, first, second = cluster.machines
     cluster.start(hub)
@@ -172,27 +172,6 @@ def test_nodes_that_know_an_address_but_do_not_connect_are_a_violation() -> None
         play_two_nodes_that_know_only_a_hub()
 
 
-@pytest.mark.parametrize("is_swapped", [False, True])
-def test_discovery_is_awaited_only_while_no_node_knows_the_address_of_another(is_swapped) -> None:
-    cluster = Run(calmed(replace(draw(0), nodes=2, discovered=((), (0,))))).cluster
-    discovery, machines = cluster.checkers.owners.discovery, cluster.machines
-    for machine in machines:
-        cluster.start(machine)
-    cluster.run(20_000)
-    for machine in machines:
-        cluster.kill(machine, keep=True, torn=False)
-    cluster.options = replace(cluster.options, discovered=((), ()), discovery_delay_ms=20_000)
-    if is_swapped:
-        cluster.swap_addresses(*machines)
-    with faults.PLANTS["addresses-of-members-forgotten"]():
-        for machine in machines:
-            cluster.start(machine)
-    cluster.run(20_100)
-    assert discovery.is_awaited() == is_swapped
-    cluster.run(min(cluster.discovery_due_ms.values()))
-    assert not discovery.is_awaited()
-
-
 def test_a_dot_with_two_payloads_is_a_violation() -> None:
     history = history_of(event(A, 1, 5, Join("a", False)))
     other = pack_event(event(A, 1, 6, Join("a", False)))
@@ -211,7 +190,7 @@ def test_a_dot_lost_before_its_commit_may_be_reused() -> None:
 
 @pytest.fixture
 def node_in_a_cluster() -> tuple[Cluster, Machine]:
-    cluster = Run(draw(0)).cluster
+    cluster = Run(Options(Tier.SITE, 0)).cluster
     machine = cluster.machines[0]
     cluster.start(machine)
     cluster.run(5_000)

@@ -12,7 +12,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 if TYPE_CHECKING:
-    from parkingd.protocol.members import Member
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
@@ -53,15 +52,14 @@ class Views:
         return self._shared
 
     def has_lasting_fault(self, view: SharedView) -> bool:
-        """Whether a member is slow or has a failing disk, or large messages are being dropped."""
+        """Whether a member is slow or has a failing disk."""
         cluster = self._cluster
         machines = (cluster.machines[index] for index in view.members)
-        is_degraded = any(machine.is_degraded(cluster.time_ms) for machine in machines)
-        return is_degraded or bool(cluster.network.without_events)
+        return any(machine.is_degraded(cluster.time_ms) for machine in machines)
 
     def stable_since_ms(self, view: SharedView) -> int:
         """When the last member resumed, the last link came up, or a node outside the view was last
-        heard, if only with a refusal of a member's name; now, if a fault is active."""
+        heard; now, if a fault is active."""
         cluster = self._cluster
         since_ms = cluster.network.linked_since_ms(view.members)
         if since_ms is None or self.has_lasting_fault(view):
@@ -71,35 +69,10 @@ class Views:
             assert machine.node is not None
             since_ms = max(since_ms, machine.awake_ms)
             now_ms = machine.clock.mono_ms(cluster.time_ms)
-            for refused_ms in machine.node._shared.name_refusals.values():
-                since_ms = max(since_ms, cluster.time_ms - (now_ms - refused_ms))
             for peer in machine.node.members:
-                if peer.lot is None:
-                    since_ms = max(since_ms, self._newcomer_ms(view, machine, peer))
-                elif (peer.name, peer.incarnation) not in view.incarnations:
+                if (peer.name, peer.incarnation) not in view.incarnations:
                     since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
         return since_ms
-
-    def _newcomer_ms(self, view: SharedView, machine: Machine, peer: Member) -> int:
-        """When the connection to a member without a lot last began or ended, or when that member
-        last heard a node outside the view. It is outside the view too, but it is a witness."""
-        cluster = self._cluster
-        start_ms = cluster.time_ms - machine.clock.mono_ms(cluster.time_ms)
-        there = cluster.at_host(peer.address.host)
-        if there is None or not there.is_up or cluster.network.is_cut(there.index, machine.index):
-            return start_ms + peer.last_heard_ms
-        up_ms = cluster.network.up_ms(machine.index, there.index)
-        linked_ms = max(start_ms + peer.alive_since_ms, cluster.time_ms - up_ms if up_ms else 0)
-        return max(linked_ms, self._outsider_heard_ms(view, there))
-
-    def _outsider_heard_ms(self, view: SharedView, witness: Machine) -> int:
-        """When the witness last heard a node of the view's lot that is outside the view."""
-        assert witness.node is not None
-        time_ms = self._cluster.time_ms
-        start_ms = time_ms - witness.clock.mono_ms(time_ms)
-        peers = (peer for peer in witness.node.members if peer.lot == view.lot)
-        outside = (it for it in peers if (it.name, it.incarnation) not in view.incarnations)
-        return max((start_ms + peer.last_heard_ms for peer in outside), default=0)
 
 
 def _own_view(cluster: Cluster, machine: Machine) -> LocalView:

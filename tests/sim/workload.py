@@ -27,6 +27,7 @@ from parkingd.protocol.api.commands import (
     ReadVehicles,
     RecordExit,
     Remove,
+    SetGates,
     SetRule,
     Track,
     Where,
@@ -48,7 +49,7 @@ from tests.sim.listings import Listings
 from tests.sim.lists import Lists
 from tests.sim.misreadings import Misreadings
 from tests.sim.old_stays import OldStays
-from tests.sim.options import FAULTS_MS, GAP_MS
+from tests.sim.options import GAP_MS
 from tests.sim.passages import Passages
 from tests.sim.permits import Permits
 from tests.sim.relays import LaneTraffic
@@ -62,8 +63,11 @@ LATE_REQUEST_ATTEMPTS_MAX = 10
 """The attempts of a client that keeps retrying until it finds a node that is not paused."""
 IMPORT_ROWS = 12
 RUSH_EVERY_MS = 8_000
-QUIET_MS = 8_000
-"""No request starts this close to the end of the fault phase, so that all requests complete."""
+READY_MS = 4_000
+"""Nodes that start together have founded their lot and claimed its gates by then."""
+PARKS = 0.12
+"""Share of the passages after which a car does not move again. The next passage would repair a
+wrong record, and so hide it from the final check."""
 
 
 @dataclass(slots=True)
@@ -118,6 +122,7 @@ class ClientCall:
         self.home = home
         self.first_ms = workload.cluster.time_ms
         self.is_http = workload.cluster.options.late_requests and workload.rng.random() < 0.5
+        workload.open_calls += 1
         self.attempts = 0
         self.done = False
         self.acknowledged: list[Acknowledged] = []
@@ -149,6 +154,8 @@ class ClientCall:
             cluster.submit(
                 machine, self.command, wait_ms, answered, self.first_ms, is_http=self.is_http
             )
+            if cluster.time_ms == self.first_ms:
+                workload.send_to_others(machine, self.command)
 
     def answered(self, number: int, machine: Machine, reply: Reply) -> None:
         """Handle the reply to this attempt. The dots that it names count as acknowledged even if it
@@ -187,6 +194,7 @@ class ClientCall:
         """Stop retrying and report the outcome."""
         if not self.done:
             self.done = True
+            self.workload.open_calls -= 1
             self.on_done(self)
 
 
@@ -241,24 +249,26 @@ class Workload:
         """Counts of denied entry requests, by reason."""
         self.late = 0
         self.asked = 0
+        self.open_calls = 0
 
     def begin(self) -> None:
         """Schedule the first action of every client."""
         rng, at, options = self.rng, self.cluster.at, self.cluster.options
+        first_ms = 500 if options.is_storm else READY_MS
         for car in self.cars:
-            at(self._rush_ms(rng.randrange(500, 30_000)), self.enter, car)
+            at(self._rush_ms(rng.randrange(first_ms, options.busy_ms // 2)), self.enter, car)
         for twin in self.twins:
-            at(rng.randrange(5_000, 80_000), self._twins_enter, twin)
+            at(rng.randrange(5_000, options.busy_ms), self._twins_enter, twin)
         if self.messy:
-            at(rng.randrange(2_000, 8_000), self._send_messy_command)
+            at(rng.randrange(first_ms, 8_000), self._send_messy_command)
         for number in range(options.imports):
-            at(rng.randrange(3_000, 80_000), self._import, number)
+            at(rng.randrange(3_000, options.busy_ms), self._import, number)
         at(5_000, self._read)
         self.misreadings.begin(options.typed_every_ms)
         self.lists.begin(options.lists_every_ms)
         OldStays(self).begin(options.old_stays_every_ms)
         self.erasures.begin(options.forget_every_ms)
-        self.passages.begin(0 if options.calm else options.passage_every_ms)
+        self.passages.begin(options.passage_every_ms)
         self.cameras.begin(options.camera_every_ms)
         LaneTraffic(self).begin(options.lane_car_every_ms)
         self.device_settings.begin(options.devices_every_ms)
@@ -266,13 +276,15 @@ class Workload:
         self.hand_counts.begin(options.count_every_ms)
         self.listings.begin(options.list_every_ms)
         self.permits.begin(options.permit_every_ms)
+        if options.set_gates_every_ms:
+            at(rng.randrange(READY_MS, options.set_gates_every_ms), self._set_gates)
         if options.share:
             at(3_000, self.ask, SetRule("apart", "share", self._request()), _ignore)
 
     @property
     def is_over(self) -> bool:
         """Whether it is too late to start new requests."""
-        return self.cluster.time_ms > FAULTS_MS - QUIET_MS
+        return self.cluster.time_ms > self.cluster.options.busy_ms
 
     def pick(self) -> Machine | None:
         """A random running node; None if no node runs."""
@@ -313,8 +325,8 @@ class Workload:
         return event
 
     def _rush_ms(self, at_ms: int) -> int:
-        """In a calm cluster, round the arrival time up so that cars arrive in bursts."""
-        if not self.cluster.options.calm:
+        """In a rush, round the arrival time up so that cars arrive in bursts."""
+        if not self.cluster.options.rush:
             return at_ms
         return at_ms - at_ms % RUSH_EVERY_MS + RUSH_EVERY_MS + self.rng.randrange(0, 30)
 
@@ -323,6 +335,10 @@ class Workload:
         if self.is_over:
             return
         event = self.gate_event(car, entering=True)
+        if self.cluster.time_ms < self.cluster.cameras_buffer_until_ms:
+            self._buffer(Track(car.plate, self.gate(), event.request), event)
+            self.schedule_next(car, self.leave)
+            return
         if self.rng.random() < self.cluster.options.request_share:
             event.happened = False
             Arrival(self, car, event).ask()
@@ -342,7 +358,40 @@ class Workload:
             self.schedule_next(car, self.enter)
             return
         command = RecordExit(car.plate, self.gate(), event.request)
+        if self.cluster.time_ms < self.cluster.cameras_buffer_until_ms:
+            self._buffer(command, event)
+            self.schedule_next(car, self.enter)
+            return
         self.ask(command, self.then(car, event, self.enter))
+
+    def _buffer(self, reading: Track | RecordExit, event: GateEvent) -> None:
+        """Deliver a reading after the power cut, with its time or with its age. The car does not
+        wait for that. A node whose clock is slow refuses the time, so the camera keeps trying."""
+        cluster = self.cluster
+        if self.rng.random() < 1 / 2:
+            reading = replace(reading, time_ms=EPOCH_MS + event.time_ms)
+
+        def send() -> None:
+            cluster.boot_clocks.dated(reading.plate)
+            call = ClientCall(self, reading, on_done=done)
+            call.first_ms, call.is_http = event.time_ms, False
+            call.attempt()
+
+        def done(call: ClientCall) -> None:
+            event.acknowledged = call.acknowledged
+            if not call.acknowledged and not self.is_over:
+                cluster.at(cluster.time_ms + 2_000, send)
+
+        cluster.at(cluster.cameras_buffer_until_ms + self.rng.randrange(10_000), send)
+
+    def send_to_others(self, machine: Machine, command: Command) -> None:
+        """Send a reading to the other nodes too, if the cameras do so, and ignore their replies."""
+        cluster = self.cluster
+        is_reading = isinstance(command, Track | RecordExit | AskToEnter) and command.request
+        if cluster.options.to_all_nodes and is_reading:
+            for other in cluster.running():
+                if other is not machine:
+                    cluster.submit(other, command, 1_000, lambda *_: None)
 
     def then(
         self, car: Car, event: GateEvent, following: Callable[[Car], None]
@@ -370,6 +419,7 @@ class Workload:
         def read() -> None:
             if machine.node is not None:
                 cluster.submit(machine, again, 1_000, lambda *_: None)
+                self.send_to_others(machine, again)
 
         delay_ms = self.rng.randrange(10, 3_000)
         cluster.at(cluster.time_ms + delay_ms, read)
@@ -377,6 +427,8 @@ class Workload:
 
     def schedule_next(self, car: Car, following: Callable[[Car], None]) -> None:
         """Schedule the car's next gate event."""
+        if self.rng.random() < PARKS:
+            return
         at_ms = self.cluster.time_ms + GAP_MS + self._pause_ms(self.cluster.options.stay_mean_ms)
         if following == self.enter:
             at_ms = self._rush_ms(at_ms)
@@ -404,6 +456,14 @@ class Workload:
             self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, done, home)
 
     # --- careless operators ----------------------------------------------------------------------
+
+    def _set_gates(self) -> None:
+        cluster = self.cluster
+        if not self.is_over:
+            wanted = max(1, cluster.options.gates + self.rng.randrange(-2, 4))
+            self.ask(SetGates(wanted, self._request()), _ignore)
+            pause_ms = 1 + self._pause_ms(cluster.options.set_gates_every_ms)
+            cluster.at(cluster.time_ms + pause_ms, self._set_gates)
 
     def _send_messy_command(self) -> None:
         if self.is_over:
@@ -450,8 +510,8 @@ class Workload:
             if not isinstance(outcome, outcomes.ImportResult) or call.by is None:
                 return
             # A node whose clock is years ahead reports that it skipped these rows.
-            is_skipped = self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings
-            excuse = Excuse.TOO_OLD if is_skipped else None
+            is_skipped = self.cluster.boot_clocks.were_wrong and WARNING_TOO_OLD in outcome.warnings
+            excuse = Excuse.WRONG_CLOCK if is_skipped else None
             refused = {failure.line for failure in outcome.failed}
             for row in rows:
                 if row.line not in refused:
