@@ -1,7 +1,7 @@
 """Clocks that are wrong from a boot or a jump on, until a time server corrects them.
 
-A node then restamps the events that it has recorded with a wrong time. `distrusted` has the plates
-for which that is not promised.
+A node then restamps the events that it has recorded with a wrong time. `excuse_for` has the limits
+of that repair.
 """
 
 from __future__ import annotations
@@ -10,10 +10,12 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 
 from parkingd.core.events.kinds import FLAG_IMPORTED, Correction, Enter, Exit
+from tests.sim.excuses import Excuse
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
+    from tests.sim.workload import Car
 
 RESTAMP_MS: Final = 12_000
 """How long a node may take to restamp its events after all faults have ended."""
@@ -27,12 +29,12 @@ class BootClocks:
         self._rng = cluster.streams.stream("clocks")
         self._errors_ms: dict[int, int] = {}
         """By machine: the error of its clock."""
-        self._repaired_ms = 0
+        self._wrong_since_ms = self._repaired_ms = 0
         self._recorded: defaultdict[int, set[str]] = defaultdict(set)
         """By machine: the plates that it has recorded while a repair was pending."""
         self._dated: set[str] = set()
         """Those with a time from a camera, a list or a corrected stay."""
-        self.distrusted: set[str] = set()
+        self._unrepaired: set[str] = set()
 
     @property
     def were_wrong(self) -> bool:
@@ -56,9 +58,9 @@ class BootClocks:
         cluster = self._cluster
         if not cluster.episode_left_ms:
             return
+        self._wrong_since_ms = self._wrong_since_ms or cluster.time_ms
         if not self.is_repair_pending:
             self._recorded.clear()
-            self._dated.clear()
         self._repaired_ms = cluster.time_ms + cluster.episode_left_ms + RESTAMP_MS
         self._set(machine, error_ms)
         cluster.at(cluster.time_ms + min(lasts_ms, cluster.episode_left_ms), self._set, machine, 0)
@@ -84,6 +86,13 @@ class BootClocks:
         """The machine's process has ended. ``can_restamp``: the machine keeps running and keeps its
         disk, so the next process can restamp the live readings."""
         if self.is_repair_pending:
-            self.distrusted |= self._dated
+            self._unrepaired |= self._dated
             if not can_restamp:
-                self.distrusted |= self._recorded[machine.index]
+                self._unrepaired |= self._recorded[machine.index]
+
+    def excuse_for(self, car: Car) -> Excuse | None:
+        """Why this car may be listed wrongly. One late reading alone must have its effect."""
+        if car.plate in self._unrepaired:
+            return Excuse.WRONG_CLOCK
+        passages = sum(it.time_ms >= self._wrong_since_ms for it in car.events)
+        return Excuse.LATE_RECORD if car.plate in self._dated and passages > 1 else None

@@ -21,6 +21,7 @@ class Excuse(Enum):
 
     LOST_DISK = "The disk that acknowledged it must survive"
     WRONG_CLOCK = "The repair has limits"
+    LATE_RECORD = "can get the wrong order against another record of the same car"
     READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
     LOSS = "Every lost message can add a retry"

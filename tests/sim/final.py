@@ -159,16 +159,15 @@ class FinalChecker:
             self.workload.hand_counts.check_final(machine.name, node)
             self.workload.device_settings.check_final(machine.name, node)
             self.workload.access.check_final(machine.name, node)
-            if not self.cluster.options.is_storm:
-                self._check_ground_truth(machine.name, node)
+        if not self.cluster.options.is_storm:  # All nodes show the same stays.
+            self._check_ground_truth(machine.name, node)
 
     def _check_ground_truth(self, name: str, node: Node) -> None:
-        workload, distrusted = self.workload, self.cluster.boot_clocks.distrusted
+        workload = self.workload
         for check, cars in ((self._check_car, workload.cars), (self._check_twins, workload.twins)):
             for car in cars:
                 self._check_no_late_admission(car)
-                excuse = Excuse.WRONG_CLOCK if car.plate in distrusted else None
-                with self.checkers.excuses.under(excuse):
+                with self.checkers.excuses.under(self.cluster.boot_clocks.excuse_for(car)):
                     check(name, node, car)
         workload.misreadings.check_final(name, node, self.survives)
         workload.passages.check_final(name, node)

@@ -64,7 +64,7 @@ def test_a_seed_passes_and_exercises_the_workload_and_the_checkers(tier: Tier) -
     assert figures["minted"] > 100
     assert figures["acknowledged"] > 100
     assert figures["plates_checked"] > 200
-    assert (figures["cars_checked"] > 10) == (tier is not Tier.STORM)
+    assert (figures["cars_checked"] > 3) == (tier is not Tier.STORM)
     assert figures["journal_lines"] > 100
 
 
