@@ -1,13 +1,9 @@
-"""The daemon: an event loop that feeds facts and messages to the node and executes its effects.
+"""The daemon: opens the store, the sockets and the node in order, and closes them in reverse.
 
-Each input (a frame, a request, a commit, a timer) becomes one call of the node. The effects of all
-inputs of one loop iteration are taken together and executed in order: disk, network, clients, log.
-Client requests, commits, etcd responses and the timer do not wait for the next iteration, because
-an iteration costs as much as a small request. The daemon makes no parking decisions; it owns the
-sockets, the store, discovery, startup and shutdown.
-
-`preflight` checks the configuration, `machine_monitor` watches the machine, `execution` executes
-the effects, and `ending` handles shutdown.
+The daemon makes no parking decisions. `preflight` checks the configuration. `driver` runs the node,
+with messages from `peer_frames` and requests from `submission`, and `execution` executes its
+effects. `services` has the optional ports, `machine_monitor` watches the machine, and `ending`
+handles shutdown.
 """
 
 from __future__ import annotations
@@ -21,24 +17,21 @@ import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from random import SystemRandom
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from parkingd.adapters.barriers.service import BarrierService
 from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.adapters.control.calls import NodeCalls
 from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.office_verbs import OfficeVerbs
-from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.devices.feed import DeviceFeed
 from parkingd.adapters.discovery.search import Search
-from parkingd.adapters.documents.office import Site
 from parkingd.adapters.ops.scrape import DaemonView
-from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.secrets.access_feed import AccessFeed
 from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
 from parkingd.adapters.secrets.keys import derive_keys, find_cookie, weak_cookie_warnings
-from parkingd.adapters.storage.current_store import BATCH_DELAY_S, CurrentStore
+from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
 from parkingd.adapters.storage.past_reader import PastReader
@@ -46,7 +39,6 @@ from parkingd.adapters.system.clock import read_now
 from parkingd.adapters.system.rundir import ControlLock
 from parkingd.adapters.system.sdnotify import ServiceManager
 from parkingd.adapters.transport.curve import KeyPair
-from parkingd.adapters.transport.monitor import LinkState
 from parkingd.adapters.transport.transport import Transport
 from parkingd.assembly import (
     Endpoint,
@@ -54,40 +46,26 @@ from parkingd.assembly import (
     advertised_at,
     configured_lot_keys,
     describe_start,
-    is_other_admission,
     make_sources,
     node_settings,
-    office_url,
     start_log_fields,
-    wire_cluster_name,
 )
 from parkingd.config import Config
 from parkingd.config.invited import own_files, shared_settings
-from parkingd.core.lot.devices import Devices
-from parkingd.core.lot.registers import TITLE
-from parkingd.core.time.ids import Now
+from parkingd.driver import NodeDriver
 from parkingd.ending import Shutdown
-from parkingd.errors import ConfigError, UsageError, WireError
-from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, UNANSWERED_HANDLE, EffectExecutor, Show
+from parkingd.execution import OWN_HANDLE, UNANSWERED_HANDLE, EffectExecutor, Show
 from parkingd.machine_monitor import MachineMonitor
+from parkingd.peer_frames import PeerFrames
 from parkingd.preflight import check_machine, check_stored_admission, cookie_sources
-from parkingd.protocol.api.access_commands import AccessCommand
-from parkingd.protocol.api.commands import ApplyDevices, Command, Leave, ReadStatus, Track
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.effects import DeviceOrder, Reply, StoredState
-from parkingd.protocol.facts import ConnectionFailed, Fact, LinkFailure, LocalBarriers, OfficeOpened
+from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.effects import StoredState
+from parkingd.protocol.facts import Fact, LocalBarriers, OfficeOpened
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
-from parkingd.protocol.replication.push_pace import is_batched
-from parkingd.protocol.wire.codec import decode_untrusted, encode
-from parkingd.protocol.wire.messages import Address, Delta, Message, Refused, Route, Sender
+from parkingd.services import Services
 from parkingd.starting import run_with_retries
-
-if TYPE_CHECKING:
-    from parkingd.adapters.api.service import ApiService
-    from parkingd.adapters.etcd.client import Etcd
-    from parkingd.adapters.mqtt.service import MqttService
-    from parkingd.adapters.ops.service import OpsService
+from parkingd.submission import Submitter
 
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
 """The daemon makes few reference cycles, so the garbage collector can run 100 times less often."""
@@ -144,27 +122,10 @@ class Daemon:
         self._announce = announce
         self._announce_found = announce_found
         self._search = Search(self._observe)
-        self._is_pump_scheduled = False
-        self._tracks: list[tuple[int, Track, int]] = []
-        """Consecutive `Track` requests from the control socket, to be submitted as one batch."""
-        self._batch_timer: asyncio.TimerHandle | None = None
-        """The timer that ends the batching of events from other nodes."""
-        self._timer: asyncio.TimerHandle | None = None
-        self._timer_due_ms = 0
         self._manager = ServiceManager.from_environment(os.environ)
         self._files = CredentialFiles()
         self._cameras = CameraRegistry(config.cameras, (it.gate for it in config.barriers))
-        self._ops: OpsService | None = None
-        self._api: ApiService | None = None
-        self._office_url: Callable[[], str | None] = lambda: None
-        self._etcd: Etcd | None = None
-        self._mqtt: MqttService | None = None
-        self._barriers: BarrierService | None = None
-        self._cluster = wire_cluster_name(config.cluster, config.admission)
-        self._ticked_ms = 0
         self._started_s = time.time()
-
-    # --- start and stop ------------------------------------------------------------------
 
     async def run(self) -> int:
         """Start the daemon, and serve until it shuts down."""
@@ -197,30 +158,13 @@ class Daemon:
             keys = await deriving
             self._open_transport(keys, cleanup)
             stored = self._store.load(stored, self._make_node)
+        self._driver = NodeDriver(self._node, self._store, self._manager, self._shutdown)
+        self._frames = PeerFrames(config, self._incarnation, self._driver, self._transport)
         self._access.update(self._node.access)
         self._open_device_feed(keys)
-        self._open_control(stored, cleanup)
-        self._open_ops(cleanup)
-        self._open_api(cleanup)
-        self._open_office(keys, cleanup)
-        self._open_etcd(cleanup)
-        self._device_feed.subscribe(partial(self._update_mqtt, cleanup))
-        self._executor = EffectExecutor(
-            store=self._store,
-            transport=self._transport,
-            control=self._control,
-            journal=self._journal,
-            manager=self._manager,
-            tally=None if self._ops is None else self._ops.tally,
-            etcd=self._etcd,
-            order=lambda order: self._order(order, cleanup),
-            encode=self._encode,
-            show=self._show,
-        )
-        self._observe(LocalBarriers(frozenset(relay.gate for relay in config.barriers)))
-        if (url := self._office_url()) is not None:
-            self._observe(OfficeOpened(url))
-        self._shutdown.is_serving = True
+        self._open_control(cleanup)
+        self._open_direct_verbs(stored, cleanup)
+        self._start_serving(keys, cleanup)
         self._announce_start(keys)
         self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
         return keys
@@ -235,7 +179,6 @@ class Daemon:
         for task in tasks:
             task.add_done_callback(self._shutdown.task_ended)
         try:
-            self._schedule_pump()
             await self._shutdown.wait()
             self._manager.stopping()
         finally:
@@ -243,8 +186,7 @@ class Daemon:
                 task.cancel()
             await asyncio.wait(tasks, timeout=1.0)
             await self._search.stop()
-            if self._timer is not None:
-                self._timer.cancel()
+            self._driver.stop()
 
     def _run_preflight(self) -> None:
         checked = check_machine(self._config, self._files)
@@ -261,21 +203,21 @@ class Daemon:
         if config.data_dir is not None:
             data_dir = DataDir.open(config.data_dir, cluster=config.cluster, name=config.name)
             cleanup.callback(data_dir.close)
-        self._store = CurrentStore(self._loop, data_dir, self._on_io_result)
+        self._store = CurrentStore(self._loop, data_dir, lambda it: self._driver.observe_now(it))
         stored = self._store.open()
         cleanup.callback(self._store.close)
         return stored
 
     def _open_transport(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
-        """Bind the sockets for other nodes."""
+        """Bind the sockets for other nodes. The node needs their ports, so it is made later."""
         config = self._config
         self._transport = Transport(
             self._loop,
             keys=keys,
             cluster=config.cluster,
-            on_message=self._on_message,
-            on_link=self._on_link,
-            on_refused=self._count_refusal,
+            on_message=lambda link, frame: self._frames.on_frame(link, frame),
+            on_link=lambda address, state: self._frames.on_link(address, state),
+            on_refused=lambda reason, peer: self._frames.count_refusal(reason, peer),
         )
         cleanup.callback(self._transport.close)
         self._port, self._pub_port = self._transport.bind(config.host, config.port)
@@ -290,23 +232,34 @@ class Daemon:
             cluster_secret=keys.secret,
             data_dir=self._config.data_dir,
             observe=self._observe,
-            submit=lambda command, ms: self._on_command(UNANSWERED_HANDLE, command, ms),
+            submit=lambda command, ms: self._submitter.submit(UNANSWERED_HANDLE, command, ms),
         )
         self._device_feed.report_cameras()
 
-    def _open_control(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
-        """Open the control socket and the journal reader that serves it."""
-        self._control = ControlServer(
-            self._loop,
-            self._config.control_path,
-            self._on_request,
-            lambda handle, verb: self._direct.ask(handle, verb),
-            on_taken=self._on_taken,
-            on_abandoned=self._on_abandoned,
-            has_barriers=lambda: self._node.has_barriers,
-            node=self._config.name,
+    def _open_control(self, cleanup: contextlib.AsyncExitStack) -> None:
+        self._submitter = Submitter(
+            self._config,
+            self._driver,
+            access=self._access,
+            devices=self._device_feed,
+            network=self._transport.counters,
+            manager=self._manager,
+            shutdown=self._shutdown,
+            on_direct=lambda handle, verb: self._direct.ask(handle, verb),
         )
+        self._control = self._submitter.control
         cleanup.callback(self._control.close)
+        self._services = Services(
+            self._config,
+            self._credentials,
+            self._driver,
+            NodeCalls(self._control),
+            self._cameras,
+            self._shutdown,
+            cleanup,
+        )
+
+    def _open_direct_verbs(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
         self._journal = JournalReader(
             self._loop,
             lambda: self._store.store,
@@ -319,129 +272,63 @@ class Daemon:
         def oldest_ms() -> int:
             return self._node.past_since_ms(read_now())
 
-        self._past = PastReader(self._loop, self._store, oldest_ms)
         self._direct = DaemonVerbs(
             self._loop,
             self._control,
             self._journal,
-            self._past,
+            PastReader(self._loop, self._store, oldest_ms),
             OfficeVerbs(
                 self._loop,
                 self._control,
                 self._store,
                 oldest_ms,
                 self._node.office,
-                self._site,
+                self._services.site,
             ),
             self._store,
             self._invite,
             self._search,
             self._cameras.readers,
             self._observe,
-            lambda: self._machine.describe(self._view(), self._api.address if self._api else None),
+            lambda: self._machine.describe(self._view(), self._services.api),
         )
 
-    def _open_etcd(self, cleanup: contextlib.AsyncExitStack) -> None:
-        """Create the etcd client if the admission mode is `strong`."""
-        credentials = None if self._credentials is None else self._credentials.etcd
-        if credentials is None:
-            return
-        from parkingd.adapters.etcd.client import Etcd
-
-        self._etcd = Etcd(
-            credentials, self._config.cluster, self._on_io_result, self._shutdown.task_ended
+    def _start_serving(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
+        """Open the services, and connect the node's effects with all adapters."""
+        services, feed, relays = self._services, self._device_feed, self._config.barriers
+        tally = services.open_ops(self._view)
+        services.open_api()
+        services.open_office(partial(self._endpoint, keys), self._access)
+        etcd = services.open_etcd()
+        feed.subscribe(services.update_mqtt)
+        barriers = BarrierService(relays, self._driver.observe_now)
+        cleanup.callback(barriers.close)
+        executor = EffectExecutor(
+            store=self._store,
+            transport=self._transport,
+            control=self._control,
+            journal=self._journal,
+            manager=self._manager,
+            tally=tally,
+            etcd=etcd,
+            order=lambda order: barriers.submit(order, feed.devices),
+            encode=self._frames.encode,
+            show=self._show,
         )
-        cleanup.push_async_callback(self._etcd.close)
+        self._observe(LocalBarriers(frozenset(relay.gate for relay in relays)))
+        if (url := services.office_url()) is not None:
+            self._observe(OfficeOpened(url))
+        self._driver.start(executor, self._control, self._access, feed, tally)
 
-    def _open_ops(self, cleanup: contextlib.AsyncExitStack) -> None:
-        """Open the ops port if one is configured. Its packages are imported only then."""
-        if self._config.ops is None:
-            return
-        from parkingd.adapters.ops.service import OpsService
-
-        self._ticked_ms = read_now().mono_ms
-        self._ops = OpsService(
-            NodeCalls(self._control),
-            self._config.ops,
-            daemon=self._view,
-            ended=self._shutdown.task_ended,
-        )
-        cleanup.push_async_callback(self._ops.stop)
-        self._ops.start(self._loop)
-        _log.info("ops_listening", extra={"values": {"address": str(self._ops.address)}})
-
-    def _open_api(self, cleanup: contextlib.AsyncExitStack) -> None:
-        """Open the port of the HTTP API if one is configured."""
-        config, credentials = self._config, self._credentials
-        if config.api is None or credentials is None or credentials.tokens is None:
-            return
-        tokens, tls = credentials.tokens, credentials.tls
-        from parkingd.adapters.api.service import ApiService
-
-        for warning in tokens.warnings:
-            _log.warning("api_tokens", extra={"values": {"warning": warning}})
-        self._api = ApiService(
-            NodeCalls(self._control),
-            config.api,
-            tokens,
-            tls,
-            self._shutdown.task_ended,
-            self._cameras.readers,
-            self._observe,
-            self._node,
-        )
-        cleanup.push_async_callback(self._api.stop)
-        self._api.start(self._loop)
-        values = {"address": str(self._api.address), "tls": tls is not None}
-        _log.info("api_listening", extra={"values": values})
-
-    def _open_office(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
-        """Open the port of the office if one is configured."""
-        config, credentials = self._config, self._credentials
-        if config.office is None or credentials is None or credentials.tokens is None:
-            return
-        from parkingd.adapters.office.service import OfficeService
-
-        office = OfficeService(
-            NodeCalls(self._control),
-            config.office,
-            credentials.tokens,
-            credentials.tls,
-            self._shutdown.task_ended,
-            keys,
-            title=lambda: self._site().title,
-        )
-        cleanup.push_async_callback(office.stop)
-        office.start(self._loop)
-        self._office_url = lambda: office_url(config, office.address, self._endpoint(keys))
-        self._access.make_link = lambda id_: (
-            f"{self._office_url()}#link={office.sessions.link(id_)}"
-        )
-        values = {"address": str(office.address), "url": self._office_url()}
-        _log.info("office_listening", extra={"values": values})
-
-    def _site(self) -> Site:
-        title = self._node.state.metadata.rule(TITLE) or self._config.cluster
-        scheme = "http" if self._config.api_cert is None else "https"
-        return Site(str(title), None if self._api is None else f"{scheme}://{self._api.address}")
-
-    def _update_mqtt(self, cleanup: contextlib.AsyncExitStack, devices: Devices) -> None:
-        """Follow the table of the broker. Its packages are imported once there is one."""
-        if self._mqtt is None and devices.mqtt is not None:
-            from parkingd.adapters.mqtt.service import MqttService, NodeAccess
-
-            config = self._config
-            access = NodeAccess(config.cluster, NodeCalls(self._control), self._observe)
-            self._mqtt = MqttService(access)
-            cleanup.callback(self._mqtt.close)
-        if self._mqtt is not None:
-            self._mqtt.update(devices.mqtt, self._cameras.readers.values())
+    def _observe(self, fact: Fact) -> None:
+        """For the adapters that are made before the node."""
+        self._driver.observe(fact)
 
     def _view(self) -> DaemonView:
         return DaemonView(
             node=self._node,
             now=read_now(),
-            ticked_ms=self._ticked_ms,
+            ticked_ms=self._driver.ticked_ms,
             is_discovered=self._search.is_ready,
             started_s=self._started_s,
             network=self._transport.counters,
@@ -472,9 +359,9 @@ class Daemon:
             own,
             cookie,
             size=self._node.size,
-            ops=None if self._ops is None else self._ops.address,
-            api=None if self._api is None else self._api.address,
-            office=self._office_url(),
+            ops=self._services.ops,
+            api=self._services.api,
+            office=self._services.office_url(),
         )
         self._announce(started)
         _log.info("started", extra={"values": start_log_fields(self._config, own)})
@@ -518,211 +405,4 @@ class Daemon:
         return not any(member.state is MemberState.ALIVE for member in self._node.members)
 
     def _leave(self) -> None:
-        self._on_command(OWN_HANDLE, Leave(), 10_000)
-
-    # --- inputs --------------------------------------------------------------------------
-
-    def _on_message(self, link: Address | Route | None, frame: bytes) -> None:
-        try:
-            decoded = decode_untrusted(frame, cluster=self._cluster)
-        except WireError as error:
-            self._refuse(link, error)
-            return
-        sender = Sender(decoded.name, decoded.replica, decoded.incarnation, link)
-        self._node.receive(sender, decoded.message, read_now())
-        if self._ops is not None:
-            self._ops.tally.count_message(decoded.message)
-        if self._node.is_idle:
-            return
-        if not (isinstance(decoded.message, Delta) and self._node.can_defer_effects):
-            self._schedule_pump()
-        elif is_batched(decoded.message):
-            self._flush_batch()
-        elif self._batch_timer is None:
-            self._batch_timer = self._loop.call_later(BATCH_DELAY_S, self._flush_batch)
-
-    def _refuse(self, link: Address | Route | None, error: WireError) -> None:
-        self._count_refusal(error.reason, link.host if isinstance(link, Route) else link)
-        failure = {
-            "protocol_version": LinkFailure.PROTOCOL_VERSION,
-            "other_cluster": LinkFailure.OTHER_CLUSTER,
-        }.get(error.reason)
-        if failure is None:
-            return
-        if is_other_admission(self._cluster, error.detail):
-            failure = LinkFailure.OTHER_ADMISSION
-        if isinstance(link, Route):
-            # The peer cannot decode this reply either, and so detects the same mismatch.
-            self._transport.reply(link, self._encode(Refused(error.reason, error.detail)))
-        elif link is not None:
-            self._observe(ConnectionFailed(link, failure))
-
-    def _on_link(self, address: Address, state: LinkState) -> None:
-        if state.failure is not None:
-            self._observe(ConnectionFailed(address, state.failure))
-
-    def _count_refusal(self, reason: str, peer: str | Address | None) -> None:
-        counters = self._node.counters
-        key = f"refused_{reason}"
-        counters[key] = counters.get(key, 0) + 1
-        values = {"reason": reason} if peer is None else {"reason": reason, "from": str(peer)}
-        _log.info("refused", extra={"values": values, "limit_key": key})
-
-    def _observe(self, fact: Fact) -> None:
-        self._node.observe(fact, read_now())
-        self._schedule_pump()
-
-    def _on_io_result(self, fact: Fact) -> None:
-        """Handle a result from the disk or etcd at once: clients may be waiting for it."""
-        self._node.observe(fact, read_now())
-        self._pump()
-
-    def _on_command(self, handle: int, command: Command, deadline_ms: int) -> None:
-        now = read_now()
-        self._submit(handle, command, now.mono_ms + deadline_ms, now)
-        self._schedule_pump()
-
-    def _on_request(
-        self, handle: int, command: Command, until_ms: int, arrived_ms: int | None
-    ) -> None:
-        if type(command) is Track and arrived_ms is None:
-            self._tracks.append((handle, command, until_ms))
-            return
-        self._submit_tracks()
-        try:
-            if type(command) is ApplyDevices:
-                command = self._device_feed.prepare(command)
-            elif isinstance(command, AccessCommand):
-                command = self._access.prepare(command)
-        except UsageError as error:
-            self._control.reply(handle, Failure(ErrorCode.USAGE, str(error), error.hint))
-            return
-        self._submit(handle, command, until_ms, read_now(), arrived_ms)
-
-    def _on_abandoned(self, handles: set[int]) -> None:
-        self._submit_tracks()
-        self._node.abandon(handles, read_now())
-        self._schedule_pump()
-
-    def _on_taken(self) -> None:
-        self._submit_tracks()
-        self._pump()
-
-    def _submit_tracks(self) -> None:
-        if self._tracks:
-            tracks, self._tracks = self._tracks, []
-            head = self._node.applied_seq
-            try:
-                self._node.submit_tracks(tracks, read_now())
-            except Exception as error:  # noqa: BLE001 - see `_fail_requests`
-                self._fail_requests([handle for handle, _, _ in tracks], head, error)
-
-    def _add_counters(self) -> None:
-        """Add the socket counters to the node's counters, so that the status shows both."""
-        counters = self._node.counters
-        for key, count in self._transport.counters.snapshot().items():
-            if not key.startswith("refused_"):  # `_count_refusal` has counted those.
-                counters[key] = count
-        for key, count in self._control.counters.items():
-            counters[f"control_{key}"] = count
-
-    def _submit(
-        self, handle: int, command: Command, until_ms: int, now: Now, arrived_ms: int | None = None
-    ) -> None:
-        """Submit a command to the node. The caller must take the effects soon."""
-        if isinstance(command, ReadStatus):
-            self._add_counters()
-        elif isinstance(command, Leave):
-            self._manager.stopping()
-        head = self._node.applied_seq
-        try:
-            self._node.submit(handle, command, until_ms, now, arrived_ms)
-        except Exception as error:  # noqa: BLE001 - see `_fail_requests`
-            self._fail_requests([handle], head, error)
-
-    def _fail_requests(self, handles: list[int], head: int, error: Exception) -> None:
-        """Handle an exception that the node raised while it served these requests. ``head`` is its
-        `applied_seq` before the requests.
-
-        If the node had begun to apply an event, its state in memory may be half changed and must
-        not be replicated. Only then does the daemon end; its next start loads the state from disk.
-        """
-        if self._node.applied_seq != head or OWN_HANDLE in handles:
-            self._shutdown.finish(error)
-            return
-        failure = fail_request("node", error)
-        self._executor.reply([Reply(handle, failure) for handle in handles])
-
-    # --- effects -------------------------------------------------------------------------
-
-    def _schedule_pump(self) -> None:
-        if not self._is_pump_scheduled:
-            self._is_pump_scheduled = True
-            self._loop.call_soon(self._pump)
-
-    def _pump(self) -> None:
-        """Execute the node's pending effects in order, and set the timer."""
-        self._is_pump_scheduled = False
-        if self._batch_timer is not None:
-            self._batch_timer.cancel()
-            self._batch_timer = None
-        if self._shutdown.is_requested or not self._shutdown.is_serving:
-            return  # Even a failed start accepts clients until its sockets are closed.
-        self._access.update(self._node.access)
-        self._device_feed.poll(self._node.state.metadata)
-        effects = self._node.take_effects()
-        end = effects.end
-        if end is None and effects.persist:
-            # Done before the store is woken, so that its thread need not wait for the GIL.
-            self._set_timer()
-        self._executor.execute(effects)
-        if self._store.has_delayed_batches and self._node.is_disk_awaited:
-            self._store.flush()
-        if end is not None:
-            self._shutdown.finish(None if end.error is None else ConfigError(end.error, end.hint))
-        elif not effects.persist:
-            self._set_timer()  # Done after the replies, because clients wait for those.
-
-    def _order(self, order: DeviceOrder, cleanup: contextlib.AsyncExitStack) -> None:
-        """Pass an order to a barrier or a sign. The first one starts their adapter."""
-        if self._barriers is None:
-            self._barriers = BarrierService(self._config.barriers, self._on_io_result)
-            cleanup.callback(self._barriers.close)
-        self._barriers.submit(order, self._device_feed.devices)
-
-    def _flush_batch(self) -> None:
-        """Commit the batched events of other nodes."""
-        self._pump()
-        self._store.flush()
-
-    def _encode(self, message: Message) -> bytes:
-        return encode(
-            message,
-            cluster=self._cluster,
-            name=self._config.name,
-            replica=self._node.replica_id,
-            incarnation=self._incarnation,
-        )
-
-    def _set_timer(self) -> None:
-        due_ms = self._node.next_deadline()
-        if self._timer is not None:
-            if self._timer_due_ms <= due_ms:
-                return  # Early is harmless. A timer reset every time would starve in a busy loop.
-            self._timer.cancel()
-        self._timer_due_ms = due_ms
-        delay_s = max(0, due_ms - read_now().mono_ms) / 1000
-        self._timer = self._loop.call_later(delay_s, self._tick)
-
-    def _tick(self) -> None:
-        self._timer = None
-        now = read_now()
-        self._ticked_ms = now.mono_ms
-        self._store.watch()
-        self._node.tick(now)
-        if self._ops is not None:
-            self._ops.tally.count_tick(now.mono_ms - self._timer_due_ms, self._node.members)
-        if self._manager.tick(now.mono_ms):
-            self._node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms + 1_000, now)
-        self._pump()
-        self._control.poll()
+        self._submitter.submit(OWN_HANDLE, Leave(), 10_000)

@@ -97,7 +97,7 @@ class EffectExecutor:
                 case _:
                     assert_never(outgoing)
         if effects.replies:
-            self.reply(effects.replies)
+            self._reply(effects.replies)
         self._report(effects)
         if effects.consult is not None:
             assert self._etcd is not None, "only a node in the mode `strong` consults etcd"
@@ -138,7 +138,7 @@ class EffectExecutor:
         if batch.journal_before is not None:
             self._journal.expire(batch.journal_before)
 
-    def reply(self, replies: Sequence[Reply]) -> None:
+    def _reply(self, replies: Sequence[Reply]) -> None:
         """Route each reply to its requester. Positive handles belong to the control server."""
         self._control.reply_all(reply for reply in replies if reply.handle > 0)
         for reply in replies:
