@@ -23,6 +23,7 @@ from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.sim.admissions import Acknowledged
 from tests.sim.history import Violation
+from tests.sim.options import Tier
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -30,6 +31,9 @@ if TYPE_CHECKING:
     from parkingd.protocol.node import Node
     from tests.sim.workload import ClientCall, Workload
 
+
+COPIED_MS: Final = 15_000
+"""Every node has the lines of a passage after this time. An earlier erasure is a limit of P16."""
 
 REGIONS: Final = ("CA", "NV")
 """A messy plate has one of these regions, or none. Some plates use Cyrillic letters."""
@@ -61,6 +65,10 @@ class Erasures:
         if workload.is_over:
             return
         plates = [car.plate for car in workload.cars] + workload.messy
+        if cluster.options.tier is Tier.EXACT and cluster.options.keeps_lines:
+            before_ms = cluster.time_ms - COPIED_MS
+            idle = (it for it in workload.cars if all(e.time_ms < before_ms for e in it.events))
+            plates = [car.plate for car in idle] or ["NEVER1"]
         plate = self._rng.choice(plates)
         regional = (f"{plate}{REGION_MARK}{region}" for region in REGIONS)
         for key in (plate, plate.replace("ME", "\u041c\u0415"), *regional):

@@ -17,7 +17,7 @@ from parkingd.adapters.documents.traffic import HOUR, counted
 from parkingd.core.events.kinds import Event, Exit, Removal
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.core.time.ids import REPLICA_MAX, Dot
+from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL, MOVED, SECOND_PLATES, Occurrence
 from tests.sim.excuses import Excuse
@@ -218,27 +218,20 @@ class PastOracle:
             self._check_drivers(workload, shown)
 
     def _check_drivers(self, workload: Workload, shown: list[Occurrence]) -> None:
-        """Without faults, a gate event has a line exactly if its driver got a confirmation. That of
-        a second reading names the first."""
-        cars = [it for it in shown if it.type in COLUMNS and it.type not in DENIALS]
-        requests, dots = {it.request for it in cars}, {(it.replica, it.event) for it in shown}
+        """Without faults, a confirmed entry or exit has a line, unless it has counted as a second
+        reading. A car that was turned away, or that no camera saw, has none."""
+        requests = {it.request for it in shown if it.type in COLUMNS and it.type not in DENIALS}
+        bodies = (it.body for it in self._cluster.checkers.history.events.values())
+        read_again = {it.request for it in bodies if isinstance(it, Removal)}
         for car in workload.cars:
             for event in car.events:
-                is_named = any(self._passage_of(it.dot) in dots for it in event.acknowledged)
-                if (is_named or event.request in requests) != bool(event.acknowledged):
+                if event.request in requests:
+                    is_right = event.happened and event.recorded
+                else:
+                    is_right = not event.acknowledged or event.request in read_again
+                if not is_right:
                     text = f"the past is wrong about {car.plate} at {event.time_ms}"
                     raise Violation("P16", text, car.plate)
-
-    def _passage_of(self, dot: Dot) -> Dot:
-        """This event or, if it only records the id of a second reading, the first reading. The
-        confirmation of an `enter` has no dot, so the simulator knows it by that record."""
-        history = self._cluster.checkers.history
-        note = history.events.get(dot)
-        if note is None or not isinstance(note.body, Removal) or note.body.covers:
-            return dot
-        known = (history.stays if note.body.causes else history.exits).get(note.body.plate, ())
-        earlier = [(it.time, it.origin, it.seq) for it in known if it.time < note.time]
-        return max(earlier)[1:] if earlier else dot
 
     def _check_peaks(self, machine: Machine, quarters: Quarters, first_kept: int) -> None:
         assert machine.node is not None

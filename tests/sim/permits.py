@@ -30,7 +30,7 @@ from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.requests.changes.waiting_cars import UNREADABLE_MS
 from tests.sim.checkers import is_joining
 from tests.sim.clock import EPOCH_MS
-from tests.sim.history import Violation
+from tests.sim.history import Violation, covers_of
 
 if TYPE_CHECKING:
     from parkingd.protocol.effects import Persist
@@ -227,6 +227,10 @@ class _Model:
         near = {"look-alikes": look_alikes, "on": look_alikes + edited}
         alike = near.get(str(self._settings.get("nearmatch")), ())
         listed = [it for it in alike if it in self._entries]
+        # Under the policy forgiving, an admission replaces the stay of a car that is inside.
+        own = self._history.events.get((self._line.replica, self._line.event))
+        if own is not None and self._line.plate == reading and covers_of(own):
+            return [reading]
         return listed if len(listed) == 1 and not self._is_inside(reading) else [reading]
 
     def outcomes(self, plate: str, at_ms: int) -> set[str]:

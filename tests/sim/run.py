@@ -166,8 +166,13 @@ class Run:
         cluster, workload = self.cluster, self.workload
         history, stays = cluster.checkers.history, cluster.machines[0].node.state.stays
         plates = [car.plate for car in workload.cars] + workload.messy
-        plates += filter(stays.visible, history.stays)
-        plates = list({folded(it.partition(REGION_MARK)[0]): it for it in plates}.values())
+        # A request without a region would find the car of any region, so those leave first.
+        inside = list(filter(stays.visible, history.stays))
+        for plate in inside:
+            if REGION_MARK in plate:
+                self._pass([plate], commands.RecordExit, shown=0)
+        plates += (it for it in inside if REGION_MARK not in it)
+        plates = list({folded(plate): plate for plate in plates}.values())
         self._pass(plates, commands.RecordExit, shown=0)
         cluster.run(cluster.time_ms + GAP_MS)
         self._pass(plates, commands.Track, shown=1)
