@@ -67,8 +67,7 @@ class Erasures:
         plates = [car.plate for car in workload.cars] + workload.messy
         if cluster.options.tier is Tier.EXACT and cluster.options.keeps_lines:
             before_ms = cluster.time_ms - COPIED_MS
-            idle = (it for it in workload.cars if all(e.time_ms < before_ms for e in it.events))
-            plates = [car.plate for car in idle] or ["NEVER1"]
+            plates = [it.plate for it in workload.cars if it.rests_since_ms < before_ms] or ["NONE"]
         plate = self._rng.choice(plates)
         regional = (f"{plate}{REGION_MARK}{region}" for region in REGIONS)
         for key in (plate, plate.replace("ME", "\u041c\u0415"), *regional):

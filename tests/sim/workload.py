@@ -10,6 +10,7 @@ Messy plates receive arbitrary commands, and are checked against the reference f
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -92,6 +93,8 @@ class Car:
 
     plate: str
     events: list[GateEvent] = field(default_factory=list)
+    rests_since_ms: float = math.inf
+    """From this time on the car passes no gate."""
 
 
 @dataclass(slots=True)
@@ -428,6 +431,7 @@ class Workload:
     def schedule_next(self, car: Car, following: Callable[[Car], None]) -> None:
         """Schedule the car's next gate event."""
         if self.rng.random() < PARKS:
+            car.rests_since_ms = self.cluster.time_ms
             return
         at_ms = self.cluster.time_ms + GAP_MS + self._pause_ms(self.cluster.options.stay_mean_ms)
         if following == self.enter:

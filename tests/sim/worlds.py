@@ -144,6 +144,9 @@ def hand_counts(options: Options, rng: random.Random) -> Options:
 @world(1 / 3)
 def past(options: Options, rng: random.Random) -> Options:
     """disks keep their journal lines and nodes copy them, while old lines expire"""
+    if options.tier is Tier.EXACT:
+        # P16 promises exact peaks neither for contradictory requests nor for a corrected count.
+        options = replace(options, messy=0, count_every_ms=0, devices_every_ms=0)
     return replace(options, keeps_lines=True, old_stays_every_ms=rng.choice((0, 4_000, 15_000)))
 
 
