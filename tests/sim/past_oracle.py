@@ -223,7 +223,8 @@ class PastOracle:
         requests = {it.request for it in shown if it.type in COLUMNS and it.type not in DENIALS}
         bodies = (it.body for it in self._cluster.checkers.history.events.values())
         read_again = {it.request for it in bodies if isinstance(it, Removal)}
-        for car in workload.cars:
+        erased = {it.plate for it in workload.erasures.forgotten}  # Their lines have no ids.
+        for car in (it for it in workload.cars if it.plate not in erased):
             for event in car.events:
                 if event.request in requests:
                     is_right = event.happened and event.recorded
