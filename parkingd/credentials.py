@@ -1,25 +1,22 @@
 """Loads the credentials that a configuration names, and registers their files for reloading.
 
-Each function raises ConfigError, and imports its libraries only if the configuration needs them.
+Each function raises ConfigError.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from ssl import SSLContext
 
+from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.etcd.access import EtcdAccess
+from parkingd.adapters.etcd.credentials import EtcdCredentials
+from parkingd.adapters.secrets.certificates import ServerCertificate
 from parkingd.adapters.secrets.credential_files import Certificate, CredentialFiles
 from parkingd.config import Config
 from parkingd.errors import ConfigError
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.settings import STRONG
-
-if TYPE_CHECKING:
-    from ssl import SSLContext
-
-    from parkingd.adapters.api.tokens import Tokens
-    from parkingd.adapters.etcd.credentials import EtcdCredentials
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +54,6 @@ def api_tokens(config: Config, files: CredentialFiles) -> Tokens | None:
     """The tokens of the HTTP API; None if no port serves it."""
     if not (config.api or config.office):
         return None
-    from parkingd.adapters.api.tokens import Tokens
-
     tokens = Tokens(config.api_tokens)
     files.add([config.api_tokens], tokens.reload)
     return tokens
@@ -68,8 +63,6 @@ def api_tls(config: Config, files: CredentialFiles) -> SSLContext | None:
     """The TLS context of ``--api-cert``; None if it is not used."""
     if not (config.api or config.office) or config.api_cert is None:
         return None
-    from parkingd.adapters.secrets.certificates import ServerCertificate
-
     paths = config.api_cert, config.api_cert_key
     server = ServerCertificate(*paths)
     files.add(paths, server.reload, Certificate("api_cert", config.api_cert))
@@ -80,8 +73,6 @@ def etcd_credentials(config: Config, files: CredentialFiles) -> EtcdCredentials 
     """The endpoints of etcd with their credentials; None unless the mode is `strong`."""
     if config.admission != STRONG:
         return None
-    from parkingd.adapters.etcd.credentials import EtcdCredentials
-
     access = EtcdAccess(
         addresses=config.etcd,
         ca=config.etcd_ca,

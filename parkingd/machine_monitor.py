@@ -9,15 +9,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import os
+import shutil
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.ops.scrape import DaemonView, clock_offsets_s
+from parkingd.adapters.storage.daily_backups import DailyBackups
 from parkingd.adapters.storage.files import SPARE_BYTES
 from parkingd.adapters.system.clock import read_now
 from parkingd.adapters.system.descriptors import are_descriptors_scarce
@@ -30,10 +32,6 @@ from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, Wa
 from parkingd.protocol.facts import Fact, MachineWarnings, OwnAddressChanged
 from parkingd.protocol.node import Node
 from parkingd.protocol.wire.messages import Address
-
-if TYPE_CHECKING:
-    from parkingd.adapters.api.tokens import Tokens
-    from parkingd.adapters.storage.daily_backups import DailyBackups
 
 CHECK_S: Final = 2.0
 """The interval of the checks. They take a millisecond."""
@@ -116,8 +114,7 @@ class MachineMonitor:
         """The free space of the data directory; None without one that can be read."""
         with contextlib.suppress(OSError):
             if self._config.data_dir is not None:
-                disk = os.statvfs(self._config.data_dir)
-                return disk.f_bavail * disk.f_frsize
+                return shutil.disk_usage(self._config.data_dir).free
         return None
 
     def _check_backups(self, node: Node) -> None:
@@ -143,7 +140,5 @@ class MachineMonitor:
 def _daily_backups(config: Config, copy_database: Callable[[Path], None]) -> DailyBackups | None:
     if config.backup_dir is None or config.data_dir is None:
         return None
-    from parkingd.adapters.storage.daily_backups import DailyBackups
-
     node = f"{config.cluster}-{config.name}"
     return DailyBackups(config.backup_dir, config.data_dir, node, copy_database)

@@ -15,8 +15,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from parkingd.adapters.cameras.camera import Camera
+from parkingd.adapters.cameras.registry import CameraRegistry
+from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.adapters.secrets.keys import (
     Cookie,
     CookieSources,
@@ -25,6 +27,7 @@ from parkingd.adapters.secrets.keys import (
     weak_cookie_warnings,
 )
 from parkingd.adapters.storage.data_dir import DATABASE_FILE, check_data_dir
+from parkingd.adapters.storage.stored_lot import stored_lot
 from parkingd.adapters.system.permissions import require_writable_directory
 from parkingd.adapters.system.rundir import check_runtime_dir
 from parkingd.config import Config
@@ -36,14 +39,10 @@ from parkingd.config.camera_checks import (
 )
 from parkingd.config.network_checks import check_listeners, network_faults, network_warnings
 from parkingd.core.lot.access import Access
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.credentials import Credentials, load_credentials
 from parkingd.errors import ConfigError
 from parkingd.protocol.settings import STRONG
-
-if TYPE_CHECKING:
-    from parkingd.adapters.cameras.camera import Camera
-    from parkingd.adapters.secrets.credential_files import CredentialFiles
-    from parkingd.core.lot.metadata import LotMetadata
-    from parkingd.credentials import Credentials
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,8 +69,6 @@ def check_machine(config: Config, files: CredentialFiles | None = None) -> Prefl
     check_listeners(config)
     credentials = None
     if config.api or config.office or config.etcd:
-        from parkingd.credentials import load_credentials  # It imports asyncio.
-
         credentials = load_credentials(config, files)
     return Preflight(
         cookie,
@@ -129,8 +126,6 @@ def _stored_lot(config: Config) -> LotMetadata | None:
     """Check the database, and return its lot; None without a lot."""
     if config.data_dir is None or not (config.data_dir / DATABASE_FILE).exists():
         return None
-    from parkingd.adapters.storage.stored_lot import stored_lot  # It imports most of the core.
-
     lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
     if lot is not None:
         check_stored_admission(config, lot.admission)
@@ -139,8 +134,6 @@ def _stored_lot(config: Config) -> LotMetadata | None:
 
 def _cameras_in(lot: LotMetadata, config: Config) -> Sequence[Camera]:
     """The cameras that the node would serve in this lot."""
-    from parkingd.adapters.cameras.registry import CameraRegistry
-
     registry = CameraRegistry(config.cameras)
     for fault in registry.update(lot.devices):
         raise fault

@@ -18,6 +18,7 @@ from typing import Final
 from parkingd import __version__
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.system.text_files import trimmed
+from parkingd.adapters.system.time_zones import unknown_zone
 from parkingd.cli.commands.ctl_commands import run
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse
@@ -92,8 +93,6 @@ def _run(argv: Sequence[str]) -> int:
 
 def _check_time_zone(command: str, session: Session) -> None:
     """Warn if this run may read or show local times, and ``TZ`` cannot be loaded."""
-    from parkingd.adapters.system.time_zones import unknown_zone
-
     has_time = any(getattr(session.args, name, None) is not None for name in TIME_ARGUMENTS)
     if has_time or command in LOCAL_TIME_COMMANDS or session.output == "table":
         zone = unknown_zone(os.environ)

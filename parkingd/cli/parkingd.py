@@ -8,24 +8,27 @@ status 70, one line, and the traceback in a file to attach to the bug report.
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import errno
-import importlib
 import logging
 import os
+import platform
 import sys
 import traceback
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from importlib import metadata
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import Final
+
+import zmq
 
 from parkingd import __version__
 from parkingd.adapters.secrets.masking import MASK, masked
 from parkingd.adapters.storage.data_dir import CRASH_FILE
 from parkingd.adapters.system.own_command_line import hide_values
+from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags
 from parkingd.cli.text.error_text import message
-from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, as_text
+from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.cli.text.streams import replace_closed_streams
@@ -34,12 +37,11 @@ from parkingd.config.options import (
     BARRIERS,
     CAMERAS,
     DEFAULT,
-    FILE_FLAG,
-    FILE_VARIABLE,
     OPTIONS,
 )
 from parkingd.config.toml_text import toml_value
 from parkingd.errors import LocalError, UsageError
+from parkingd.preflight import check_config
 from parkingd.protocol.wire.messages import WIRE_VERSION
 
 EXIT_DONE: Final = 0
@@ -48,30 +50,6 @@ EXIT_BUG: Final = 70
 EXIT_INTERRUPTED: Final = 130
 
 
-SUMMARY: Final = "Run one node of a car park that no single machine can take down."
-EXAMPLES: Final = (
-    Example(
-        "parkingd --name gary",
-        "Start a node. `parkingd-ctl invite` prints the command for other machines.",
-    ),
-    Example(
-        "parkingd --name north --cluster airport --spaces 400 --gates 6",
-        "Create a car park, or join it if it exists.",
-    ),
-    Example(
-        "parkingd --name south --no-mdns --peer 10.0.0.2:7744 --peer 10.0.0.3:7744",
-        "Join by address, where multicast is not available.",
-    ),
-)
-NOTES: Final = """\
-The daemon stays in the foreground; Ctrl-C hands over its gates and stops it.
-Control it with parkingd-ctl. Settings come from flags, environment variables
-and a TOML file (try --print-config). A flag overrides a variable, and a
-variable overrides the file.
-
-`parkingd install` makes the node a service of systemd, and `parkingd uninstall`
-removes that service. Each has its own --help.
-"""
 EXIT_STATUS: Final = (
     ("0", "The node handed over its gates and left the cluster."),
     ("2", "The node cannot start; one line gives the cause and the remedy."),
@@ -79,17 +57,6 @@ EXIT_STATUS: Final = (
     ("130", "Interrupted during startup."),
 )
 
-_ACTION_FLAGS: Final = (
-    ("--check-config", "Run the checks of a start without changing anything, and exit."),
-    (
-        "--print-config",
-        "Print the configuration as TOML, with the origin of each value, and exit.",
-    ),
-    ("--version", "Print the versions of parkingd and its dependencies, and exit."),
-    ("--help", "Print this help and exit."),
-)
-
-_PYTHON_VERSION: Final = sys.version.split()[0]
 
 _DEBUG_ADVICE: Final = " with the output of PARKINGD_LOG_LEVEL=debug"
 
@@ -111,7 +78,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
             from parkingd.cli.install import command  # A running daemon never imports it.
 
             return command.main(arguments[0], arguments[1:])
-        given = _parse(arguments)
+        given = parse_flags(arguments)
         if given.help:
             return _print(as_text(help_page()))
         if given.version:
@@ -138,7 +105,6 @@ def _run(config: Config) -> int:
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
-    # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
     from parkingd.cli.text.car_lines import is_terminal_log, show_cars
     from parkingd.daemon import run_daemon
@@ -148,76 +114,9 @@ def _run(config: Config) -> int:
 
 
 def _check(config: Config) -> int:
-    from parkingd.preflight import check_config  # Imported after validation: it loads libzmq.
-
     for warning in check_config(config):
         print(message(f"parkingd: warning: {masked(warning)}"), file=sys.stderr)
     return _print("configuration is valid\n")
-
-
-def daemon_parser() -> FlagParser:
-    """The parser of `parkingd`; `config` interprets the values."""
-    parser = FlagParser("parkingd", "[flags]", SUMMARY, EXAMPLES, NOTES)
-    add_settings(parser)
-    other = parser.add_argument_group("Other")
-    other.add_argument(
-        FILE_FLAG,
-        metavar="FILE",
-        help=f"TOML file to read. Default: none. Variable: {FILE_VARIABLE}.",
-    )
-    for flag, text in _ACTION_FLAGS:
-        names = ("-h", flag) if flag == "--help" else (flag,)
-        other.add_argument(*names, action="store_true", help=text)
-    return parser
-
-
-def add_settings(
-    parser: FlagParser, *, is_listed: bool = True, without: Sequence[str] = ()
-) -> None:
-    """Add the flags of `OPTIONS`, except those with the keys ``without``."""
-    groups: dict[str, argparse._ArgumentGroup] = {}
-    for option in (it for it in OPTIONS if it.key not in without):
-        if option.group not in groups:
-            groups[option.group] = parser.add_argument_group(option.group)
-        description = f"{option.help} Default: {option.default}. Variable: {option.environment}."
-        given: dict[str, Any] = {"metavar": option.metavar}
-        if option.key in ("peers", "etcd"):
-            given["action"] = "append"
-        elif not option.metavar:
-            const = not option.flag.startswith("--no-")
-            given = {"action": "store_const", "const": const}
-        given["help"] = description if is_listed else argparse.SUPPRESS
-        groups[option.group].add_argument(option.flag, dest=option.key, **given)
-
-
-def _parse(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = daemon_parser()
-    given, unknown = parser.parse_known_args(arguments)
-    if unknown:
-        _reject(parser, arguments, unknown[0])
-    return given
-
-
-def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
-    # Imported late: a valid command line does not need the grammar of parkingd-ctl.
-    from parkingd.cli.grammar.commands import COMMANDS
-    from parkingd.cli.grammar.mistakes import flag_hint, stray_word_error
-
-    flags = (FILE_FLAG, *(option.flag for option in OPTIONS), *dict(_ACTION_FLAGS))
-    if error := stray_word_error(arguments, word, flags, COMMANDS):
-        raise error
-    parser.reject_unknown(word, flag_hint(parser.prog, word))
-
-
-def given_flags(given: argparse.Namespace) -> dict[str, str | bool | list[str]]:
-    """The settings that were given on the command line."""
-    values: Mapping[str, str | bool | list[str] | None] = vars(given)
-    flags: dict[str, str | bool | list[str]] = {}
-    for option in OPTIONS:
-        value = values[option.key]
-        if value is not None:
-            flags[option.key] = value
-    return flags
 
 
 def help_page() -> HelpPage:
@@ -229,15 +128,12 @@ def help_page() -> HelpPage:
 
 def _version_text() -> str:
     """One ``name version`` line per component, so that scripts can parse it."""
-    from importlib import metadata  # Imported lazily: it takes 15 ms to load.
-
-    libzmq = importlib.import_module("zmq").zmq_version()
     rows = [
         ("parkingd", __version__),
         ("wire", str(WIRE_VERSION)),
-        ("Python", _PYTHON_VERSION),
+        ("Python", platform.python_version()),
         ("pyzmq", metadata.version("pyzmq")),
-        ("libzmq", libzmq),
+        ("libzmq", zmq.zmq_version()),
         ("msgpack", metadata.version("msgpack")),
         ("zeroconf", metadata.version("zeroconf")),
         ("dnspython", metadata.version("dnspython")),
@@ -314,7 +210,7 @@ def _save_crash_report(trace: str, config: Config | None) -> Path | None:
     """Write the crash report to the data directory. Returns its path, or None if that fails."""
     if config is None or config.data_dir is None:
         return None
-    versions = f"parkingd {__version__}, wire {WIRE_VERSION}, Python {_PYTHON_VERSION}"
+    versions = f"parkingd {__version__}, wire {WIRE_VERSION}, Python {platform.python_version()}"
     path = config.data_dir / CRASH_FILE
     try:
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW, 0o600)

@@ -24,6 +24,8 @@ from typing import (
     get_type_hints,
 )
 
+from parkingd.adapters.secrets.invitation import joining_command
+
 Dot: TypeAlias = tuple[str, int]
 """The id of an event: a replica and a sequence number."""
 
@@ -1009,8 +1011,6 @@ class Invitation(Answer):
 
     def command(self, name: str) -> str:
         """The shell command that starts a new node with this name on another machine."""
-        from parkingd.adapters.secrets.invitation import joining_command  # Slow to import.
-
         return joining_command(name, self.cluster, self.invitation)
 
 

@@ -35,7 +35,9 @@ from parkingd.adapters.ctl_client.import_rows import (
 )
 from parkingd.adapters.ctl_client.journal_pages import Selection
 from parkingd.adapters.ctl_client.past_pages import past_pages
+from parkingd.adapters.doctor.checkup import doctor
 from parkingd.adapters.documents.document_values import Document, ms_of
+from parkingd.adapters.secrets.invitation import peer_address
 from parkingd.adapters.system.clock import wall_ms
 from parkingd.client.answers import (
     Answer,
@@ -559,8 +561,6 @@ class Requests:
     def join(self, address: str) -> Join:
         """Make the node connect to a peer at ``HOST[:PORT]``. Use `wait` to wait for the
         connection, and `discover` to see why it failed."""
-        from parkingd.adapters.secrets.invitation import peer_address  # Slow to import.
-
         try:
             peer = peer_address(address)
         except UsageError as error:
@@ -593,8 +593,6 @@ class Requests:
     @_request
     def doctor(self) -> Checkup:
         """The checks of a technician, each with what to do."""
-        from parkingd.adapters.doctor.checkup import doctor  # Slow to import.
-
         return answer_of(Checkup, self._perform(doctor))
 
     @_request

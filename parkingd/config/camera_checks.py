@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
+from parkingd.adapters.api.tokens import Tokens
+from parkingd.adapters.cameras.camera import Camera
+from parkingd.adapters.cameras.table_checks import table_doubts, table_faults
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT
+from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.errors import ConfigError
-
-if TYPE_CHECKING:
-    from parkingd.adapters.api.tokens import Tokens
-    from parkingd.adapters.cameras.camera import Camera
 
 
 def camera_faults(
@@ -39,9 +38,6 @@ def camera_warnings(config: Config, cameras: Sequence[Camera]) -> Iterator[str]:
     """Warnings for camera settings that are probably mistakes."""
     if not cameras:
         return
-    from parkingd.adapters.cameras.table_checks import table_doubts  # Few nodes have cameras.
-    from parkingd.core.lot.device_tables import place_of_camera
-
     posting = [camera for camera in cameras if not camera.topic]
     if config.api is None:
         if any(camera.is_replicated for camera in posting):
@@ -66,9 +62,6 @@ def unverified_gate_warnings(config: Config) -> Iterator[str]:
 
 
 def _faults(config: Config, camera: Camera, gates: int | None) -> Iterator[ConfigError]:
-    from parkingd.adapters.cameras.table_checks import table_faults
-    from parkingd.core.lot.device_tables import place_of_camera
-
     where, gate = place_of_camera(camera.name), camera.gate
     yield from (ConfigError(f"{where}: {what}", hint) for what, hint in table_faults(camera))
     if isinstance(gate, str):

@@ -8,9 +8,11 @@ from __future__ import annotations
 import os
 import re
 import stat
+import tomllib
 from collections.abc import Mapping
 from typing import Final
 
+from parkingd.adapters.secrets.keys import others_bits
 from parkingd.adapters.system.text_files import decoded
 from parkingd.config.lines import key_lines
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, OPTIONS, OTHER_VARIABLES, suggestion
@@ -64,8 +66,6 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
     text = _text(path, _read(path, environ.get("HOME")))
     if _LONG_KEY.search(text):
         raise ConfigError(f"file {path} has a key of more than {KEY_PARTS_MAX} parts", "correct it")
-    import tomllib  # Imported lazily: a node need not have a file.
-
     try:
         layer: dict[str, object] = tomllib.loads(text)
     except (tomllib.TOMLDecodeError, RecursionError) as error:
@@ -149,9 +149,6 @@ def _correction(text: str, error: Exception) -> str:
 
 def cookie_warnings(path: str, home: str | None) -> list[str]:
     """A warning if other users can read the configuration file, which contains the cookie."""
-    # Imported late: the module loads sockets, and few files contain a cookie.
-    from parkingd.adapters.secrets.keys import others_bits
-
     found = os.stat(full_path(path, home))
     mode = stat.S_IMODE(found.st_mode)
     if not mode & others_bits(found):

@@ -12,6 +12,7 @@ Source: TOML 1.0.0, sections "Keys", "String" and "Table".
 from __future__ import annotations
 
 import re
+import tomllib
 from typing import Final
 
 _TOKEN: Final = re.compile(
@@ -56,8 +57,6 @@ def key_lines(text: str) -> dict[str, int]:
 def _key(token: str) -> str:
     """The key without its quotes and escapes."""
     if token[0] == '"':
-        import tomllib
-
         written: str = tomllib.loads(f"key = {token}")["key"]
         return written
     return token.strip("'") if token[0] == "'" else token

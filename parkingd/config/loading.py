@@ -15,8 +15,11 @@ import socket
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from parkingd.adapters.barriers.command import CommandRelay, read_command_relays
+from parkingd.adapters.cameras.camera import Camera
+from parkingd.adapters.cameras.tables import read_cameras
 from parkingd.adapters.discovery.addresses import dialable, valid_name
 from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import Invitation
@@ -31,10 +34,6 @@ from parkingd.errors import ConfigError
 from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.settings import ADMISSION_MODES, LOCAL, STRONG
 from parkingd.protocol.wire.messages import Address, host_and_port
-
-if TYPE_CHECKING:
-    from parkingd.adapters.barriers.command import CommandRelay
-    from parkingd.adapters.cameras.camera import Camera
 
 PORT_MAX: Final = 65_534
 """The PUB socket listens on the next port, so 65,535 is not usable."""
@@ -306,9 +305,6 @@ def _cameras(settings: Settings) -> tuple[Camera, ...]:
     tables = settings.get(CAMERAS)
     if tables is None:
         return ()
-    # Imported late, because few nodes have such cameras.
-    from parkingd.adapters.cameras.tables import read_cameras
-
     return read_cameras(tables.raw, tables.origin)
 
 
@@ -316,8 +312,6 @@ def _barriers(settings: Settings) -> tuple[CommandRelay, ...]:
     tables = settings.get(BARRIERS)
     if tables is None:
         return ()
-    from parkingd.adapters.barriers.command import read_command_relays
-
     return read_command_relays(tables.raw, tables.origin)
 
 

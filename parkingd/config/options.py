@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
@@ -167,7 +168,5 @@ OTHER_VARIABLES: Final = (
 
 def suggestion(word: str, known: Iterable[str]) -> str:
     """`` (did you mean X?)`` or nothing."""
-    import difflib  # Imported lazily: a valid configuration does not need it.
-
     close = difflib.get_close_matches(word, list(known), n=1, cutoff=0.7)
     return f" (did you mean {close[0]}?)" if close else ""

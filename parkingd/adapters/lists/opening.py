@@ -9,6 +9,7 @@ from parkingd.adapters.lists.json_objects import is_comment, is_json, objects_of
 from parkingd.adapters.lists.records import Records
 from parkingd.adapters.lists.separated import SeparatedText, named_columns
 from parkingd.adapters.lists.text_source import TextSource
+from parkingd.adapters.lists.workbook import Workbook
 from parkingd.errors import UsageError
 
 SAMPLE_BYTES: Final = 4_096
@@ -33,8 +34,6 @@ def open_records(
         if beginning.startswith(mark):
             raise UsageError(f"{form} is not a list of cars", "give a CSV, .xlsx or JSON file")
     if beginning.startswith(_WORKBOOKS):
-        from parkingd.adapters.lists.workbook import Workbook  # It loads subprocess.
-
         return Workbook(source, choices), None
     text = TextSource(source, named_columns, encoding)
     for _, line in text.lines():

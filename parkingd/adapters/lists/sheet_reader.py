@@ -18,6 +18,8 @@ import sys
 from datetime import date, datetime, time
 from typing import Final
 
+from python_calamine import CalamineError, CalamineWorkbook
+
 CELL_LENGTH_MAX: Final = 500
 """Longer cells are truncated. No field of a list accepts this many characters."""
 
@@ -45,8 +47,6 @@ def _text(cell: object) -> str:
 
 
 def _main(memory_bytes: int, cpu_s: int) -> int:
-    from python_calamine import CalamineError, CalamineWorkbook
-
     _limit(resource.RLIMIT_CORE, 0)
     _limit(resource.RLIMIT_DATA, memory_bytes)
     _limit(resource.RLIMIT_FSIZE, memory_bytes)

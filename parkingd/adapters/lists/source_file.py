@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import sys
+import tempfile
 from contextlib import AbstractContextManager
 from typing import IO, Final
 
@@ -44,8 +45,6 @@ def read_text(name: str, bytes_max: int) -> str:
 
 
 def _spooled(source: IO[bytes]) -> IO[bytes]:
-    import tempfile  # Imported late, because a file needs no copy.
-
     copy = tempfile.SpooledTemporaryFile(SPOOL_BYTES_MAX)  # noqa: SIM115 - the caller closes it
     shutil.copyfileobj(source, copy, READ_BYTES)
     copy.seek(0)

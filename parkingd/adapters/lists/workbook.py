@@ -16,15 +16,16 @@ import weakref
 from collections.abc import Iterator
 from itertools import groupby, islice, takewhile
 from operator import itemgetter
+from pathlib import Path
 from typing import IO, Final
 
-from parkingd.adapters.lists import sheet_reader
 from parkingd.adapters.lists.choices import Choices
 from parkingd.adapters.lists.column_names import header_rank
 from parkingd.adapters.lists.records import Block, Record, Records, block_of, in_blocks
 from parkingd.adapters.lists.separated import TITLE_LINES_MAX
 from parkingd.errors import UsageError
 
+_READER: Final = Path(__file__).with_name("sheet_reader.py")
 _MEMORY_BYTES: Final = 140_000_000
 _CPU_S: Final = 8
 _FILE_BYTES: Final = 4_000_000
@@ -92,7 +93,7 @@ def _convert(source: IO[bytes], lines: IO[bytes]) -> None:
     memory_bytes, cpu_s = round(_MEMORY_BYTES * scale), round(_CPU_S * scale)
     source.seek(0)
     child = subprocess.run(
-        [sys.executable, "-P", sheet_reader.__file__, str(memory_bytes), str(cpu_s)],
+        [sys.executable, "-P", _READER, str(memory_bytes), str(cpu_s)],
         input=source.read(),
         stdout=lines,
         stderr=subprocess.PIPE,

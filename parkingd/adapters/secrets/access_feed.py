@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import os
+import secrets
 import string
 from collections.abc import Callable
 from dataclasses import replace
-from random import SystemRandom
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.secrets.token_file import parse_tokens
 from parkingd.core.lot.access import ID_BYTES, NO_ACCESS, Access, id_of
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as commands
 from parkingd.protocol.api.commands import Command
-
-if TYPE_CHECKING:
-    from parkingd.adapters.api.tokens import Tokens
 
 TOKEN_LENGTH: Final = 16
 """Letters and digits, which make 95 bits. Hikvision cameras take no longer password."""
@@ -46,7 +43,7 @@ class AccessFeed:
             case commands.AddToken():
                 return replace(command, token=_new_token(), in_file=in_file)
             case commands.AddUser():
-                id_ = id_of(os.urandom(ID_BYTES))
+                id_ = id_of(secrets.token_bytes(ID_BYTES))
                 return replace(command, id=id_, link=self.make_link(id_), in_file=in_file)
             case commands.AdoptTokens():
                 tokens, error = parse_tokens(command.file, "the file")
@@ -59,4 +56,4 @@ class AccessFeed:
 
 def _new_token() -> str:
     alphabet = string.ascii_letters + string.digits
-    return "".join(SystemRandom().choice(alphabet) for _ in range(TOKEN_LENGTH))
+    return "".join(secrets.choice(alphabet) for _ in range(TOKEN_LENGTH))

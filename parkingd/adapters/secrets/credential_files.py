@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
+from parkingd.adapters.secrets.certificates import expiry_s
 from parkingd.errors import ConfigError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.facts import MachineWarnings
@@ -132,8 +133,6 @@ class CredentialFiles:
 
     def _read_expiries(self, group: _Group) -> None:
         for certificate in group.certificates:
-            from parkingd.adapters.secrets.certificates import expiry_s  # It imports OpenSSL.
-
             self._expiries_s.pop(certificate, None)
             if (at_s := expiry_s(certificate.path, is_bundle=certificate.is_bundle)) is not None:
                 self._expiries_s[certificate] = at_s

@@ -11,7 +11,9 @@ import contextlib
 import errno
 import hashlib
 import os
+import secrets
 import stat
+import tempfile
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -120,7 +122,7 @@ def load_cookie(
         raise ConfigError("there is no home directory to keep the cookie in", NAME_A_COOKIE)
     default = home / DEFAULT_FILE
     if not os.path.exists(default):
-        _create(default, os.urandom(COOKIE_RANDOM_BYTES).hex())
+        _create(default, secrets.token_hex(COOKIE_RANDOM_BYTES))
     return _read_own(default)
 
 
@@ -271,9 +273,8 @@ def _create(file: Path, cookie: str) -> None:
     """Create a cookie file atomically and durably. If another process creates the file first, that
     process's cookie is kept."""
     folder = file.parent
-    draft = folder / f"{DEFAULT_FILE}.{os.urandom(8).hex()}"
     try:
-        descriptor = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        descriptor, draft = tempfile.mkstemp(prefix=f"{DEFAULT_FILE}.", dir=folder)
         try:
             with open(descriptor, "w", encoding="utf-8") as stream:
                 stream.write(cookie + "\n")

@@ -32,6 +32,7 @@ import errno
 import fcntl
 import json
 import os
+import secrets
 import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -76,7 +77,7 @@ def new_replica_id(wall_ms: int) -> ReplicaId:
 
 def new_journal_name() -> str:
     """16 random hex digits."""
-    return os.urandom(8).hex()
+    return secrets.token_hex(8)
 
 
 def fsync_directory(path: Path) -> None:

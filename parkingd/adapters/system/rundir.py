@@ -25,6 +25,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from parkingd.adapters.system.permissions import require_writable_directory, require_writable_file
 from parkingd.errors import ConfigError
 from parkingd.protocol.limits import NAME_LENGTH_MAX
 
@@ -127,12 +128,6 @@ def ensure_runtime_dir(path: Path) -> None:
 def check_runtime_dir(socket: Path) -> None:
     """Raise the ConfigError that `ControlLock.acquire` would raise, except for a lock that is held.
     Changes nothing."""
-    # Imported late: parkingd-ctl does not need it.
-    from parkingd.adapters.system.permissions import (
-        require_writable_directory,
-        require_writable_file,
-    )
-
     path = socket.parent
     try:
         if os.path.lexists(path.parent):

@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 from io import BytesIO
 from time import time_ns
 from typing import Final
+from zoneinfo import ZoneInfo
 
 from parkingd.core.time.zones import DAY_MS, ZONE_LENGTH_MAX, offset_at
 from parkingd.errors import UsageError
@@ -70,8 +71,6 @@ def _file_of(zone: str, environ: Mapping[str, str]) -> str | None:
 def _rule_in(path: str, name: str) -> str:
     """The POSIX rule at the end of a zone file. Raises OSError, ValueError, or UsageError if the
     file lists changes in the next year that the rule lacks."""
-    from zoneinfo import ZoneInfo  # Imported late: most commands do not need it.
-
     with open(path, "rb") as file:
         data = file.read()
     listed, rule = ZoneInfo.from_file(BytesIO(data)), data.split(b"\n")[-2].decode()

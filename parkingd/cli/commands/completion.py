@@ -20,10 +20,10 @@ import shtab
 from parkingd.adapters.ctl_client.target import places
 from parkingd.adapters.system.rundir import find_daemons
 from parkingd.cli.grammar.commands import COMMANDS, add_flags
+from parkingd.cli.grammar.daemon_flags import daemon_parser
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.grammar.lot_arguments import SETTINGS
 from parkingd.cli.grammar.terminal_arguments import NODES
-from parkingd.cli.parkingd import daemon_parser
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.api.conditions import FLAGS

@@ -280,9 +280,7 @@ def _join(session: Session) -> int:
 
 
 def _import(session: Session) -> int:
-    from parkingd.cli.commands.importing import (
-        run_import,  # Imported lazily: it loads hashing and date parsing.
-    )
+    from parkingd.cli.commands.importing import run_import
 
     return run_import(session)
 
@@ -294,7 +292,7 @@ def _export(session: Session) -> int:
 
 
 def _top(session: Session) -> int:
-    from parkingd.cli.top.app import run_top  # Imported lazily: it loads rich.
+    from parkingd.cli.top.app import run_top
 
     return run_top(session, os.environ)
 

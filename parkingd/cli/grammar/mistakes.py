@@ -4,13 +4,11 @@ whole command line."""
 
 from __future__ import annotations
 
-import os
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.errors import UsageError
 
 _ON_ITS_MACHINE: Final = (
     f"{PROGRAM} reaches only the daemons of this machine: run it on the other one, for example "
@@ -102,8 +100,6 @@ _WORD_SLIPS: Final = (
 _WORDS_MAX: Final = 12
 """Longer command lines get no corrections, because each one must be parsed."""
 
-_START_WORDS: Final = ("start", "run", "serve", "up", "daemon")
-_ACTION_WORDS: Final = {"help": "--help", "version": "--version", "check": "--check-config"}
 _DAEMON_FLAGS: Final = {
     "-c -f --file": "did you mean --config?",
     "-d --daemon --detach --background": (
@@ -154,54 +150,6 @@ def flag_hint(program: str, flag: str) -> str:
 def extra_word_hint(command: str, word: str) -> str:
     """A hint for a word that this command of parkingd-ctl does not take; empty if there is none."""
     return flag_hint(PROGRAM, word) if word.startswith("-") else _look_up(_EXTRA_WORDS, command)
-
-
-def stray_word_error(
-    arguments: Sequence[str], word: str, flags: Iterable[str], commands: Iterable[str]
-) -> UsageError | None:
-    """The error for a word that `parkingd` does not expect, if its meaning is clear. ``flags``: the
-    daemon's flags. ``commands``: those of parkingd-ctl. Never repeats a part of a secret."""
-    from parkingd.adapters.secrets.invitation import MARK, is_complete
-
-    if MARK in word:
-        return UsageError("an invitation needs --join before it", "parkingd --join INVITATION")
-    if any(MARK in each and not is_complete(each) for each in arguments):
-        what = "the invitation is broken in two"
-        return UsageError(what, "remove the space or the line break in it")
-    if word.startswith("-"):
-        return None
-    before = arguments[: arguments.index(word)] if word in arguments else ()
-    if "--cookie" in before[-2:] or (before and before[-1].startswith("--cookie=")):
-        return UsageError("--cookie takes one word", "put it in quotes, or use --cookie-file")
-    hint = _stray_word_hint(word, before, set(flags), set(commands))
-    return UsageError(f"{word!r} is not expected here", hint) if hint else None
-
-
-def _stray_word_hint(word: str, before: Sequence[str], flags: set[str], commands: set[str]) -> str:
-    if word[:1] in ("\u2013", "\u2014"):
-        return "a word processor has changed the dashes: write -- instead"
-    if word in _ACTION_WORDS:
-        return f"did you mean {_ACTION_WORDS[word]}?"
-    if word in _START_WORDS:
-        return "parkingd starts without a command: leave that word out"
-    if word == "join":
-        return f"give --join INVITATION, or run `{PROGRAM} join HOST` beside a running daemon"
-    if word == "ctl":
-        return f"the client is one word: {PROGRAM}"
-    if word in commands:
-        return f"that is a command of the client: run `{PROGRAM} {word}`"
-    flag = "--" + word.partition("=")[0].replace("_", "-")
-    if flag in flags:
-        return f"did you mean {flag}?"
-    if word.endswith((".toml", ".conf", ".cfg")) or os.path.isfile(word):
-        return f"give a configuration file with --config {word}"
-    if len(before) > 1 and before[-2] in ("--peer", "--etcd"):
-        return f"repeat {before[-2]} for each address"
-    if before and before[-1] in ("--ephemeral", "--no-mdns"):
-        return f"{before[-1]} takes no value"
-    if (hint := command_hint(word)) or len(before) < 2 or before[-2] not in flags:
-        return hint
-    return f"{before[-2]} takes one word: put a value with spaces in quotes"
 
 
 def _look_up(table: dict[str, str], word: str) -> str:

@@ -26,11 +26,11 @@ from parkingd.adapters.ctl_client.target import places
 from parkingd.adapters.secrets.invitation import MARK, read_invitation
 from parkingd.adapters.secrets.masking import masked
 from parkingd.adapters.system.own_command_line import hide_values
+from parkingd.cli.grammar.daemon_flags import add_settings, given_flags
 from parkingd.cli.install.installation import Installation
 from parkingd.cli.install.machine import require_systemd
 from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
-from parkingd.cli.parkingd import add_settings, given_flags
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.client import Error
 from parkingd.config.options import BY_KEY, FILE_FLAG, OPTIONS

@@ -17,8 +17,8 @@ import parkingd
 from parkingd.adapters.secrets.invitation import read_invitation
 from parkingd.adapters.storage.data_dir import DATABASE_FILE, state_home, stored_identity
 from parkingd.adapters.system.rundir import SYSTEM_DIR, Daemon, find_daemons
+from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags
 from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, ENVIRONMENT
-from parkingd.cli.parkingd import daemon_parser, given_flags
 from parkingd.config.layers import environment_layer, file_layer
 from parkingd.config.options import FILE_VARIABLE
 from parkingd.errors import ConfigError, UsageError

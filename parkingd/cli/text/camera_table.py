@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
@@ -93,8 +94,6 @@ def _refusal(camera: Document, at: str) -> str:
 
 
 def _wrapped(text: str, first: str, further: str) -> list[str]:
-    import textwrap  # Imported lazily: every command loads this module.
-
     return textwrap.wrap(
         printable(text),
         WIDTH,

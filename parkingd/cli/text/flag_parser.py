@@ -11,6 +11,8 @@ Invariants: every misuse raises a UsageError with a hint; flags cannot be abbrev
 from __future__ import annotations
 
 import argparse
+import difflib
+import textwrap
 from collections.abc import Iterable, Sequence
 from typing import Any, Final, NamedTuple, NoReturn
 
@@ -87,8 +89,6 @@ class FlagParser(argparse.ArgumentParser):
         super().__init__(
             prog=program, usage=f"{program} {arguments}", allow_abbrev=False, add_help=False
         )
-        # Without a width, argparse imports shutil and three compression libraries to find one.
-        self.formatter_class = lambda prog: argparse.HelpFormatter(prog, width=WIDTH)
         self._summary = summary
         self._examples = tuple(examples)
         self._notes = notes
@@ -212,8 +212,6 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     """A hint with the known word that was probably meant: an anagram of ``word``, a word that
     begins with it, or a close spelling. Empty if there is none. Leading dashes are ignored.
     """
-    import difflib  # Imported lazily: it takes longer to load than most requests take.
-
     typed = word.lstrip("-")
     names = {name.lstrip("-"): name for name in known}
     close = [name for name in names if sorted(name) == sorted(typed)]
@@ -225,8 +223,6 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 def as_text(page: HelpPage) -> str:
     """The help for a terminal."""
-    import textwrap  # Imported lazily: only the help needs it.
-
     lines = [page.summary, "", "Examples:"]
     for example in page.examples:
         lines.append(f"  {example.command}")

@@ -16,7 +16,9 @@ exist, and `without_region` finds the keys that may be the same plate.
 from __future__ import annotations
 
 import unicodedata
+from base64 import b32encode
 from functools import lru_cache
+from hashlib import blake2b
 from itertools import filterfalse
 from typing import Final
 
@@ -186,10 +188,6 @@ def misread_key(text: str, plate: str) -> str | None:
 
 
 def _hash_letters(seed: bytes, count: int) -> str:
-    # Imported late, because parkingd-ctl loads this module for every command.
-    from base64 import b32encode
-    from hashlib import blake2b
-
     return b32encode(blake2b(seed, digest_size=5).digest()).decode()[:count]
 
 

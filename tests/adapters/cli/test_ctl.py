@@ -922,7 +922,6 @@ SLOW_TO_LOAD = [
     "asyncio",
     "dataclasses",
     "dns",
-    "hashlib",
     "inspect",
     "logging",
     "parkingd.adapters.control.server",

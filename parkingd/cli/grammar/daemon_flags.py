@@ -1,0 +1,165 @@
+"""The command line of `parkingd`. `config.options` declares the settings."""
+
+from __future__ import annotations
+
+import argparse
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final, NoReturn
+
+from parkingd.adapters.secrets.invitation import MARK, is_complete
+from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.mistakes import command_hint, flag_hint
+from parkingd.cli.text.flag_parser import Example, FlagParser
+from parkingd.config.options import (
+    FILE_FLAG,
+    FILE_VARIABLE,
+    OPTIONS,
+)
+from parkingd.errors import UsageError
+
+SUMMARY: Final = "Run one node of a car park that no single machine can take down."
+EXAMPLES: Final = (
+    Example(
+        "parkingd --name gary",
+        "Start a node. `parkingd-ctl invite` prints the command for other machines.",
+    ),
+    Example(
+        "parkingd --name north --cluster airport --spaces 400 --gates 6",
+        "Create a car park, or join it if it exists.",
+    ),
+    Example(
+        "parkingd --name south --no-mdns --peer 10.0.0.2:7744 --peer 10.0.0.3:7744",
+        "Join by address, where multicast is not available.",
+    ),
+)
+NOTES: Final = """\
+The daemon stays in the foreground; Ctrl-C hands over its gates and stops it.
+Control it with parkingd-ctl. Settings come from flags, environment variables
+and a TOML file (try --print-config). A flag overrides a variable, and a
+variable overrides the file.
+
+`parkingd install` makes the node a service of systemd, and `parkingd uninstall`
+removes that service. Each has its own --help.
+"""
+_ACTION_FLAGS: Final = (
+    ("--check-config", "Run the checks of a start without changing anything, and exit."),
+    (
+        "--print-config",
+        "Print the configuration as TOML, with the origin of each value, and exit.",
+    ),
+    ("--version", "Print the versions of parkingd and its dependencies, and exit."),
+    ("--help", "Print this help and exit."),
+)
+
+_START_WORDS: Final = ("start", "run", "serve", "up", "daemon")
+_ACTION_WORDS: Final = {"help": "--help", "version": "--version", "check": "--check-config"}
+
+
+def daemon_parser() -> FlagParser:
+    """The parser of `parkingd`; `config` interprets the values."""
+    parser = FlagParser("parkingd", "[flags]", SUMMARY, EXAMPLES, NOTES)
+    add_settings(parser)
+    other = parser.add_argument_group("Other")
+    other.add_argument(
+        FILE_FLAG,
+        metavar="FILE",
+        help=f"TOML file to read. Default: none. Variable: {FILE_VARIABLE}.",
+    )
+    for flag, text in _ACTION_FLAGS:
+        names = ("-h", flag) if flag == "--help" else (flag,)
+        other.add_argument(*names, action="store_true", help=text)
+    return parser
+
+
+def add_settings(
+    parser: FlagParser, *, is_listed: bool = True, without: Sequence[str] = ()
+) -> None:
+    """Add the flags of `OPTIONS`, except those with the keys ``without``."""
+    groups: dict[str, argparse._ArgumentGroup] = {}
+    for option in (it for it in OPTIONS if it.key not in without):
+        if option.group not in groups:
+            groups[option.group] = parser.add_argument_group(option.group)
+        description = f"{option.help} Default: {option.default}. Variable: {option.environment}."
+        given: dict[str, Any] = {"metavar": option.metavar}
+        if option.key in ("peers", "etcd"):
+            given["action"] = "append"
+        elif not option.metavar:
+            const = not option.flag.startswith("--no-")
+            given = {"action": "store_const", "const": const}
+        given["help"] = description if is_listed else argparse.SUPPRESS
+        groups[option.group].add_argument(option.flag, dest=option.key, **given)
+
+
+def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
+    """Raises UsageError, with a hint for a word that is not a flag."""
+    parser = daemon_parser()
+    given, unknown = parser.parse_known_args(arguments)
+    if unknown:
+        _reject(parser, arguments, unknown[0])
+    return given
+
+
+def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
+    flags = (FILE_FLAG, *(option.flag for option in OPTIONS), *dict(_ACTION_FLAGS))
+    if error := _stray_word_error(arguments, word, flags, COMMANDS):
+        raise error
+    parser.reject_unknown(word, flag_hint(parser.prog, word))
+
+
+def given_flags(given: argparse.Namespace) -> dict[str, str | bool | list[str]]:
+    """The settings that were given on the command line."""
+    values: Mapping[str, str | bool | list[str] | None] = vars(given)
+    flags: dict[str, str | bool | list[str]] = {}
+    for option in OPTIONS:
+        value = values[option.key]
+        if value is not None:
+            flags[option.key] = value
+    return flags
+
+
+def _stray_word_error(
+    arguments: Sequence[str], word: str, flags: Iterable[str], commands: Iterable[str]
+) -> UsageError | None:
+    """The error for a word that `parkingd` does not expect, if its meaning is clear. ``flags``: the
+    daemon's flags. ``commands``: those of parkingd-ctl. Never repeats a part of a secret."""
+    if MARK in word:
+        return UsageError("an invitation needs --join before it", "parkingd --join INVITATION")
+    if any(MARK in each and not is_complete(each) for each in arguments):
+        what = "the invitation is broken in two"
+        return UsageError(what, "remove the space or the line break in it")
+    if word.startswith("-"):
+        return None
+    before = arguments[: arguments.index(word)] if word in arguments else ()
+    if "--cookie" in before[-2:] or (before and before[-1].startswith("--cookie=")):
+        return UsageError("--cookie takes one word", "put it in quotes, or use --cookie-file")
+    hint = _stray_word_hint(word, before, set(flags), set(commands))
+    return UsageError(f"{word!r} is not expected here", hint) if hint else None
+
+
+def _stray_word_hint(word: str, before: Sequence[str], flags: set[str], commands: set[str]) -> str:
+    if word[:1] in ("\u2013", "\u2014"):
+        return "a word processor has changed the dashes: write -- instead"
+    if word in _ACTION_WORDS:
+        return f"did you mean {_ACTION_WORDS[word]}?"
+    if word in _START_WORDS:
+        return "parkingd starts without a command: leave that word out"
+    if word == "join":
+        return f"give --join INVITATION, or run `{PROGRAM} join HOST` beside a running daemon"
+    if word == "ctl":
+        return f"the client is one word: {PROGRAM}"
+    if word in commands:
+        return f"that is a command of the client: run `{PROGRAM} {word}`"
+    flag = "--" + word.partition("=")[0].replace("_", "-")
+    if flag in flags:
+        return f"did you mean {flag}?"
+    if word.endswith((".toml", ".conf", ".cfg")) or os.path.isfile(word):
+        return f"give a configuration file with --config {word}"
+    if len(before) > 1 and before[-2] in ("--peer", "--etcd"):
+        return f"repeat {before[-2]} for each address"
+    if before and before[-1] in ("--ephemeral", "--no-mdns"):
+        return f"{before[-1]} takes no value"
+    if (hint := command_hint(word)) or len(before) < 2 or before[-2] not in flags:
+        return hint
+    return f"{before[-2]} takes one word: put a value with spaces in quotes"
