@@ -1,9 +1,8 @@
-"""What a lane computer pays: disk writes, memory and idle processor time, beside etcd.
+"""What a lane computer pays: disk writes and idle processor time, beside etcd.
 
-Four lots of three nodes run at the same time. At the first, whose files hold 30 days of traffic,
+Two lots of three nodes run at the same time. At the first, whose files hold 30 days of traffic,
 a car comes or leaves every six seconds; three members of etcd store and delete one key per car.
-The second lot and a second etcd are idle; so is the third, with multicast DNS. The fourth lot has
-the API, the office and a lane.
+The second lot and a second etcd are idle.
 
 Written bytes are the kernel's count for the process (`write_bytes` in /proc/PID/io). The window has
 two commits of an idle node, but less than one checkpoint of a busy one. So the share of a car in
@@ -25,14 +24,11 @@ from typing import Final
 from tests.bench.cars import ask, cars
 from tests.bench.figures import Figure, shown
 from tests.bench.gates import arrival, until_shared
-from tests.bench.lane_site import PATH, TOKEN, Lane, lane
-from tests.bench.office import sign_in
 from tests.bench.past import COPY_S, DAYS, GATES, start_with_past
-from tests.bench.processes import Lot, Node, processor_s, status_bytes, written_bytes
+from tests.bench.processes import Lot, Node, processor_s, written_bytes
 from tests.bench.strong_site import NAMES, etcd_cluster
 from tests.polling import until
 from tests.strong.etcd import EtcdCluster
-from tests.support.http import fetch, json_headers
 
 CARS_A_DAY: Final = 2_000
 GAP_S: Final = 6.0
@@ -56,8 +52,6 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
         lot = stack.enter_context(Lot("--gates", str(GATES), "--spaces", "2000"))
         busy = _start_used(lot, cars_a_day)
         idle = stack.enter_context(Lot()).start_all(*NAMES)
-        with_mdns = stack.enter_context(Lot()).start_all(*NAMES, mdns=True)
-        equipped = _use(stack.enter_context(lane(flags=("--office", "127.0.0.1:0"))))
         gates, early = _Gates(busy), EARLY_CARS // (20 if quick else 1)
         _, checkpoints_kb = gates.run(early, EARLY_GAP_S, None)
         gates.copy_to(busy_etcd)
@@ -69,7 +63,6 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
         load = _meter(processor_s, resting, 100 / window_s)
         commits_kb, _ = gates.run(count, GAP_S, busy_etcd)
         per_car = [*map(add, commits_kb, checkpoints_kb), *etcd_kb()]
-        memory = [status_bytes(pid, "VmRSS") / 1e6 for pid in resting]
         short = "; too short for a verdict" if quick else ""
         return [
             _beside_etcd("written for a car that comes and leaves", "KB", per_car, None,
@@ -79,11 +72,6 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
                    note=f"the mean of {early:,} cars"),
             _beside_etcd("written by an idle node", "MB a day", per_day(), 3,
                          f"over {window_s} s{short}"),
-            _beside_etcd("resident memory without ports", "MB", memory, 40),
-            Figure("cost", "the same with multicast DNS, which is the default", "MB",
-                   tuple(node.rss_bytes() / 1e6 for node in with_mdns), must=40),
-            Figure("cost", "resident memory with API, office and devices", "MB",
-                   tuple(node.rss_bytes() / 1e6 for node in equipped), must=60),
             _beside_etcd("processor of an idle node among three", "% of a core", load(), None),
         ]  # fmt: skip
 
@@ -95,14 +83,6 @@ def _start_used(lot: Lot, cars_a_day: int) -> list[Node]:
     until(lambda: all(ask(it, "status")["past"]["complete"] for it in clients), "copies", COPY_S)
     until_shared(clients, NAMES, GATES)
     return nodes
-
-
-def _use(gate: Lane) -> list[Node]:
-    """Send one reading to each node, and sign in to its office, so that it has loaded that code."""
-    for name in NAMES:
-        sign_in(gate.site.nodes[name].connect())
-        fetch(gate.api(name), PATH, gate.reading().encode(), json_headers(TOKEN)).checked()
-    return list(gate.site.nodes.values())
 
 
 class _Gates:

@@ -65,7 +65,11 @@ class Lane:
 
 @contextmanager
 def lane(
-    machines: Mapping[str, Machine] | None = None, flags: tuple[str, ...] = ()
+    machines: Mapping[str, Machine] | None = None,
+    flags: tuple[str, ...] = (),
+    *,
+    tables: str = DEVICES,
+    mdns: bool = False,
 ) -> Iterator[Lane]:
     """Start the lane on loopback; or on ``machines``: one for each node, and one named `relay`.
     ``flags`` go to every node."""
@@ -78,8 +82,8 @@ def lane(
         lot.flags = (*FLAGS, *flags, "--ops", "0", "--api", api, "--api-tokens", str(tokens))
         program = (sys.executable, "examples/relay.py", f"{at.address}:0", "--log", str(log))
         with server(*(at.prefix if machines else ()), *program) as relay:
-            site = Site(lot, seed=0, machines=machines)
-            devices.write_text(DEVICES % (GATE, relay))
+            site = Site(lot, seed=0, machines=machines, mdns=mdns)
+            devices.write_text(tables % (GATE, relay))
             _ctl(lot, NAMES[0], "devices", "apply", str(devices))
             for name in NAMES:
                 _ctl(lot, name, "wait", "--for", "synced")

@@ -23,12 +23,20 @@ POLL_S: Final = 0.001
 class Site:
     """Three nodes with two connections each: one for reads and one for arrivals."""
 
-    def __init__(self, lot: Lot, seed: int, machines: Mapping[str, Machine] | None = None) -> None:
+    def __init__(
+        self,
+        lot: Lot,
+        seed: int,
+        machines: Mapping[str, Machine] | None = None,
+        *,
+        mdns: bool = False,
+    ) -> None:
         """``machines``: where each node runs; None: on loopback."""
         self.lot = lot
         self.rows = cars(seed)
         self._machines = machines or {}
-        self.nodes = {name: lot.start(name, machine=self._machines.get(name)) for name in NAMES}
+        self._mdns = mdns
+        self.nodes = {name: self._start(name) for name in NAMES}
         self.clients = {name: node.connect() for name, node in self.nodes.items()}
         self.lanes = {name: node.connect() for name, node in self.nodes.items()}
         for client in self.clients.values():
@@ -41,9 +49,12 @@ class Site:
                 self._restart(name)
         return until_shared(list(self.clients.values()), NAMES, evenly=evenly)
 
+    def _start(self, name: str) -> Node:
+        return self.lot.start(name, mdns=self._mdns, machine=self._machines.get(name))
+
     def _restart(self, name: str) -> None:
         self.nodes[name].stop()
-        self.nodes[name] = self.lot.start(name, machine=self._machines.get(name))
+        self.nodes[name] = self._start(name)
         self.clients[name] = self.nodes[name].connect()
         self.lanes[name] = self.nodes[name].connect()
         for client in self.clients.values():
