@@ -100,12 +100,15 @@ def may_be_misreadings(one: str, other: str) -> bool:
     """Whether the Levenshtein distance of the folded forms is at most a third of the longer one.
     That is evidence of one car only where no other car can be."""
     one, other = fold((one, other))
+    edits_max = max(len(one), len(other)) // 3
+    if len(set(one) - set(other)) > edits_max:  # Each of these characters needs an edit.
+        return False
     row = list(range(len(other) + 1))
     for letter in one:
         above, row = row, [row[0] + 1]
         for place, each in enumerate(other):
             row.append(min(row[-1] + 1, above[place + 1] + 1, above[place] + (letter != each)))
-    return 3 * row[-1] <= max(len(one), len(other))
+    return row[-1] <= edits_max
 
 
 def index_of(wanted: Iterable[str]) -> Index:
