@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import fcntl
 import gc
+import importlib
 import os
 import signal
 from collections.abc import Iterator
@@ -19,6 +20,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from tests.daemon.harness import Cluster, Daemon
+from tests.unit.scripted import Stage
 
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.
@@ -56,19 +58,35 @@ if settings.default.derandomize:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection(session: pytest.Session) -> Iterator[None]:
-    """Let the first worker to arrive compile the tests. The others wait and reuse its bytecode.
-    What is collected stays until the end, so the garbage collector need not visit it."""
-    with Path(__file__).open() as file:
-        try:
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            fcntl.flock(file, fcntl.LOCK_SH)
-        gc.disable()
-        try:
-            return (yield)
-        finally:
-            gc.freeze()
-            gc.enable()
+    """What is collected stays until the end, so the garbage collector need not visit it."""
+    gc.disable()
+    try:
+        _compile_own_share(session.config)
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.set_threshold(20_000)  # Most tests end before they have that many objects.
+        gc.enable()
+
+
+def _compile_own_share(config: pytest.Config) -> None:
+    """Each worker collects every file. In a fresh clone, the workers first divide the files among
+    themselves, so that the assertions of each file are rewritten and compiled only once."""
+    if (worker := getattr(config, "workerinput", None)) is None:
+        return
+    files = sorted(file for folder in config.args for file in Path(folder).rglob("test_*.py"))
+    with Path(__file__).open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        for file in files[int(worker["workerid"].removeprefix("gw")) :: worker["workercount"]]:
+            with suppress(Exception, pytest.skip.Exception):  # The collection reports it.
+                module = file.resolve().relative_to(config.rootpath).with_suffix("")
+                importlib.import_module(".".join(module.parts))
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Waits for the other workers.
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Function) -> None:
+    Stage.uses_checkpoints = "monkeypatch" not in item.fixturenames
 
 
 @pytest.hookimpl(wrapper=True)

@@ -11,11 +11,12 @@ until `Box.wake`. Every message is encoded when it is sent and decoded when it a
 
 from __future__ import annotations
 
+import pickle
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from typing import TypeVar
+from typing import ClassVar, TypeVar
 
 from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.ids import Dot, Now, ReplicaId
@@ -49,6 +50,7 @@ from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
 from tests.sim.disk import FakeDisk, Image
 from tests.sim.etcd import FakeEtcd
+from tests.support.checkpoint import Checkpoint
 
 CLUSTER = "scripted"
 PORT, PUB_PORT = 7744, 7745
@@ -355,6 +357,10 @@ class Box:
 class Stage:
     """The machines, the network between them, and the clock."""
 
+    uses_checkpoints: ClassVar[bool] = False
+    """Whether `found` may copy an earlier result, which is valid only for unpatched code."""
+    _checkpoints: ClassVar[dict[bytes, Checkpoint]] = {}
+
     def __init__(self) -> None:
         self.mono_ms = 1_000_000
         self.etcd = FakeEtcd()
@@ -382,6 +388,17 @@ class Stage:
         The first node founds the lot, and the gates are assigned and stable. With ``gates=1`` the
         first node owns the only gate, and no node mints events unprompted while all are alive.
         """
+        if self.boxes or type(self) is not Stage or not self.uses_checkpoints:
+            return self._found(names, settings)
+        key = pickle.dumps((names, settings, vars(self)))
+        if key not in self._checkpoints:
+            self._found(names, settings)
+            self._checkpoints[key] = Checkpoint(self)
+        # Even the first test gets a copy, so that no result depends on the order of the tests.
+        self._checkpoints[key].restore(self)
+        return list(self.boxes.values())
+
+    def _found(self, names: tuple[str, ...], settings: dict[str, object]) -> list[Box]:
         boxes = [self.box(name, place, **settings) for place, name in enumerate(names, start=1)]
         for box in boxes:
             box.start(knows=[name for name in names if name != box.name])

@@ -250,19 +250,25 @@ def test_a_target_of_unprintable_bytes_is_shown_escaped_and_short(stub: DnsStub)
 
 
 @pytest.mark.usefixtures("short_timeouts")
+@pytest.mark.usefixtures("long_timeouts")
 def test_unanswered_targets_share_one_timeout(
     stub: DnsStub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(resolver, "CONCURRENT_TARGETS_MAX", 2)
-    monkeypatch.setattr(resolver, "ROUND_S", 0.6)
+    monkeypatch.setattr(resolver, "ROUND_S", 0.1)
+
+    def asked() -> set[str]:
+        return {each.name for each in stub.asked} - {SERVICE}
+
+    # The loop's clock stands still until two targets have been asked for. Then the round is over.
+    monkeypatch.setattr(asyncio.BaseEventLoop, "time", lambda _: 0.2 * (len(asked()) >= 2))
     stub.knows(SERVICE, "SRV", *(f"0 0 7744 pod-{number}.test." for number in range(40)))
     for number in range(40):
         for kind in ("A", "AAAA"):
             stub.says(f"pod-{number}.test", kind, silence)
     answer = resolved(stub)
     assert {failure(target).state for target in answer.targets} == {"timeout"}
-    asked = {each.name for each in stub.asked} - {SERVICE}
-    assert 0 < len(asked) < 40
+    assert len(asked()) == 2
 
 
 @pytest.mark.parametrize(

@@ -76,8 +76,11 @@ def bare_shifts(tree: ast.AST) -> Iterator[ast.expr]:
 
 
 def violations(source: str, file_name: str = "") -> list[str]:
+    may_shift = file_name not in OTHER_SHIFTS and re.search("<<|>>", source)
+    if not may_shift and not re.search(r"[\[:][\s(]*\d", source):
+        return []
     tree = ast.parse(source)
-    shifts = () if file_name in OTHER_SHIFTS else bare_shifts(tree)
+    shifts = bare_shifts(tree) if may_shift else ()
     found = (*numeric_reads(tree, set()), *shifts)
     return [f"{file_name}:{node.lineno}: {ast.unparse(node)}" for node in found]
 

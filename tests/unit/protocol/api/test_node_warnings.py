@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -12,11 +13,15 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from tests.docs.warning_table import placeholders
 
 PACKAGE = Path(parkingd.__file__).parent
-NODE = [
-    ast.parse(path.read_text(encoding="utf-8"))
-    for path in PACKAGE.rglob("*.py")
-    if path.name != "node_warnings.py"
-]
+
+
+@cache
+def syntax_nodes() -> list[ast.AST]:
+    """The syntax of every module that uses a kind of warning."""
+    paths = [path for path in PACKAGE.rglob("*.py") if path.name != "node_warnings.py"]
+    sources = [path.read_text(encoding="utf-8") for path in paths]
+    return [node for it in sources if "WarningKind" in it for node in ast.walk(ast.parse(it))]
+
 
 PUBLISHED = """
     admission_mismatch ambiguous_order clock_skew configuration_differs disk_failing engine_full
@@ -40,8 +45,7 @@ def raised() -> list[tuple[WarningKind, ast.Call]]:
     """Every call ``WarningKind.NAME.of(...)`` in the node."""
     return [
         (kind, call)
-        for tree in NODE
-        for call in ast.walk(tree)
+        for call in syntax_nodes()
         if isinstance(call, ast.Call) and isinstance(call.func, ast.Attribute)
         if call.func.attr == "of" and (kind := kind_of(call.func.value))
     ]
@@ -53,9 +57,9 @@ def test_no_published_code_is_renamed_or_removed() -> None:
 
 @pytest.mark.slow
 def test_the_product_raises_every_kind() -> None:
-    tables = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Dict)]
+    tables = [each for each in syntax_nodes() if isinstance(each, ast.Dict)]
     looked_up = {kind for table in tables for value in table.values if (kind := kind_of(value))}
-    assigned = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Assign)]
+    assigned = [each for each in syntax_nodes() if isinstance(each, ast.Assign)]
     looked_up |= {kind for each in assigned if (kind := kind_of(each.value))}
     assert {kind for kind, _ in raised()} | looked_up == set(WarningKind)
 
