@@ -24,7 +24,7 @@ else:
         """Load the Python interface on first use, because importing it is slow."""
         if name not in __all__:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        from parkingd import client
+        from parkingd import client  # noqa: PLC0415
 
         return getattr(client, name)
 

@@ -10,7 +10,7 @@ from parkingd.adapters.system.hangup import ignore_reload_requests
 def main() -> int:
     """Run the command and return its exit status."""
     ignore_reload_requests()  # First: the imports take seconds on a small machine.
-    from parkingd.cli import parkingd
+    from parkingd.cli import parkingd  # noqa: PLC0415
 
     return parkingd.main()
 

@@ -1,5 +1,7 @@
 """Builds the discovery sources, the node settings and the start banner from a configuration."""
 
+# ruff: noqa: PLC0415 - only the configured discovery sources are loaded
+
 from __future__ import annotations
 
 import os

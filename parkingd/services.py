@@ -4,6 +4,8 @@ Each is imported when it is opened. Together they would add about half to the im
 daemon without them.
 """
 
+# ruff: noqa: PLC0415 - only the configured services are loaded
+
 from __future__ import annotations
 
 import asyncio

@@ -6,6 +6,8 @@ together with the file and the environment. An error that the operator can fix e
 status 70, one line, and the traceback in a file to attach to the bug report.
 """
 
+# ruff: noqa: PLC0415 - either the installer or the daemon is loaded
+
 from __future__ import annotations
 
 import contextlib
@@ -75,7 +77,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
     config: Config | None = None
     try:
         if arguments and arguments[0] in ("install", "uninstall"):
-            from parkingd.cli.install import command  # A running daemon never imports it.
+            from parkingd.cli.install import command
 
             return command.main(arguments[0], arguments[1:])
         given = parse_flags(arguments)

@@ -1,5 +1,7 @@
 """Maps each parkingd-ctl command to its requests, and the response to an exit status."""
 
+# ruff: noqa: PLC0415 - only the chosen command is loaded
+
 from __future__ import annotations
 
 import os

@@ -215,7 +215,7 @@ def _written_ms(name: str) -> int:
 def _progress(session: Session, size: int) -> AbstractContextManager[Callable[[int], None] | None]:
     """A function that advances a progress bar by a number of bytes; None if no bar is shown."""
     if session.err.isatty() and session.output in ("table", "tsv"):
-        from parkingd.cli.text.progress import progress_bar
+        from parkingd.cli.text.progress import progress_bar  # noqa: PLC0415 - rich is slow to load
 
         return progress_bar(size)
     return nullcontext()
