@@ -30,7 +30,7 @@ from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.secrets.access_feed import AccessFeed
 from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
-from parkingd.adapters.secrets.keys import derive_keys, find_cookie, weak_cookie_warnings
+from parkingd.adapters.secrets.keys import Cookie, derive_keys, find_cookie, weak_cookie_warnings
 from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
@@ -66,6 +66,7 @@ from parkingd.protocol.node import Node
 from parkingd.services import Services
 from parkingd.starting import run_with_retries
 from parkingd.submission import Submitter
+from parkingd.version_check import is_first_start, refuse_outdated_members
 
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
 """The daemon makes few reference cycles, so the garbage collector can run 100 times less often."""
@@ -150,9 +151,12 @@ class Daemon:
         cleanup.enter_context(self._shutdown.watching_threads())
         self._lock = ControlLock.acquire(config.control_path)
         cleanup.callback(self._lock.release)
-        self._run_preflight()
-        self._cookie = find_cookie(cookie_sources(config), config.join)
-        deriving = self._loop.run_in_executor(None, derive_keys, self._cookie.text, config.cluster)
+        known = self._run_preflight()  # A node that generates its cookie has no members.
+        cookie = known or find_cookie(cookie_sources(config), None)
+        deriving = self._loop.run_in_executor(None, derive_keys, cookie.text, config.cluster)
+        is_checked = known is not None and is_first_start(config)
+        found = await refuse_outdated_members(config, await deriving) if is_checked else []
+        self._cookie = find_cookie(cookie_sources(config), config.join) if config.join else cookie
         with _without_collector():
             stored = self._open_store(cleanup)
             keys = await deriving
@@ -165,6 +169,8 @@ class Daemon:
         self._open_control(cleanup)
         self._open_direct_verbs(stored, cleanup)
         self._start_serving(keys, cleanup)
+        for candidate in found:
+            self._observe(candidate)
         self._announce_start(keys)
         self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
         return keys
@@ -188,7 +194,8 @@ class Daemon:
             await self._search.stop()
             self._driver.stop()
 
-    def _run_preflight(self) -> None:
+    def _run_preflight(self) -> Cookie | None:
+        """Check the machine, and return `Preflight.cookie`."""
         checked = check_machine(self._config, self._files)
         self._credentials = checked.credentials
         self._tokens = None if checked.credentials is None else checked.credentials.tokens
@@ -196,6 +203,7 @@ class Daemon:
         for warning in (*(f"{fault}; {fault.hint}" for fault in checked.faults), *checked.warnings):
             extra = {"values": {"warning": warning}, "limit_key": warning}
             _log.warning("configuration_warning", extra=extra)
+        return checked.cookie
 
     def _open_store(self, cleanup: contextlib.AsyncExitStack) -> StoredState:
         config = self._config

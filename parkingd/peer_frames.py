@@ -6,6 +6,7 @@ import logging
 
 from parkingd.adapters.transport.monitor import LinkState
 from parkingd.adapters.transport.transport import Transport
+from parkingd.adapters.transport.version_probe import PROBE_CLUSTER
 from parkingd.assembly import (
     is_other_admission,
     wire_cluster_name,
@@ -66,7 +67,8 @@ class PeerFrames:
         _log.info("refused", extra={"values": values, "limit_key": key})
 
     def _refuse(self, link: Address | Route | None, error: WireError) -> None:
-        self.count_refusal(error.reason, link.host if isinstance(link, Route) else link)
+        if error.detail != PROBE_CLUSTER:
+            self.count_refusal(error.reason, link.host if isinstance(link, Route) else link)
         failure = {
             "protocol_version": LinkFailure.PROTOCOL_VERSION,
             "other_cluster": LinkFailure.OTHER_CLUSTER,

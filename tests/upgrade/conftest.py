@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import zlib
 
 import pytest
 
@@ -14,7 +15,7 @@ def release(request: pytest.FixtureRequest) -> Release:
     """A released version. It is installed once for each interpreter, in the cache of pytest."""
     cache = request.config.cache
     assert cache is not None
-    python = "".join(map(str, sys.version_info[:2]))
+    python = zlib.crc32(f"{sys.prefix} {sys.version}".encode())
     try:
         return installed(
             request.param, cache.mkdir(f"parkingd-{COMMITS[request.param]}-py{python}")

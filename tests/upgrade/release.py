@@ -5,14 +5,18 @@ from __future__ import annotations
 import fcntl
 import io
 import subprocess
-import sys
 import tarfile
+import venv
 from pathlib import Path
 from typing import Final, NamedTuple
+
+import zmq
 
 ROOT: Final = Path(__file__).parents[2]
 COMMITS: Final = {"0.1.0": "3fe3d6c", "0.2.0": "b027367", "0.3.0": "8e191f6f"}
 """Version -> its commit. The programs of 0.2.0 report their version as 0.2.0.dev0."""
+*OUTDATED, PREVIOUS = COMMITS
+"""Only the previous release runs beside this version."""
 
 
 class Release(NamedTuple):
@@ -30,19 +34,19 @@ class CommitMissingError(Exception):
 
 
 def installed(version: str, folder: Path) -> Release:
-    """Install this version in a virtual environment in this folder, unless it is cached there."""
-    environment = folder / "venv"
-    is_whole = folder / "is-whole"
+    """Give this version a virtual environment in this folder, unless it is cached there. The
+    environment borrows the libraries of the tests, so nothing is built or downloaded."""
+    source, environment, is_whole = folder / "source", folder / "venv", folder / "is-whole"
     with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # Several workers of pytest may want it at once.
         if not is_whole.exists():
-            source = folder / "source"
             unpack(version, source)
-            subprocess.run([sys.executable, "-m", "venv", "--clear", str(environment)], check=True)
-            pip = [str(environment / "bin/python"), "-m", "pip", "install", "--quiet"]
-            subprocess.run([*pip, str(source)], check=True)
+            venv.create(environment, clear=True, symlinks=True)
+            (packages,) = environment.glob("lib/*/site-packages")
+            (packages / "release.pth").write_text(f"{source}\n{Path(zmq.__file__).parents[1]}\n")
             is_whole.touch()
-    return Release(version, (str(environment / "bin/parkingd"),), str(environment / "bin/python"))
+    python = str(environment / "bin/python")
+    return Release(version, (python, "-P", "-m", "parkingd"), python)
 
 
 def unpack(version: str, source: Path) -> None:

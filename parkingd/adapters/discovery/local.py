@@ -106,7 +106,8 @@ class LocalSource:
     name: Final = "local"
 
     def __init__(self, folder: Path, own: AddressFile) -> None:
-        """``folder`` is ``<runtime-dir>/<cluster>``; it is made when missing, mode 0700."""
+        """``folder`` is ``<runtime-dir>/<cluster>``; it is made when missing, mode 0700. A daemon
+        without a port publishes nothing."""
         self.problem: str | None = None
         self._folder = folder
         self._own = own
@@ -142,7 +143,10 @@ class LocalSource:
 
     def _round(self) -> None:
         try:
-            self._publish()
+            if self._own.port:
+                self._publish()
+            elif not self._folder.exists():
+                return
             self._scan()
         except OSError as error:
             reason = error.strerror or str(error)

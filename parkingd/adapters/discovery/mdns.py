@@ -164,7 +164,8 @@ class MdnsSource:
             return  # The source was stopped meanwhile.
         self.problem = None
         await self._query(zeroconf)
-        self._spawn(self._announce(zeroconf, interfaces), "mdns announce")
+        if self._own.port:  # A daemon that does not listen yet only queries.
+            self._spawn(self._announce(zeroconf, interfaces), "mdns announce")
 
     async def _query(self, zeroconf: AsyncZeroconf) -> None:
         """Start a query round: each new browser sends four queries."""

@@ -1,7 +1,7 @@
-"""Reads the owner and the lot of a database without changing it, even while a daemon holds it.
+"""Reads some values of a database without changing it, even while a daemon holds it.
 
 SQLite cannot do that: a running daemon locks the file, and a reader that ignores the lock either
-misses the WAL or may remove it. So the two small tables are read with `pages`.
+misses the WAL or may remove it. So the small tables are read with `pages`.
 """
 
 from __future__ import annotations
@@ -9,13 +9,35 @@ from __future__ import annotations
 from pathlib import Path
 
 from parkingd.adapters.storage.data_dir import DATABASE_FILE, check_owner
-from parkingd.adapters.storage.database_format import refuse_newer_format
+from parkingd.adapters.storage.database_format import FORMAT, TABLE_OF_0_3_0, refuse_newer_format
 from parkingd.adapters.storage.pages import read_tables
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.state.lot_state import LotState
 from parkingd.errors import WireError
+from parkingd.protocol.membership.address_book import unpack_address_book
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.saved_values import META_LOT_METADATA, load_meta
+from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK, META_LOT_METADATA, load_meta
+from parkingd.protocol.wire.messages import Address
+
+
+def is_of_this_version(data_dir: Path) -> bool:
+    """Whether a database exists, and no earlier release was the last to open it."""
+    try:
+        version, tables = read_tables(data_dir / DATABASE_FILE, (TABLE_OF_0_3_0,))
+    except OSError:
+        return False
+    return version >= FORMAT and not tables
+
+
+def stored_addresses(data_dir: Path) -> list[Address]:
+    """The last known addresses of the members, as far as they can be read."""
+    try:
+        _, tables = read_tables(data_dir / DATABASE_FILE, ("meta",))
+    except OSError:
+        return []
+    packed = {row[0]: row[-1] for row in tables.get("meta", ())}.get(META_ADDRESS_BOOK)
+    book = unpack_address_book(packed) if isinstance(packed, bytes) else {}
+    return [entry.address for entry in book.values()]
 
 
 def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None:

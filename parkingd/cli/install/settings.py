@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import os
 import pwd
@@ -13,7 +14,12 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.secrets.invitation import DEFAULT_PORT, Invitation, read_invitation
-from parkingd.adapters.secrets.keys import COOKIE_RANDOM_BYTES, CookieSources, preview_cookie
+from parkingd.adapters.secrets.keys import (
+    COOKIE_RANDOM_BYTES,
+    CookieSources,
+    derive_keys,
+    preview_cookie,
+)
 from parkingd.adapters.storage.data_dir import stored_identity
 from parkingd.adapters.storage.stored_lot import stored_lot
 from parkingd.adapters.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
@@ -37,6 +43,7 @@ from parkingd.config.toml_text import toml_value
 from parkingd.errors import ConfigError, UsageError
 from parkingd.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.protocol.wire.messages import Address
+from parkingd.version_check import is_first_start, refuse_outdated_members
 
 DEFAULT_PORTS: Final = {"api": "0.0.0.0:9745", "office": "0.0.0.0:9746", "ops": "9744"}
 BACKUPS: Final = Path("/var/backups/parkingd")
@@ -77,6 +84,8 @@ class Settings:
         self.backup_dir = self._backup_dir(request.uid)
         if self.invitation is not None:
             _check_inviter(self.invitation)
+        if is_first_start(config):
+            asyncio.run(refuse_outdated_members(config, derive_keys(self._cookie, config.cluster)))
 
     def files(self) -> list[File]:
         """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""

@@ -303,8 +303,8 @@ class WarningKind(Enum):
         "The node reaches the device again.")
     MEMBER_OUTDATED = (_WARNING,
         "{name} runs version {version}, which is too old to be a member: upgrade it",
-        "Stop that node, and upgrade it. Its cars are missing here until then, and it may "
-        "decide cars at any gate, as in a partition.",
+        "Stop that node, and upgrade it. Until then its cars are missing here, and its "
+        "lanes either admit no car or decide alone, as in a partition.",
         "That node is upgraded, or has been stopped for 15 s.")
     REPLICA_IDS_EXHAUSTED = (_CRITICAL,
         "the record has reached its limit of {count} replica ids, so no node with a new data "

@@ -39,7 +39,7 @@ class AddressBook:
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._entries = shared.whereabouts
-        self._entries |= _unpack(shared.replica.saved_values[META_ADDRESS_BOOK])
+        self._entries |= unpack_address_book(shared.replica.saved_values[META_ADDRESS_BOOK])
         self._released: frozenset[ReplicaId] = frozenset()
         """The replicas that were not being waited for at the last `tick`."""
 
@@ -132,7 +132,7 @@ class AddressBook:
         self._shared.replica.saved_values[META_ADDRESS_BOOK] = json.dumps(entries).encode()
 
 
-def _unpack(packed: bytes) -> dict[str, Whereabouts]:
+def unpack_address_book(packed: bytes) -> dict[str, Whereabouts]:
     """Decode the saved entries. An unreadable value gives an empty book."""
     try:
         saved: object = json.loads(packed or b"{}")

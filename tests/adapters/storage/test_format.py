@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.storage.database import Database
+from parkingd.adapters.storage.stored_lot import is_of_this_version
 from tests.daemon.samples import GOLDEN
 
 
@@ -18,6 +19,8 @@ def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str 
     if sample is not None:
         with closing(sqlite3.connect(path)) as file:
             file.executescript((GOLDEN / sample / "database.sql").read_text())
+    assert not is_of_this_version(tmp_path)
     Database.open(path).close()
+    assert is_of_this_version(tmp_path)
     with closing(sqlite3.connect(path)) as file:
         assert file.execute("PRAGMA user_version").fetchone() == (3,)
