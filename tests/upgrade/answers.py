@@ -24,12 +24,10 @@ class Response(NamedTuple):
     err: str
 
 
-def lost(was: Response, now: Response) -> list[str]:
-    """What ``was`` has and ``now`` lacks; empty if existing programs still work."""
-    found = [] if was.status == now.status else [f"exit status {was.status}, now {now.status}"]
-    found += _lost(form(was.out), form(now.out))
-    found += _lost(form(_objects(was.err)), form(_objects(now.err)))
-    return found
+def form_of(response: Response) -> Form:
+    """The exit status, and the schemas of the output and of the errors."""
+    errors = {f"stderr {path}": words for path, words in form(_objects(response.err)).items()}
+    return {"exit status": {str(response.status)}, **form(response.out), **errors}
 
 
 def _objects(err: str) -> str:
@@ -49,11 +47,12 @@ def form(text: str) -> Form:
     return form
 
 
-def _lost(was: Form, now: Form) -> Iterator[str]:
+def lost(was: Mapping[str, list[str]], now: Form) -> Iterator[str]:
+    """What the stored form has and ``now`` lacks; nothing if existing programs still work."""
     for path, words in was.items():
         if path not in now:
             yield f"no {path}"
-        elif now[path] and not words <= now[path]:
+        elif now[path] and not set(words) <= now[path]:
             yield f"{path} was {sorted(words)}, now {sorted(now[path])}"
 
 

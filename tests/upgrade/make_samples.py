@@ -24,6 +24,7 @@ from parkingd import __version__
 from tests.daemon.harness import COMMAND, Cluster
 from tests.daemon.samples import GOLDEN, PLAIN_FILES
 from tests.strong.etcd import EtcdCluster
+from tests.upgrade import commands
 from tests.upgrade.ctl import DEVICES, FILES, Ctl
 from tests.upgrade.release import Release, installed
 
@@ -122,6 +123,14 @@ def etcd_keys(etcd: EtcdCluster) -> dict[str, str]:
     return {b64decode(pair["key"]).decode(): pair["value"] for pair in found["kvs"]}
 
 
+def record_commands(release: Release, scratch: Path) -> None:
+    """Write the form of the response to each command, one in a line."""
+    scratch.mkdir()
+    forms = commands.answers(release.version, release.python, release.daemon, scratch)
+    lines = (f"{json.dumps(it)}: {json.dumps(forms[it], default=sorted)}" for it in forms)
+    (GOLDEN / release.version / "commands.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
 def main(version: str) -> None:
     with tempfile.TemporaryDirectory() as name:
         scratch, folder = Path(name), GOLDEN / version
@@ -131,6 +140,7 @@ def main(version: str) -> None:
         release = installed(version, scratch)
         record(release, folder / "local", scratch / "local")
         record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS)
+        record_commands(release, scratch / "commands")
         with EtcdCluster(scratch / "etcd") as etcd:
             flags = ("--admission", "strong", *etcd.flags)
             record(release, folder / "strong", scratch / "strong", flags)

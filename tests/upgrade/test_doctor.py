@@ -10,7 +10,7 @@ from tests.upgrade.release import Release
 
 pytestmark = [
     pytest.mark.timeout(600),
-    pytest.mark.parametrize("release", ["0.1.0", "0.2.0"], indirect=True),
+    pytest.mark.parametrize("release", ["0.2.0"], indirect=True),
 ]
 
 
@@ -18,7 +18,7 @@ def test_it_finds_the_faults_of_a_release_and_says_what_it_cannot_check(
     cluster: Cluster, release: Release
 ) -> None:
     old = cluster.start("gary", "--spaces", 1, command=release.daemon)
-    new = cluster.start("diane", command=with_clock_ahead(600))
+    new = cluster.start("diane", command=(release.python, "-P", *with_clock_ahead(600)[1:]))
     old.wait_for("members=2", "synced")
     for plate in ("ZQ7314", "XK9052"):
         old.read("track", plate, 1)

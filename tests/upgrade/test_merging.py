@@ -8,9 +8,12 @@ from tests.daemon.harness import COMMAND, Cluster
 from tests.net.lab import TIMEOUT_S, served_once, whole
 from tests.polling import until
 from tests.trouble.cable import Cable
-from tests.upgrade.release import Release
+from tests.upgrade.release import PREVIOUS, Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", [PREVIOUS], indirect=True),
+]
 
 GATES = 4
 

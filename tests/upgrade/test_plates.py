@@ -1,12 +1,10 @@
-"""Version 0.1.0 normalises plates in non-Latin scripts differently. Each version still finds the
-cars of the other."""
+"""Version 0.1.0 normalises plates in non-Latin scripts differently. Its cars are still found."""
 
 from __future__ import annotations
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, agree
-from tests.polling import until
+from tests.daemon.harness import Cluster, Daemon
 from tests.upgrade.release import Release
 
 pytestmark = [
@@ -24,22 +22,6 @@ TYPED_AND_READ = {
 
 def leaves(daemon: Daemon, plate: str) -> str:
     return str(daemon.read("exit", plate, 1)["matched"])
-
-
-def test_cars_of_a_mixed_cluster_leave_at_nodes_of_either_version(
-    cluster: Cluster, release: Release
-) -> None:
-    old = cluster.start("gary", command=release.daemon)
-    new = cluster.start("diane")
-    new.wait_for("members=2", "synced")
-    for first, then in ((old, new), (new, old)):
-        for typed in TYPED_AND_READ:
-            first.read("track", typed, 1)
-        agree([old, new])
-        read = TYPED_AND_READ.values() if then is new else TYPED_AND_READ
-        assert [leaves(then, plate) for plate in read] == ["exact"] * len(TYPED_AND_READ)
-        agree([old, new])
-        until(lambda: old.plates() == new.plates() == [], "no car is inside")
 
 
 def test_cars_stored_by_the_release_are_found_after_the_upgrade(

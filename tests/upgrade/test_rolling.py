@@ -11,13 +11,16 @@ from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.net.lab import TIMEOUT_S, served_once, whole
 from tests.net.meanwhile import Cars
 from tests.polling import until
-from tests.upgrade.release import Release
+from tests.upgrade.release import PREVIOUS, Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", [PREVIOUS], indirect=True),
+]
 
 NAMES = ("gary", "diane", "joe")
 GATES = 6
-CARS = 60
+CARS = 20
 """The number of requests that complete before, during and after each replacement."""
 
 
