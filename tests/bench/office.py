@@ -8,24 +8,22 @@ wait until it asks again.
 
 from __future__ import annotations
 
-import http.client
-import json
 import ssl
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from functools import partial
 from itertools import cycle, islice
 from typing import Any, Final
 from urllib.parse import urlsplit
-from urllib.request import urlopen
 
 from parkingd.adapters.client import ControlClient
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Figure
 from tests.bench.past import CARS_A_DAY, DAYS, GATES, start_with_past
 from tests.bench.processes import Lot, Node, in_sync
+from tests.support.http import Connection, fetch
 
 FLAGS: Final = ("--gates", str(GATES), "--spaces", "100000", "--office", "127.0.0.1:0")
 PAGE: Final = {"Parkingd-Page": "1", "Content-Type": "application/json"}
@@ -88,43 +86,34 @@ def _new_car() -> dict[str, object]:
 
 
 def _load_percent(node: Node, client: ControlClient) -> float:
-    connect, cookie = sign_in(client)
+    connect = sign_in(client)
     with ExitStack() as stack:
-        pages = [stack.enter_context(closing(connect())) for _ in range(PAGES)]
+        pages = [stack.enter_context(connect()) for _ in range(PAGES)]
         for page in pages:
-            _get(page, cookie)
+            _get(page)
         began_s, before_s = time.monotonic(), sum(node.cpu_s())
         for number, page in enumerate(islice(cycle(pages), PAGES * OPEN_S)):
             time.sleep(max(0, began_s + number * POLL_S / PAGES - time.monotonic()))
-            _get(page, cookie)
+            _get(page)
             if number % PAGES == 0:
                 ask(client, "track", _new_car() | {"gate": 1 + number // PAGES % GATES})
         return 100 * (sum(node.cpu_s()) - before_s) / (time.monotonic() - began_s)
 
 
-def sign_in(client: ControlClient) -> tuple[Callable[[], http.client.HTTPConnection], str]:
+def sign_in(client: ControlClient) -> Callable[[], Connection]:
     """Add an account and set its password over HTTPS. Returns a function that connects to the
-    office, and the session's cookie."""
+    office in that session."""
     account = {"name": f"pages-{time.monotonic_ns()}", "role": "attendant"}
     link = urlsplit(ask(client, "user_add", account)["link"])
-    with urlopen(f"http://{link.netloc}/ca.crt", timeout=10) as authority:
-        tls = ssl.create_default_context(cadata=authority.read().decode())
-    connect = partial(http.client.HTTPSConnection, link.netloc, timeout=10, context=tls)
-    with closing(connect()) as page:
-        return connect, _accept_link(page, link.fragment.removeprefix("link="))
+    tls = ssl.create_default_context(cadata=fetch(link.netloc, "/ca.crt").checked().text)
+    acceptance = {"link": link.fragment.removeprefix("link="), "password": PASSWORD}
+    response = fetch(link.netloc, "/v1/link_accept", acceptance, PAGE, tls=tls).checked()
+    cookie = response.headers["Set-Cookie"].partition(";")[0]
+    return partial(Connection, link.netloc, PAGE | {"Cookie": cookie}, tls=tls)
 
 
-def _accept_link(page: http.client.HTTPConnection, link: str) -> str:
-    page.request("POST", "/v1/link_accept", json.dumps({"link": link, "password": PASSWORD}), PAGE)
-    response = page.getresponse()
-    if "name" not in (answer := json.load(response)):
-        raise BenchError(f"link_accept: {answer}")
-    return response.headers["Set-Cookie"].partition(";")[0]
-
-
-def _get(page: http.client.HTTPConnection, cookie: str) -> None:
-    page.request("GET", "/v1/office", headers=PAGE | {"Cookie": cookie})
-    answer = json.load(page.getresponse())
+def _get(page: Connection) -> None:
+    answer = page.ask("/v1/office").document
     if not answer.get("has_journal"):
         raise BenchError(f"office: {answer}")
 

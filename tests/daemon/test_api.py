@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import select
 import ssl
@@ -28,7 +27,8 @@ from tests.adapters.ops_stage import Client
 from tests.certificates import make_certificate
 from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
 from tests.polling import until
-from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, address, blocks, tokens
+from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, blocks, tokens
+from tests.support.http import NO_RESPONSE
 
 
 @pytest.fixture(scope="module")
@@ -212,7 +212,7 @@ def test_requests_are_understood_as_libraries_write_them(gary: Daemon) -> None:
 def test_a_client_without_a_token_learns_how_to_ask(
     gary: Daemon, method: str, path: str, status: int, name: str, value: str
 ) -> None:
-    with Client(address(gary)[1]) as client:
+    with Client(gary.address("api")[1]) as client:
         client.ask(path, method)
         reply = client.reply()
     assert (reply.status, reply.headers[name]) == (status, value)
@@ -223,7 +223,7 @@ def test_a_lane_is_served_beside_more_long_polls_than_their_share(gary: Daemon) 
     path = f"/v1/journal?after={last}&wait=30&plate=POLL1"
     share = Capacity().streams.connections_max
     with ExitStack() as stack:
-        displays = [stack.enter_context(Client(address(gary)[1])) for _ in range(share + 1)]
+        displays = [stack.enter_context(Client(gary.address("api")[1])) for _ in range(share + 1)]
         for display in displays:
             display.ask(path, "GET", f"Authorization: bEaReR {TOKENS['read']}")
         assert select.select([each.socket for each in displays], [], [], TIMEOUT_S)[0]
@@ -239,14 +239,10 @@ def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     api = Api(gary, "read")
 
     def follow(query: str, **headers: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
-        connection = http.client.HTTPConnection(*api.place, timeout=TIMEOUT_S)
-        connection.request("GET", f"/v1/events{query}", headers=api.headers | headers)
-        response = connection.getresponse()
-        assert response.headers["Content-Type"] == "text/event-stream"
-        try:
+        with api.connect() as connection:
+            response = connection.stream(f"/v1/events{query}", **headers)
+            assert response.headers["Content-Type"] == "text/event-stream"
             yield from blocks(response)
-        finally:
-            connection.close()
 
     def track(plate: str) -> None:
         assert Api(gary).ask("POST", "/v1/track", {"plate": plate, "gate": 1})[0] == 200
@@ -389,12 +385,10 @@ def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:
     refused = cluster.fail_to_start("gary", *flags)
     assert (refused.status, "cannot use the certificate" in refused.err) == (2, True)
     gary = cluster.start("gary", *flags, "--api-cert-key", key)
-    with pytest.raises((OSError, http.client.HTTPException)):
+    with pytest.raises(NO_RESPONSE):
         Api(gary).ask("GET", "/v1/lot")
     trusted = ssl.create_default_context(cafile=str(certificate))
-    connection = http.client.HTTPSConnection(*address(gary), timeout=TIMEOUT_S, context=trusted)
-    for close in ({}, {"Connection": "close"}):
-        connection.request("GET", "/v1/lot", headers=Api(gary).headers | close)
-        assert json.loads(connection.getresponse().read())["kind"] == "Lot"
-    connection.close()
+    with Api(gary).connect(tls=trusted) as connection:
+        for close in ({}, {"Connection": "close"}):
+            assert connection.ask("/v1/lot", **close).document["kind"] == "Lot"
     gary.stop()

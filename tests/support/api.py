@@ -83,7 +83,3 @@ AIMED = ("join", "leave")
 def status(daemon: Daemon, token: str, verb: str = "lot", body: object = None) -> int:
     method = "GET" if body is None else "POST"
     return Api(daemon, "").ask(method, f"/v1/{verb}", body, Authorization=f"Bearer {token}")[0]
-
-
-def address(daemon: Daemon) -> tuple[str, int]:
-    return daemon.address("api")

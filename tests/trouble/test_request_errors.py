@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from tests.daemon.harness import COMMAND, TIMEOUT_S
-from tests.support.api import TOKENS, Api, address, tokens
+from tests.support.api import TOKENS, Api, tokens
 from tests.support.ops import get
 
 BROKEN_ONCE = """
@@ -48,7 +48,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
     gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
     head = f"HEAD /v1/lot HTTP/1.1\r\nHost: lane\r\nContent-Length: {length}\r\n"
     head += f"Authorization: Bearer {TOKENS['read']}\r\n\r\n"
-    with socket.create_connection(address(gary), TIMEOUT_S) as client:
+    with socket.create_connection(gary.address("api"), TIMEOUT_S) as client:
         client.sendall(head.encode() + b"x" * (length - 5))
         client.shutdown(socket.SHUT_WR)
         response = client.makefile("rb").read()
