@@ -35,6 +35,7 @@ from queue import Empty, SimpleQueue
 from typing import Any, Final, Generic, TypeAlias, TypeVar, assert_never
 
 from parkingd.adapters.request_errors import fail_request
+from parkingd.adapters.storage.background_pace import BackgroundPace, is_long
 from parkingd.adapters.storage.backup import Backups, OnBackup, damaged
 from parkingd.adapters.storage.counter import Steps
 from parkingd.adapters.storage.counts_table import Counts
@@ -82,13 +83,6 @@ QUICK_S: Final = 1.0
 WORK_S_MAX: Final = 0.025
 """Work on the history commits after this time, and as soon as a batch waits."""
 
-BURST_LINES: Final = 4
-BURST_PAUSE_S: Final = 0.1
-"""Background work pauses this long after a commit of so many journal lines. Counting a line costs a
-third as much as recording it, so it would slow down an import or a pipelined stream."""
-BURST_PAUSE_S_MAX: Final = 0.25
-"""A longer burst is interrupted by one step of background work at this interval."""
-
 _T = TypeVar("_T")
 
 OnFact: TypeAlias = Callable[[Fact], None]
@@ -120,6 +114,8 @@ class _Work(Generic[_T]):
     """No client waits for it."""
     adds_copies: bool = False
     begun: tuple[History, Steps[_T]] | None = None
+    cpu_s: float = 0.0
+    """The processor time that it has taken in the background."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -151,7 +147,7 @@ class SqliteStore:
         self._jobs: deque[_Job] = deque()
         self._ended = False
         self._is_expiring = False
-        self._burst_until_s = self._worked_s = 0.0
+        self._pace = BackgroundPace()
         self._maintenance = Maintenance(on_fact)
         self._backups = Backups(lambda source, reason: self._queue.put(_Damage(source, reason)))
         self._damage: str | None = None
@@ -297,16 +293,16 @@ class SqliteStore:
         """Whether jobs must wait for the rest of a transaction, or for the node's whole state."""
         return self._database.in_transaction or self._damage is not None
 
-    @property
-    def _pause_s(self) -> float:
-        """How long background work must still wait."""
-        until_s = min(self._burst_until_s, self._worked_s + BURST_PAUSE_S_MAX)
-        return max(0.0, until_s - time.monotonic())
+    def _pause_s(self, job: _Job) -> float:
+        """How long this job must still wait."""
+        if isinstance(job, _Work) and job.is_background:
+            return self._pace.wait_s(job.cpu_s, time.monotonic())
+        return 0.0
 
     def _due_job(self) -> int | None:
         """The place of the first job that may run now."""
         for place, job in enumerate(self._jobs):
-            if not (isinstance(job, _Work) and job.is_background and self._pause_s):
+            if not self._pause_s(job):
                 return None if self._is_mid_write else place
         return None
 
@@ -315,7 +311,7 @@ class SqliteStore:
         if self._is_mid_write:
             return RETRY_S
         wait_s = RETRY_S if self._failing else self._maintenance.wait_s
-        return min(wait_s, self._pause_s) if self._jobs else wait_s
+        return min([wait_s, *map(self._pause_s, self._jobs)])
 
     def _maintain(self) -> None:
         if self._maintenance.wait_s == 0:
@@ -443,13 +439,10 @@ class SqliteStore:
 
     def _report_persisted(self) -> None:
         """The applied batches are on the disk."""
-        lines = 0
         for batch in self._taken[: self._applied]:
-            lines += len(batch.journal)
+            self._pace.on_lines(len(batch.journal), time.monotonic())
             if batch.journal_erased or batch.needs_scrub:
                 self._maintenance.request_scrub(is_new_erasure=bool(batch.journal_erased))
-        if lines >= BURST_LINES:
-            self._burst_until_s = time.monotonic() + BURST_PAUSE_S
         newest = self._taken[self._applied - 1]
         self._maintenance.on_commit(may_lack_cars=newest.may_lack_cars)
         del self._taken[: self._applied]
@@ -523,8 +516,8 @@ class SqliteStore:
         if self._taken and job.adds_copies:  # A copy must not overtake the own line of its event.
             job.on_done(StorageError(f"cannot {job.what}: the disk of this node is failing"))
             return
-        database, now_s = self._database, time.monotonic()
-        until_s = now_s if job.is_background and now_s < self._burst_until_s else now_s + WORK_S_MAX
+        database, now_s, began_cpu_s = self._database, time.monotonic(), time.thread_time()
+        until_s = now_s if job.is_background and self._pace.is_burst(now_s) else now_s + WORK_S_MAX
         found: list[_T | StorageError] = []
         try:
             if job.begun is None or job.begun[0] is not database.history:
@@ -542,11 +535,16 @@ class SqliteStore:
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._on_error(error)
             found = [_failed_query(job.what, error)]
-        self._worked_s = time.monotonic()
         if found:
             job.on_done(found[0])
+        elif is_long(job.cpu_s):  # Long jobs that took turns would each count the same lines.
+            self._jobs.appendleft(job)
         else:
             self._jobs.append(job)
+        if job.is_background:
+            cpu_s = time.thread_time() - began_cpu_s
+            self._pace.on_work(cpu_s, job.cpu_s, time.monotonic())
+            job.cpu_s += cpu_s
 
     def _back_up(self, backup: _Backup) -> None:
         if self._damage is None:

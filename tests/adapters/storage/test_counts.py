@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.documents.quarters import quarters_of
-from parkingd.adapters.storage import counter, counts_table
+from parkingd.adapters.storage import background_pace, counter, counts_table
 from parkingd.adapters.storage import store as store_module
 from parkingd.adapters.storage.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
 from parkingd.adapters.storage.data_dir import DataDir
@@ -207,8 +207,9 @@ def test_a_read_includes_all_lines_that_were_written_before_it(
 def test_a_burst_defers_background_work_but_not_a_client(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(store_module, "BURST_PAUSE_S", 3_600)
-    monkeypatch.setattr(store_module, "BURST_PAUSE_S_MAX", float("inf"))
+    monkeypatch.setattr(background_pace, "LINE_S", 3_600)
+    monkeypatch.setattr(background_pace, "BURST_S_MAX", 3_600)
+    monkeypatch.setattr(background_pace, "BURST_STEP_S", float("inf"))
     data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
     store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
     answers: queue.SimpleQueue[object] = queue.SimpleQueue()
@@ -217,9 +218,32 @@ def test_a_burst_defers_background_work_but_not_a_client(
     store.read_counts(0, answers.put)
     assert isinstance(answers.get(timeout=PATIENCE_S), Counts)
     assert answers.empty()
-    monkeypatch.setattr(store_module, "BURST_PAUSE_S_MAX", 0.01)
+    monkeypatch.setattr(background_pace, "BURST_STEP_S", 0.01)
     store.submit(Persist(token=2))
     assert isinstance(answers.get(timeout=PATIENCE_S), Changes)
+    assert store.close(PATIENCE_S)
+    data_dir.close()
+
+
+def test_long_background_jobs_run_one_after_the_other(tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(background_pace, "LONG_JOB_S", 0)
+    monkeypatch.setattr(background_pace, "REST_FACTOR", 0)
+    monkeypatch.setattr(store_module, "WORK_S_MAX", 0)
+    steps, answers = [], queue.SimpleQueue()
+
+    def answer(_, query):
+        if query.after == 1:
+            store.query_past(ListChanges(2), answers.put)
+        for _ in range(3):
+            yield steps.append(query.after)
+        return query.after
+
+    monkeypatch.setattr(store_module.History, "answer", answer)
+    data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
+    store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
+    store.query_past(ListChanges(1), answers.put)
+    assert [answers.get(timeout=PATIENCE_S) for _ in range(2)] == [1, 2]
+    assert steps == [1, 1, 1, 2, 2, 2]
     assert store.close(PATIENCE_S)
     data_dir.close()
 

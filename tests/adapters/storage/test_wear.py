@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.adapters.storage import background_pace
 from parkingd.adapters.storage import database as database_module
 from parkingd.adapters.storage import store as store_module
 from parkingd.adapters.storage.data_dir import DataDir
@@ -65,7 +66,7 @@ class Writer:
 @pytest.fixture
 def writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Writer]:
     monkeypatch.setattr(store_module, "WORK_S_MAX", PATIENCE_S)
-    monkeypatch.setattr(store_module, "BURST_LINES", 1_000)
+    monkeypatch.setattr(background_pace, "LINE_S", 0)
     with closing(DataDir.open(tmp_path / "data", cluster="c", name="n")) as data_dir:
         writer = Writer(data_dir)
         yield writer
