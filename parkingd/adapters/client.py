@@ -15,13 +15,11 @@ then is never sent; a request to one daemon process is never answered by another
 
 from __future__ import annotations
 
-import gc
 import os
 import socket
 import sys
 import time
-from collections.abc import Callable, Container, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Container
 from pathlib import Path
 from stat import S_ISSOCK
 from typing import Any, Final, NamedTuple
@@ -206,17 +204,16 @@ class ControlClient:
         until_s = time.monotonic() + timeout_s + (GRACE_S if is_wait else 0)
         id_ = self.send(verb, args, timeout_s if is_wait else daemon_s(timeout_s), first_ms)
         try:
-            with no_collection():
-                items: list[Document] = []
-                while True:
-                    page = self.page(id_, until_s)
-                    if isinstance(page, Trouble):
-                        return page
-                    (take_items or items.extend)(items_of(page))
-                    if page.last:
-                        return document_of(page, items)
-                    if time.monotonic() >= until_s or not self.is_wanted():
-                        return timed_out(self.node)
+            items: list[Document] = []
+            while True:
+                page = self.page(id_, until_s)
+                if isinstance(page, Trouble):
+                    return page
+                (take_items or items.extend)(items_of(page))
+                if page.last:
+                    return document_of(page, items)
+                if time.monotonic() >= until_s or not self.is_wanted():
+                    return timed_out(self.node)
         finally:
             if self._connection.has_unsent:
                 self._connection.withdraw(self._last_frame)
@@ -254,19 +251,6 @@ def daemon_stopped(node: str) -> Trouble:
 def timed_out(node: str) -> Trouble:
     """The error for a request to this node that got no complete reply in time."""
     return Trouble(CODE_TIMED_OUT, f"{node} did not answer in time")
-
-
-@contextmanager
-def no_collection() -> Iterator[None]:
-    """Suspend garbage collection. A large reply or import allocates hundreds of thousands of
-    lists and no cycles, and scanning them can double the time."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def items_of(page: Reply) -> list[Document]:

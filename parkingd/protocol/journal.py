@@ -299,7 +299,7 @@ class Journal:
         ``repeats``. Returns the number of lines."""
         origin = stays[0][ORIGIN]
         name = self._replica.state.metadata.name_of(origin)
-        add, new, number = self._new.append, tuple.__new__, self.used_seq
+        add, number = self._new.append, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
         is_remote = origin != self._replica.id
         has_other, is_alone = self._has_other_event, self._replica.state.stays.is_packed_alone
@@ -316,7 +316,7 @@ class Journal:
                 at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
             number += 1
             what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
-            add(new(Occurrence, what))
+            add(Occurrence(*what))
         added, self.used_seq = number - self.used_seq, number
         return added
 
@@ -363,7 +363,7 @@ class Journal:
             at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
         name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
-        return tuple.__new__(Occurrence, what)
+        return Occurrence(*what)
 
     def _is_copy(self, event: Event) -> bool:
         """Whether another event has recorded the same request, as when a reading has reached

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
@@ -47,8 +47,14 @@ NOTHING: Final = Effects()
 _RECORDED: Final = (Entry, Exit, ImportResult, Decision)
 """The outcomes of requests whose event was minted, though it may not be durable yet."""
 
-_Held: TypeAlias = tuple[Callable[[Outcome], None], Outcome, bool]
-"""How an outcome is delivered, the outcome, and whether it answers a read."""
+
+class _Held(NamedTuple):
+    """A reply that waits for the batch with this token."""
+
+    token: int
+    deliver: Callable[[Outcome], None]
+    outcome: Outcome
+    is_read: bool
 
 
 class Outbox:
@@ -92,7 +98,7 @@ class Outbox:
 
     def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
         """Reply to the client that submitted ``handle``."""
-        self.replies.append(tuple.__new__(Reply, (handle, outcome, last)))
+        self.replies.append(Reply(handle, outcome, last))
 
     def notice(
         self, level: Level, event: str, limit_key: str | None = None, **values: object
@@ -142,9 +148,7 @@ class Replies:
     def __init__(self, replica: Replica, outbox: Outbox) -> None:
         self._replica = replica
         self._outbox = outbox
-        self._held: deque[tuple[int, _Held | list[Reply]]] = deque()
-        """The token of a batch, and the replies that wait for it. A list holds replies to
-        writes."""
+        self._held: deque[_Held] = deque()
         self.acts: list[Callable[[], None]] | None = None
         """While a request that needs a quorum is decided: the actions deferred until it commits.
         None: actions run at once."""
@@ -159,17 +163,6 @@ class Replies:
     def answer(self, handle: int, outcome: Outcome, *, is_read: bool = False) -> None:
         """Reply as soon as the disk has the events on which the answer depends."""
         self.when_durable(outcome, partial(self._outbox.reply, handle), is_read=is_read)
-
-    def answer_all(self, answers: Iterable[tuple[int, Outcome]]) -> None:
-        """Answer many writes, each as `answer` does."""
-        replica = self._replica
-        if self.acts is not None or replica.is_all_durable or replica.failing:
-            for handle, outcome in answers:
-                self.answer(handle, outcome)
-            return
-        new = tuple.__new__
-        replies = [new(Reply, (handle, outcome, True)) for handle, outcome in answers]
-        self._held.append((replica.covering_token, replies))
 
     def when_durable(
         self, outcome: Outcome, deliver: Callable[[Outcome], None], *, is_read: bool = False
@@ -194,7 +187,7 @@ class Replies:
         elif is_read and replica.is_stalling:
             deliver(_with_warning(outcome, STALL_WARNING))
         else:
-            self._held.append((replica.covering_token, (deliver, outcome, is_read)))
+            self._held.append(_Held(replica.covering_token, deliver, outcome, is_read))
 
     def when_decided(self, act: Callable[[], None]) -> None:
         """Run this action as soon as the current decision is final."""
@@ -205,34 +198,24 @@ class Replies:
 
     def release(self) -> None:
         """Deliver the replies whose batches have become durable."""
-        while self._held and self._held[0][0] <= self._replica.durable_token:
-            _, held = self._held.popleft()
-            if isinstance(held, list):
-                self._outbox.replies += held
-            else:
-                deliver, outcome, _ = held
-                deliver(outcome)
+        while self._held and self._held[0].token <= self._replica.durable_token:
+            held = self._held.popleft()
+            held.deliver(held.outcome)
 
     def release_reads(self) -> None:
         """Answer the waiting reads with a warning, because the disk has stalled."""
         waiting, self._held = self._held, deque()
-        for token, held in waiting:
-            if isinstance(held, list) or not held[2]:
-                self._held.append((token, held))
+        for held in waiting:
+            if held.is_read:
+                held.deliver(_with_warning(held.outcome, STALL_WARNING))
             else:
-                deliver, outcome, _ = held
-                deliver(_with_warning(outcome, STALL_WARNING))
+                self._held.append(held)
 
     def fail(self) -> None:
         """A commit has failed: answer every client that waits for the disk."""
         while self._held:
-            _, held = self._held.popleft()
-            if isinstance(held, list):
-                for handle, outcome, _ in held:
-                    self._outbox.reply(handle, _while_failing(outcome, is_read=False))
-            else:
-                deliver, outcome, is_read = held
-                deliver(_while_failing(outcome, is_read=is_read))
+            held = self._held.popleft()
+            held.deliver(_while_failing(held.outcome, is_read=held.is_read))
 
 
 def _with_warning(outcome: Outcome, warning: str) -> Outcome:

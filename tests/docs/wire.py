@@ -6,11 +6,8 @@ import inspect
 import re
 from collections.abc import Iterator, Mapping
 
-from parkingd.core.events.kinds import Enter
 from parkingd.protocol import limits
 from parkingd.protocol.wire import event_arrays, message_arrays
-
-ENTER_REQUIRED = len(Enter._fields) - len(Enter._field_defaults)
 
 
 def tables() -> str:
@@ -27,7 +24,7 @@ def tables() -> str:
             "",
             "## Events",
             "",
-            *_table(events | {event_arrays.KIND_ENTER: (Enter, ENTER_REQUIRED)}),
+            *_table(events),
             "",
             "## Bounds",
             "",

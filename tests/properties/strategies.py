@@ -34,7 +34,7 @@ from parkingd.protocol.past.anchors import EPOCHS_SUMMED
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
-from parkingd.protocol.wire.event_arrays import KIND_ENTER, KIND_MAX, LAYOUTS
+from parkingd.protocol.wire.event_arrays import KIND_MAX, LAYOUTS
 from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
 
 NAME_LETTERS = string.ascii_letters + string.digits
@@ -219,7 +219,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
 events = every_field(ev.Event, replicas, seqs, times, st.one_of(*bodies.values()))
 
 
-UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - {KIND_ENTER, *LAYOUTS})
+UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - LAYOUTS.keys())
 
 
 @st.composite

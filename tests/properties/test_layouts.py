@@ -7,10 +7,10 @@ from typing import get_args
 import msgpack
 import pytest
 
-from parkingd.core.events.kinds import Body, Enter, Seal, Transfer
+from parkingd.core.events.kinds import Body, Seal, Transfer
 from parkingd.errors import WireError
 from parkingd.protocol.wire.codec import unpack_event_untrusted
-from parkingd.protocol.wire.event_arrays import KIND_ENTER, LAYOUTS
+from parkingd.protocol.wire.event_arrays import LAYOUTS
 from parkingd.protocol.wire.layout import SEQ, layout
 
 
@@ -19,9 +19,8 @@ def unpack(kind: int, *fields: object) -> object:
 
 
 def test_every_event_class_except_enter_has_exactly_one_layout() -> None:
-    classes = [Enter, *(it.cls for it in LAYOUTS.values())]
+    classes = [it.cls for it in LAYOUTS.values()]
     assert sorted(classes, key=str) == sorted(get_args(Body), key=str)
-    assert KIND_ENTER not in LAYOUTS
 
 
 @pytest.mark.parametrize("names", [("to",), ("total", "to"), ("to", "total", "more")])

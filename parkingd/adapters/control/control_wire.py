@@ -133,7 +133,7 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
         return BadRequest(id_, "usage", "until_ms is not an int")
     if first_ms is not None and type(first_ms) is not int:
         return BadRequest(id_, "usage", "first_ms is not an int")
-    return tuple.__new__(Request, (id_, verb, args, deadline_ms, until_ms, first_ms))
+    return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
 
 
 def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> bytes:
@@ -158,7 +158,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> byte
 def decode_reply(frame: bytes) -> Reply:
     """Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
-    reply = tuple.__new__(Reply, map(fields.get, _REPLY_KEYS))
+    reply = Reply._make(map(fields.get, _REPLY_KEYS))
     if tuple(map(type, reply)) != _REPLY_TYPES:
         raise WireError("reply", "a field is missing or has another type")
     return reply

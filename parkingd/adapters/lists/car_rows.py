@@ -86,8 +86,7 @@ class RowReader:
         times = self._times(dates, clocks) if self._has_times else repeat(None)
         if plates is None or times is None or not all(gates):
             return None
-        rows = zip(table.lines, plates, gates, times, strict=False)
-        return list(map(tuple.__new__, repeat(Row), rows))
+        return list(map(Row, table.lines, plates, gates, times))
 
     def _plates(
         self, cells: Sequence[str], regions: Sequence[str], ats: Sequence[str]

@@ -71,7 +71,7 @@ class Table(NamedTuple):
         rows = zip(
             lines, widths, zip_longest(*columns) if columns else [()] * len(lines), strict=True
         )
-        return [tuple.__new__(Record, (line, names, cells[:width])) for line, width, cells in rows]
+        return [Record(line, names, cells[:width]) for line, width, cells in rows]
 
 
 Block: TypeAlias = Sequence[Table | BadRow]

@@ -10,14 +10,13 @@ import sqlite3
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
-from operator import itemgetter
 from types import NoneType
 from typing import Final, TypeAlias
 
 from parkingd.adapters.storage.columns import SIGN, signed
 from parkingd.adapters.storage.damage import decoding
 from parkingd.adapters.storage.shared_lines import DUPLICATE, FIRST_COPY, UNINDEXED_SUFFIX
-from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
+from parkingd.adapters.storage.statements import Value, insert_rows
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.protocol.api.event_types import QUARTER_MS
@@ -68,9 +67,6 @@ TIME_MS_MAX: Final = 253_402_300_800_000
 LineRow: TypeAlias = tuple[Value, ...]
 
 _encode: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
-_common_columns: Final = itemgetter(2, 5, 6, 8, 10)
-"""The type, member, replica, reason and detail of a line or a row."""
-_SHAPE: Final = "column1, column2, ?, column3, column4, ?, ?, column5, ?, column6, ?"
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,28 +111,9 @@ def insert_lines(
     connection: sqlite3.Connection, lines: Sequence[Occurrence], *, is_indexed: bool = True
 ) -> None:
     """Insert lines with one statement, in the open transaction. ``is_indexed``: see
-    `UNINDEXED_SUFFIX`. Raises sqlite3.Error.
-
-    The lines of an import differ in only half of their columns. Binding the common values once
-    halves the time.
-    """
-    count, suffix = len(lines), "" if is_indexed else UNINDEXED_SUFFIX
-    if count <= 2:
-        insert_rows(connection, "journal", [_row(line, suffix) for line in lines])
-        return
-    columns = list(zip(*lines, strict=True))
-    seqs, times, _, plates, gates, _, replicas, events, reasons, requests, details = columns
-    ids = [it and bytearray(it) for it in requests]
-    if all(each.count(each[0]) == count for each in _common_columns(columns)):
-        common = _common_columns(_row(lines[0], suffix))
-        differing = (seqs, times, plates, gates, events, ids)
-        insert_columns(connection, "journal", count, differing, _SHAPE, common)
-    else:
-        origins = map({it: it and signed(it) for it in set(replicas)}.get, replicas)
-        texts = [_detail_text(it) + suffix for it in details]
-        insert_columns(
-            connection, "journal", count, (*columns[:6], origins, events, reasons, ids, texts)
-        )
+    `UNINDEXED_SUFFIX`. Raises sqlite3.Error."""
+    suffix = "" if is_indexed else UNINDEXED_SUFFIX
+    insert_rows(connection, "journal", [_row(line, suffix) for line in lines])
 
 
 def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:

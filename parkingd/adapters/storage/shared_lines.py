@@ -13,8 +13,6 @@ import json
 import sqlite3
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
-from itertools import count
 from operator import itemgetter
 from typing import Final, TypeVar
 
@@ -182,9 +180,6 @@ seq IN (WITH asked AS (SELECT request AS id, min(at_ms) AS first, max(at_ms) AS 
     AND at_ms BETWEEN first - {REPEAT_MS} AND last + {REPEAT_MS}
     AND {_IS_DENIAL} AND NOT {IS_REPEAT})"""
 
-_new_line: Final = partial(tuple.__new__, Line)
-_new_occurrence: Final = partial(tuple.__new__, Occurrence)
-
 position_of: Final[Callable[[Line], Position]] = itemgetter(1, 0)
 """The position of a line for `select_after`."""
 
@@ -197,7 +192,7 @@ def select(
     with decoding("a line of the journal"):
         sql = f"SELECT json_group_array({_LINE}) FROM ({rows})"
         (text,) = connection.execute(sql, values).fetchone()
-        return list(map(_new_line, sorted(json.loads(text), key=position_of)))
+        return list(map(Line._make, sorted(json.loads(text), key=position_of)))
 
 
 def keep_released_counts(connection: sqlite3.Connection) -> None:
@@ -207,7 +202,7 @@ def keep_released_counts(connection: sqlite3.Connection) -> None:
             OR instr(detail, '"{CONFLICT}"') OR type = 'removed')) AND json_valid(detail)
         ORDER BY seq"""
     with decoding("a line of the journal"):
-        lines = (_new_line(json.loads(text)) for (text,) in connection.execute(sql))
+        lines = (Line._make(json.loads(text)) for (text,) in connection.execute(sql))
         put_verdicts(connection, list(kept_verdicts(lines)))
 
 
@@ -338,15 +333,12 @@ def line_of(line: Occurrence) -> Line:
     """The stored form of a line that has an origin."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     id_, origin, number = (request or b"").hex().upper(), signed(replica or 0), event or -seq
-    return _new_line(
-        (seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, dict(detail))
-    )
+    return Line(seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, dict(detail))
 
 
 def renumbered(lines: Sequence[_Row], first: int) -> list[_Row]:
     """These lines with consecutive seqs."""
-    _, *columns = zip(*lines, strict=True)
-    return list(map(partial(tuple.__new__, type(lines[0])), zip(count(first), *columns)))
+    return [line._make((seq, *line[1:])) for seq, line in enumerate(lines, first)]
 
 
 def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occurrence:
@@ -357,6 +349,4 @@ def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occu
     if not detail.keys().isdisjoint(without):
         details = tuple([it for it in details if it[0] not in without])
     event = None if seq == -number and seq > 0 else number
-    return _new_occurrence(
-        (seq, at_ms, type_, plate, gate, member, origin, event, reason, id_, details)
-    )
+    return Occurrence(seq, at_ms, type_, plate, gate, member, origin, event, reason, id_, details)

@@ -13,8 +13,9 @@ takes five times as long as the insert.
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
+from itertools import chain
 from typing import TypeAlias
 
 Value: TypeAlias = int | str | bytes | bytearray | None
@@ -25,33 +26,6 @@ def row_capacity(count: int) -> int:
     return 1 << (count - 1).bit_length()
 
 
-def insert_columns(
-    connection: sqlite3.Connection,
-    table: str,
-    count: int,
-    columns: Sequence[Iterable[Value]],
-    shape: str = "*",
-    constants: Sequence[Value] = (),
-    on_conflict: str = "REPLACE",
-) -> None:
-    """Insert ``count`` rows. Raises sqlite3.Error.
-
-    The ``constants``, which are equal in all rows, are bound once. ``shape`` then lists the values
-    of a row: ``?`` for each of those, and ``column1``, ``column2`` and so on for the ``columns``.
-    """
-    width, room, first = len(columns), row_capacity(count), len(constants)
-    values: list[Value] = [*constants, *[0] * (width * room), count]
-    for index, column in enumerate(columns, first):
-        values[index : first + width * count : width] = column
-    connection.execute(_columns_sql(table, shape, width, room, on_conflict), values)
-
-
-@lru_cache(maxsize=128)
-def _columns_sql(table: str, shape: str, width: int, room: int, on_conflict: str) -> str:
-    rows = _rows(width, room)
-    return f"INSERT OR {on_conflict} INTO {table} SELECT {shape} FROM ({rows}) LIMIT ?"
-
-
 def insert_rows(
     connection: sqlite3.Connection,
     table: str,
@@ -59,17 +33,12 @@ def insert_rows(
     on_conflict: str = "REPLACE",
 ) -> None:
     """Insert rows, all of the width of the table. Raises sqlite3.Error."""
-    if len(rows) > 2:
-        columns = list(zip(*rows, strict=True))
-        insert_columns(connection, table, len(rows), columns, on_conflict=on_conflict)
-    else:  # The commit of a single car.
-        connection.execute(_rows_sql(table, len(rows[0]), len(rows), on_conflict), sum(rows, ()))
+    width, room = len(rows[0]), row_capacity(len(rows))
+    values = [*chain.from_iterable(rows), *[0] * (width * (room - len(rows))), len(rows)]
+    connection.execute(_insert_sql(table, width, room, on_conflict), values)
 
 
-@lru_cache(maxsize=16)
-def _rows_sql(table: str, width: int, count: int, on_conflict: str) -> str:
-    return f"INSERT OR {on_conflict} INTO {table} {_rows(width, count)}"
-
-
-def _rows(width: int, count: int) -> str:
-    return "VALUES " + ",".join([f"({','.join('?' * width)})"] * count)
+@lru_cache(maxsize=128)
+def _insert_sql(table: str, width: int, room: int, on_conflict: str) -> str:
+    rows = ",".join([f"({','.join('?' * width)})"] * room)
+    return f"INSERT OR {on_conflict} INTO {table} SELECT * FROM (VALUES {rows}) LIMIT ?"

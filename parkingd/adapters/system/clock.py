@@ -18,7 +18,7 @@ _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 
 def read_now() -> Now:
     """Read the monotonic clock and the wall clock, in milliseconds."""
-    return tuple.__new__(Now, (boot_ms(), wall_ms()))
+    return Now(boot_ms(), wall_ms())
 
 
 def boot_ms() -> int:

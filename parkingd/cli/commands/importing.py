@@ -18,7 +18,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
-from parkingd.adapters.client import CODE_USAGE, ControlClient, Trouble, daemon_s, no_collection
+from parkingd.adapters.client import CODE_USAGE, ControlClient, Trouble, daemon_s
 from parkingd.adapters.ctl_client.import_rows import (
     LeftRow,
     Row,
@@ -58,7 +58,7 @@ def run_import(session: Session) -> int:
     tally = Tally()
     tally.node = client.node
     trouble = None
-    with no_collection(), ExitStack() as stack:
+    with ExitStack() as stack:
         source = stack.enter_context(open_file(given.file))
         size = size_of(source)
         written_ms = _written_ms(given.file)

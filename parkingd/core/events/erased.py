@@ -142,16 +142,13 @@ def plate_at(plate: str, time: HybridTime, until: Until) -> str:
 
 def erased_event(event: Event, until: Until) -> Event:
     """The event with its erased plates replaced; the same object if it has none."""
-    origin, seq, time, body = event
-    if type(body) is Enter:  # Fast path: nine of ten events, in half the time.
-        plate, gate, cause, covers, raw, since, flags, _ = body
-        if (key := plate_at(plate, time, until)) == plate:
-            return event if raw is None else _without_erased_reading(event, body, until)
-        return Event(origin, seq, time, Enter(key, gate, cause, covers, None, since, flags))
+    time, body = event.time, event.body
     match body:
+        case Enter(plate=plate) if (key := plate_at(plate, time, until)) != plate:
+            return event._replace(body=body._replace(plate=key, raw=None, later=()))
         case Exit(plate=plate) if (key := plate_at(plate, time, until)) != plate:
             return event._replace(body=body._replace(plate=key, raw=None))
-        case Exit():
+        case Enter() | Exit():
             return _without_erased_reading(event, body, until)
         case Removal(plate=plate) if (key := plate_at(plate, time, until)) != plate:
             return event._replace(body=body._replace(plate=key, reason=""))

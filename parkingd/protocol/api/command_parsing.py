@@ -11,13 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Final
 
 from parkingd.core.lot.access import TERMINAL
-from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.access_commands import Attributed
-from parkingd.protocol.api.arguments import ACCESS_NAME, GATE_NUMBER_MAX
+from parkingd.protocol.api.arguments import ACCESS_NAME
 from parkingd.protocol.api.commands import (
     ACTOR,
     VERBS,
@@ -26,26 +24,13 @@ from parkingd.protocol.api.commands import (
     Direct,
     Fields,
     Reading,
-    RecordExit,
-    Track,
 )
-from parkingd.protocol.limits import RAW_LENGTH_MAX
-
-_READINGS: Final[Mapping[str, type[Track | RecordExit]]] = {"track": Track, "exit": RecordExit}
 
 
 def parse_command(
     name: str, args: Mapping[object, object], asked_ms: int | None = None
 ) -> Command | Direct:
     """The command of the verb of this name. ``asked_ms``: see `Track`. Raises UsageError."""
-    if len(args) == 3 and name in _READINGS:  # Fast path for cameras: a third of the time.
-        plate, gate, request = args.get("plate"), args.get("gate"), args.get("request")
-        if (
-            (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
-            and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)
-            and (type(request) is bytes and len(request) == REQUEST_ID_BYTES)
-        ):
-            return _READINGS[name](plate, gate, request, None, asked_ms)
     verb = VERBS.get(name)
     if verb is None:
         raise UsageError(f"unknown verb {name!r}", f"valid verbs: {', '.join(sorted(VERBS))}")
@@ -58,6 +43,8 @@ def parse_command(
             if value is not None or argument.is_required
             else argument.default
         )
+    if issubclass(verb.command, Reading) and fields["time_ms"] is None:
+        fields["asked_ms"] = asked_ms
     command = verb.build(fields)
     if isinstance(command, Attributed | Reading | AskToEnter) and ACTOR in unread:
         command = replace(command, by=ACCESS_NAME.check(unread.pop(ACTOR), f"{name}: {ACTOR}"))
@@ -65,6 +52,4 @@ def parse_command(
         command = replace(command, by=TERMINAL)
     if unread:
         raise UsageError(f"{name}: unknown argument {str(next(iter(unread)))[:32]!r}")
-    if isinstance(command, Reading) and command.time_ms is None:
-        return replace(command, asked_ms=asked_ms)
     return command

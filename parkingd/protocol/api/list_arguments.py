@@ -6,18 +6,15 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
     DAYS,
     GATE,
-    GATE_NUMBER_MAX,
     GROUP,
     HOURS,
     PERMIT,
     TIME,
     WALL_MS,
-    WALL_MS_MAX,
     ZONE,
     Argument,
     Encoded,
@@ -27,7 +24,7 @@ from parkingd.protocol.api.arguments import (
     check_text,
 )
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
-from parkingd.protocol.limits import IMPORT_ROWS_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.limits import IMPORT_ROWS_MAX, TEXT_LENGTH_MAX
 
 CONDITIONS_MAX: Final = 16
 CONDITION_VALUE_MAX: Final = 2**31 - 1
@@ -133,14 +130,6 @@ def _condition(value: object) -> Condition:
 
 def _import_row(row: object) -> ImportRow:
     match row:
-        case [line, plate, gate, since_ms, request] if (  # Fast path for a valid entry.
-            (type(line) is int and 1 <= line <= LINE_MAX)
-            and (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
-            and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)
-            and (since_ms is None or (type(since_ms) is int and 0 <= since_ms <= WALL_MS_MAX))
-            and (type(request) is bytes and len(request) == REQUEST_ID_BYTES)
-        ):
-            return tuple.__new__(ImportRow, (line, plate, gate, since_ms, request, None, None))
         case [line, plate, gate, since_ms, request, *left] if len(left) <= 2:
             return ImportRow(
                 _LINE.check(line, "import_rows: line"),

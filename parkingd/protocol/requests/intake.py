@@ -156,10 +156,11 @@ class Intake:
             and self._may_know_requests()
             and self._may_mint(now)
             and not shared.replica.pending
-            and not any([it.by for it in batch])  # noqa: C419 - a list is faster
+            and not any(it.by for it in batch)
         ):
             outcomes = track_batch(shared, self._passages, self._rereads, batch, now)
-            shared.replies.answer_all(zip(handles, outcomes, strict=True))
+            for handle, outcome in zip(handles, outcomes, strict=True):
+                shared.replies.answer(handle, outcome)
             return
         for handle, command, deadline_ms in requests:
             until_ms = deadline_ms if now.mono_ms < deadline_ms else late_deadline_ms(command, now)

@@ -2,8 +2,7 @@
 
 The dot is not in the array: it follows from the run that carries the event. Covers are flat,
 [origin, seq, ...], and the origin 0 stands for the origin of the event, because most events close
-records of their own origin. Trailing defaults are omitted, so a plain entry takes 39 bytes. Most
-events are entries, so the layout of `Enter` is written by hand for speed.
+records of their own origin. Trailing defaults are omitted, so a plain entry takes 39 bytes.
 
 A node forwards an event as the bytes that it received, so fields appended by a later version reach
 the other nodes. Those of an entry or a correction are also stored with the stay. An event of an
@@ -15,10 +14,10 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.events import kinds
-from parkingd.core.events.kinds import Body, Enter, Event, Seal, Unknown
+from parkingd.core.events.kinds import Body, Event, Seal, Unknown
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.lot.registers import is_key
-from parkingd.core.time.ids import REQUEST_ID_BYTES, ReplicaId
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.limits import (
     CAUSES_MAX,
     COVERS_MAX,
@@ -41,7 +40,6 @@ from parkingd.protocol.wire.layout import (
     Layout,
     checked,
     dots,
-    flat_dots,
     flat_spans,
     integer,
     layout,
@@ -88,6 +86,11 @@ LAYOUTS: Final[dict[int, Layout[Body]]] = {
         kinds.Found, 4,
         lot=LOT, spaces=integer(0, SPACES_MAX), gates=integer(1, GATES_MAX), admission=NAME,
     ),
+    KIND_ENTER: layout(
+        kinds.Enter, 3,
+        plate=PLATE, gate=GATE, cause=optional(REQUEST), covers=COVERS, raw=RAW,
+        since=optional(WALL_MS), flags=FLAGS, later=LATER,
+    ),
     4: layout(
         kinds.Exit, 6,
         plate=PLATE, gate=GATE, request=optional(REQUEST), covers=COVERS, causes=CAUSES,
@@ -130,7 +133,7 @@ LAYOUTS: Final[dict[int, Layout[Body]]] = {
         by=TEXT,
     ),
 }  # fmt: skip
-"""The layout of every kind except `KIND_ENTER`. A kind number is never reused."""
+"""The layout of every kind. A kind number is never reused."""
 
 _KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
 
@@ -138,8 +141,6 @@ _KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
 def event_fields(event: Event) -> Fields:
     """The array of an event, ready to be packed."""
     origin, _, time, body = event
-    if type(body) is Enter:
-        return _enter_fields(origin, time, body)
     assert not isinstance(body, Unknown), "an unknown event is packed already"
     kind = _KIND_OF[type(body)]
     return (kind, time, *LAYOUTS[kind].pack(body, origin))
@@ -149,64 +150,11 @@ def event_of(origin: ReplicaId, seq: int, array: object, packed: bytes) -> Event
     """The event with this dot, from its unpacked array and the bytes of that array. Raises
     WireError."""
     fields = checks.fields(array, 2, "event")
-    kind = fields[0]
-    time = fields[1]
-    if type(time) is not int or not 0 <= time <= checks.TIME_MAX:
-        raise checks.malformed("time")
-    if kind == KIND_ENTER and type(kind) is int:
-        return Event(origin, seq, time, _enter(fields, origin))
-    kind = checks.integer(kind, 1, KIND_MAX, "event kind")
+    time = checks.integer(fields[1], 0, checks.TIME_MAX, "time")
+    kind = checks.integer(fields[0], 1, KIND_MAX, "event kind")
     if (known := LAYOUTS.get(kind)) is None:
         return Event(origin, seq, time, Unknown(kind, packed))
     body = known.unpack(checks.fields(fields[2:], known.required, "event"), origin)
     if type(body) is Seal:  # The only bound that depends on another field.
         checks.intervals(flat_spans(body.intervals), body.upto, INTERVALS_MAX)
     return Event(origin, seq, time, body)
-
-
-def _enter_fields(origin: ReplicaId, time: int, body: Enter) -> Fields:
-    plate, gate, cause, covers, raw, since, flags, later = body
-    if flags or later:
-        return (
-            KIND_ENTER, time, plate, gate, cause, flat_dots(covers, origin), raw, since, flags,
-            *later,
-        )  # fmt: skip
-    if since is not None:
-        return (KIND_ENTER, time, plate, gate, cause, flat_dots(covers, origin), raw, since)
-    if raw is not None:
-        return (KIND_ENTER, time, plate, gate, cause, flat_dots(covers, origin), raw)
-    if covers:
-        return (KIND_ENTER, time, plate, gate, cause, flat_dots(covers, origin))
-    return (KIND_ENTER, time, plate, gate, cause)
-
-
-_PLAIN: Final = ((), None, None)
-"""The covers, raw and since of an entry whose only optional field is its flags. Imports and
-admissions create such entries."""
-
-
-def _enter(fields: Fields, origin: ReplicaId) -> Enter:
-    count = len(fields)
-    if count < 5:
-        raise checks.malformed("enter")
-    plate, gate, cause = fields[2], fields[3], fields[4]
-    if type(gate) is not int or not 0 <= gate <= GATES_MAX:
-        raise checks.malformed("gate")
-    if cause is not None and (type(cause) is not bytes or len(cause) != REQUEST_ID_BYTES):
-        raise checks.malformed("cause")
-    plate = checks.plate(plate)
-    if count == 5:
-        return Enter(plate, gate, cause)
-    if count == 9 and fields[5:8] == _PLAIN:
-        flags = checks.integer(fields[8], 0, FLAGS_MAX, "flags")
-        return Enter(plate, gate, cause, (), None, None, flags)
-    return Enter(
-        plate,
-        gate,
-        cause,
-        checks.dots(fields[5], COVERS_MAX, origin),
-        checks.raw_plate(fields[6]) if count > 6 else None,
-        checks.optional_integer(fields[7], 0, checks.WALL_MS_MAX, "since") if count > 7 else None,
-        checks.integer(fields[8], 0, FLAGS_MAX, "flags") if count > 8 else 0,
-        checks.later_fields(fields[9:]),
-    )

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from parkingd.adapters.storage.statements import insert_columns, insert_rows
+from parkingd.adapters.storage.statements import insert_rows
 
 
 @pytest.fixture
@@ -20,9 +20,3 @@ def test_a_statement_inserts_no_rows_for_its_unused_capacity(connection, count):
     rows = [(n, None if n % 2 else "north", f"{n:04d}") for n in range(1, count + 1)]
     insert_rows(connection, "car", rows)
     assert connection.execute("SELECT * FROM car").fetchall() == rows
-
-
-def test_a_constant_value_is_stored_in_every_row(connection):
-    insert_columns(connection, "car", 3, ((1, 2, 3), "ABC"), "column1, ?, column2", ("north",))
-    rows = connection.execute("SELECT * FROM car").fetchall()
-    assert rows == [(1, "north", "A"), (2, "north", "B"), (3, "north", "C")]
