@@ -135,6 +135,11 @@ def _is_plain(values: tuple[object, ...], depth: int) -> bool:
     )
 
 
+def optional_request_id(value: object, what: str) -> bytes | None:
+    """A 16-byte id, or None."""
+    return None if value is None else binary(value, REQUEST_ID_BYTES, what)
+
+
 def request_ids(value: object, count_max: int, what: str) -> tuple[bytes, ...]:
     """An array of 16-byte ids."""
     ids = array(value, count_max, what)

@@ -260,10 +260,7 @@ def unpack_record_untrusted(packed: bytes) -> Record:
 
 
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
-    """The records that `pack_rows` packed: stays, then marks, then unread events.
-
-    A node reads a million cars from its disk with this function, eight times as fast as row by row.
-    """
+    """The records that `pack_rows` packed: stays, then marks, then unread events."""
     return [record for array in _arrays_untrusted(rows) for record in records_of_rows(array)]
 
 

@@ -1,23 +1,21 @@
 """Bulk encoding and validation of entries, as an import creates them.
 
 An entry is *plain* if it covers no record, does not repeat an earlier entry, and has no field of a
-later version. A node validates a run of plain entries by column and applies it as a whole, in a
-third of the time that the entries take one by one.
+later version. A node applies a run of plain entries as a whole, without building their events.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import count, repeat
-from typing import Final, TypeAlias, cast
+from collections.abc import Iterator, Sequence
+from itertools import count
+from typing import Final, TypeAlias
 
 from parkingd.core.cars.stays import shared_extra
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
 from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.limits import GATES_MAX
-from parkingd.protocol.wire import checks, column_checks
-from parkingd.protocol.wire.column_checks import Column
+from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.event_arrays import KIND_ENTER
 
 _FLAGS_MAX: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
@@ -89,33 +87,27 @@ def plain_entries(
 ) -> PlainEntries | None:
     """The entries in these event arrays, or None if any of them is not a plain entry. Raises
     WireError for an invalid value."""
-    lengths = set(map(len, rows))
-    if min(lengths) < _FIELDS_MIN or max(lengths) > _FIELDS:
-        return None
-    if len(lengths) > 1 or not lengths <= {_FIELDS_MIN, _FIELDS}:
-        rows = [row + _DEFAULTS[len(row) - _FIELDS_MIN :] for row in rows]
-    kinds, times, plates, gates, causes, *optional = zip(*rows, strict=True)
-    extras: Iterable[StayExtra | None] = repeat(None)
-    if optional:
-        covers, raws, sinces, flags = optional
-        if covers.count(()) != len(covers):
+    stays: list[Stay] = []
+    for seq, row in enumerate(rows, first):
+        if not _FIELDS_MIN <= len(row) <= _FIELDS:
             return None
-        extras = _extras(raws, sinces, flags)
-    column_checks.integers(kinds, KIND_ENTER, KIND_ENTER, "event kind")
-    column_checks.integers(times, 0, checks.TIME_MAX, "time")
-    column_checks.plates(plates)
-    column_checks.integers(gates, 0, GATES_MAX, "gate")
-    column_checks.optional_binaries(causes, "cause")
-    stays = zip(count(first), repeat(origin), times, plates, gates, causes, extras)
-    return PlainEntries(cast("list[Stay]", list(stays)))
-
-
-def _extras(raws: Column, sinces: Column, flags: Column) -> Iterable[StayExtra | None]:
-    """The extras of stays with these fields. Raises WireError."""
-    column_checks.integers(flags, 0, _FLAGS_MAX, "flags")
-    extras = cast("Iterator[StayExtra]", zip(raws, sinces, flags, strict=True))
-    if raws.count(None) == sinces.count(None) == flags.count(flags[0]) == len(flags):
-        return repeat(shared_extra(next(extras)))
-    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
-    column_checks.raw_plates(raws)
-    return map(shared_extra, extras)
+        omitted = _DEFAULTS[len(row) - _FIELDS_MIN :]
+        kind, time, plate, gate, cause, covers, raw, since, flags = row + omitted
+        if type(kind) is not int or kind != KIND_ENTER or covers != ():
+            return None
+        extra = (
+            checks.raw_plate(raw),
+            checks.optional_integer(since, 0, checks.WALL_MS_MAX, "since"),
+            checks.integer(flags, 0, _FLAGS_MAX, "flags"),
+        )
+        stay = (
+            seq,
+            origin,
+            checks.integer(time, 0, checks.TIME_MAX, "time"),
+            checks.plate(plate),
+            checks.integer(gate, 0, GATES_MAX, "gate"),
+            checks.optional_request_id(cause, "cause"),
+            shared_extra(extra),
+        )
+        stays.append(stay)
+    return PlainEntries(stays)

@@ -1,9 +1,8 @@
-"""Records and remembered requests as rows and as columns, checked in bulk.
+"""Records and remembered requests as rows and as columns.
 
 A single record is a row, [tag, *fields]. Many records are stored by column: seqs and times are
-delta-encoded, and origins are indexes into a table. A dozen C calls parse and validate the columns
-of 2,500 stays and turn them into tuples, instead of 2,500 Python calls. Deflated columns are little
-larger than their random causes. Both forms pass the same checks.
+delta-encoded, and origins are indexes into a table. Deflated columns are little larger than their
+random causes. Both forms pass the same checks.
 
 Unpacked records share their origins: there is one int object for each replica, and not for each
 car."""
@@ -11,7 +10,7 @@ car."""
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import accumulate, chain
+from itertools import accumulate
 from operator import sub
 from typing import Final, TypeAlias, cast
 
@@ -52,12 +51,13 @@ from parkingd.core.events.records import (
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
-from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
+from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.limits import CAUSES_MAX, CHUNK_RECORDS_MAX, EVENT_BYTES_MAX, GATES_MAX
-from parkingd.protocol.wire import checks, column_checks
-from parkingd.protocol.wire.column_checks import Column
+from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.event_arrays import FLAGS_MAX, KIND_MAX
 
+Column: TypeAlias = tuple[object, ...]
+"""The values of one field of many rows."""
 Columns: TypeAlias = tuple[Column, ...]
 
 TAG_STAY: Final = 0
@@ -152,7 +152,8 @@ def records_of(groups: object) -> list[Record]:
 
 def effects_of_rows(rows: object) -> list[RequestEffect]:
     """The remembered effects of an array of rows. The array must not be empty. Raises WireError."""
-    arrays = column_checks.arrays(checks.array(rows, CHUNK_RECORDS_MAX, "requests"), "request")
+    items = checks.array(rows, CHUNK_RECORDS_MAX, "requests")
+    arrays = [checks.fields(row, EFFECT_FIELDS, "request") for row in items]
     return _effects(_columns(arrays, EFFECT_FIELDS, "request"))
 
 
@@ -166,8 +167,8 @@ def decode_requests(column: object) -> list[tuple[bytes, RequestEffect]]:
     if column == ():
         return []
     columns = _unpacked(column, EFFECT_FIELDS + 1, *_REQUEST_KEYS)
-    column_checks.binaries(columns[0], "request id")
-    return list(zip(cast("tuple[bytes, ...]", columns[0]), _effects(columns[1:]), strict=True))
+    ids = checks.request_ids(columns[0], CHUNK_RECORDS_MAX, "request id")
+    return list(zip(ids, _effects(columns[1:]), strict=True))
 
 
 # --- columns -----------------------------------------------------------------------------------
@@ -201,34 +202,33 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
     columns = [checks.array(column, CHUNK_RECORDS_MAX, "column") for column in group[1 : count + 1]]
     if len(set(map(len, columns))) != 1 or not columns[0]:
         raise checks.malformed("columns of unequal length")
-    positions = column_checks.integers(columns[origin], 0, len(table) - 1, "origin")
-    columns[origin] = tuple(map(table.__getitem__, positions))
+    last, bound = len(table) - 1, checks.TIME_MAX
+    columns[origin] = tuple(
+        [table[checks.integer(it, 0, last, "origin")] for it in columns[origin]]
+    )
     for delta in (seq, time):
-        differences = column_checks.integers(
-            columns[delta], -checks.TIME_MAX, checks.TIME_MAX, "difference"
-        )
+        differences = [checks.integer(it, -bound, bound, "difference") for it in columns[delta]]
         columns[delta] = tuple(accumulate(differences))
     return tuple(columns)
 
 
 def _stays(columns: Columns) -> list[Stay]:
-    _check_common_fields(columns)
-    column_checks.optional_binaries(columns[CAUSE], "cause")
-    if extras := [extra for extra in columns[EXTRA] if extra is not None]:
-        _check_extras(extras)
-    return cast("list[Stay]", list(zip(*columns, strict=True)))
+    stays = list(zip(*columns, strict=True))
+    for stay in stays:
+        _check_common_fields(stay)
+        checks.optional_request_id(stay[CAUSE], "cause")
+        if stay[EXTRA] is not None:
+            _check_extra(checks.fields(stay[EXTRA], EXTRA_FIELDS, "extra"))
+    return cast("list[Stay]", stays)
 
 
 def _marks(columns: Columns) -> list[Mark]:
-    _check_common_fields(columns)
-    column_checks.optional_binaries(columns[REQUEST], "request")
-    causes = column_checks.arrays(columns[CAUSES], "causes")
-    if max(map(len, causes)) > CAUSES_MAX:
-        raise checks.malformed("causes")
-    if ids := tuple(chain.from_iterable(causes)):
-        column_checks.binaries(ids, "causes")
-    column_checks.integers(columns[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
-    column_checks.optional_integers(columns[SINCE], checks.WALL_MS_MAX, "since")
+    for mark in zip(*columns, strict=True):
+        _check_common_fields(mark)
+        checks.optional_request_id(mark[REQUEST], "request")
+        checks.request_ids(mark[CAUSES], CAUSES_MAX, "causes")
+        checks.integer(mark[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
+        checks.optional_integer(mark[SINCE], 0, checks.WALL_MS_MAX, "since")
     return cast("list[Mark]", _rows_sharing_origins(columns, ORIGIN))
 
 
@@ -259,25 +259,25 @@ def _listed(row: object) -> Listed:
     )
 
 
-def _check_common_fields(columns: Columns) -> None:
+def _check_common_fields(row: tuple[object, ...]) -> None:
     """Check the fields that stays and marks have in common."""
-    column_checks.integers(columns[SEQ], 1, SEQ_MAX, "seq")
-    column_checks.integers(columns[ORIGIN], 1, REPLICA_MAX, "origin")
-    column_checks.integers(columns[TIME], 0, checks.TIME_MAX, "time")
-    column_checks.plates(columns[PLATE])
-    column_checks.integers(columns[GATE], 0, GATES_MAX, "gate")
+    checks.integer(row[SEQ], 1, SEQ_MAX, "seq")
+    checks.replica_id(row[ORIGIN])
+    checks.integer(row[TIME], 0, checks.TIME_MAX, "time")
+    checks.plate(row[PLATE])
+    checks.integer(row[GATE], 0, GATES_MAX, "gate")
 
 
 def _effects(columns: Columns) -> list[RequestEffect]:
-    times, verbs, plates, origins, seqs, gates, matched, sinces = columns
-    column_checks.integers(times, 0, checks.TIME_MAX, "time")
-    column_checks.integers(verbs, 0, VERB_MAX, "verb")
-    column_checks.texts(plates, 0, PLATE_LENGTH_MAX, "plate")
-    column_checks.integers(origins, 1, REPLICA_MAX, "origin")
-    column_checks.integers(seqs, 1, SEQ_MAX, "seq")
-    column_checks.integers(gates, 0, GATES_MAX, "gate")
-    column_checks.integers(matched, MATCHED_NONE, MATCHED_CONFLICT, "matched")
-    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
+    for time, verb, plate, origin, seq, gate, matched, since in zip(*columns, strict=True):
+        checks.integer(time, 0, checks.TIME_MAX, "time")
+        checks.integer(verb, 0, VERB_MAX, "verb")
+        checks.text(plate, "plate", PLATE_LENGTH_MAX)
+        checks.replica_id(origin)
+        checks.integer(seq, 1, SEQ_MAX, "seq")
+        checks.integer(gate, 0, GATES_MAX, "gate")
+        checks.integer(matched, MATCHED_NONE, MATCHED_CONFLICT, "matched")
+        checks.optional_integer(since, 0, checks.WALL_MS_MAX, "since")
     return cast("list[RequestEffect]", _rows_sharing_origins(columns, EFFECT_ORIGIN))
 
 
@@ -288,14 +288,9 @@ def _rows_sharing_origins(columns: Columns, origin: int) -> list[Column]:
     return list(zip(*columns[:origin], origins, *columns[origin + 1 :], strict=True))
 
 
-def _check_extras(values: list[object]) -> None:
-    extras = cast("list[Column]", values)
-    if set(map(type, values)) != {tuple} or min(lengths := set(map(len, extras))) < EXTRA_FIELDS:
-        raise checks.malformed("extra")
-    raws, sinces, flags, *_ = zip(*extras, strict=False)
-    column_checks.raw_plates(raws)
-    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
-    column_checks.integers(flags, 0, FLAGS_MAX, "flags")
-    if lengths != {EXTRA_FIELDS}:
-        for extra in extras:
-            checks.later_fields(extra[EXTRA_FIELDS:])
+def _check_extra(extra: tuple[object, ...]) -> None:
+    raw, since, flags = extra[:EXTRA_FIELDS]
+    checks.raw_plate(raw)
+    checks.optional_integer(since, 0, checks.WALL_MS_MAX, "since")
+    checks.integer(flags, 0, FLAGS_MAX, "flags")
+    checks.later_fields(extra[EXTRA_FIELDS:])
