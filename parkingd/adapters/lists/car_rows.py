@@ -86,7 +86,7 @@ class RowReader:
         times = self._times(dates, clocks) if self._has_times else repeat(None)
         if plates is None or times is None or not all(gates):
             return None
-        return list(map(Row, table.lines, plates, gates, times))
+        return list(map(Row, table.lines, plates, cast("list[int]", gates), times))
 
     def _plates(
         self, cells: Sequence[str], regions: Sequence[str], ats: Sequence[str]

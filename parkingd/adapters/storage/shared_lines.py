@@ -14,7 +14,7 @@ import sqlite3
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from operator import itemgetter
-from typing import Final, TypeVar
+from typing import Final, TypeVar, cast
 
 from parkingd.adapters.storage.columns import signed, unsigned
 from parkingd.adapters.storage.damage import decoding
@@ -333,12 +333,13 @@ def line_of(line: Occurrence) -> Line:
     """The stored form of a line that has an origin."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     id_, origin, number = (request or b"").hex().upper(), signed(replica or 0), event or -seq
-    return Line(seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, dict(detail))
+    details = cast("dict[str, str | int | None]", dict(detail))
+    return Line(seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, details)
 
 
 def renumbered(lines: Sequence[_Row], first: int) -> list[_Row]:
     """These lines with consecutive seqs."""
-    return [line._make((seq, *line[1:])) for seq, line in enumerate(lines, first)]
+    return [line._replace(seq=seq) for seq, line in enumerate(lines, first)]
 
 
 def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occurrence:
