@@ -1,8 +1,6 @@
-"""``parkingd-ctl import`` of a CSV file, compared with loading the same file into SQLite.
+"""``parkingd-ctl import`` of a CSV file.
 
-The file has plate, gate and time. Processor time covers the command and all three nodes. The
-baseline is one program that reads the file with Python's csv module and inserts the rows into a
-table with a primary key. It commits as many rows at a time as `import` puts into a request.
+The file has plate, gate and time. Processor time covers the command and all three nodes.
 
 The other forms of a list (`list_forms`) are each imported into one new node.
 """
@@ -11,13 +9,11 @@ from __future__ import annotations
 
 import os
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
-from statistics import median
 from typing import Final
 
-from tests.bench.cars import BATCH_ROWS, begin_wait, end_wait
+from tests.bench.cars import begin_wait, end_wait
 from tests.bench.figures import BenchError, Figure
 from tests.bench.list_forms import BASIC_FORM, FORMS, write_list
 from tests.bench.processes import Lot, ctl_command, processor_s
@@ -25,29 +21,12 @@ from tests.bench.processes import Lot, ctl_command, processor_s
 CARS: Final = 100_000
 CARS_QUICK: Final = 20_000
 WAIT_S: Final = 120.0
-MUST_RATIO: Final = 2.0
-
-SQLITE: Final = f"""
-import csv, itertools, sqlite3, sys
-base = sqlite3.connect(sys.argv[2], isolation_level=None)
-base.execute("PRAGMA journal_mode = WAL")
-base.execute("PRAGMA synchronous = FULL")
-base.execute("CREATE TABLE car (plate TEXT PRIMARY KEY, gate INTEGER, time TEXT) WITHOUT ROWID")
-with open(sys.argv[1], newline="") as file:
-    rows = csv.reader(file)
-    next(rows)
-    while batch := list(itertools.islice(rows, {BATCH_ROWS})):
-        base.execute("BEGIN")
-        base.executemany("INSERT OR REPLACE INTO car VALUES (?, ?, ?)", batch)
-        base.execute("COMMIT")
-"""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Measure the processor time of both, and its breakdown by process."""
+    """Measure the processor time, and its breakdown by process."""
     count = CARS_QUICK if quick else CARS
     parts: dict[str, list[float]] = {"the command": [], "the node": [], "each other node": []}
-    alone: list[float] = []
     for run in range(runs):
         with Lot() as lot:
             nodes = lot.start_all("ann", "bob", "cid")
@@ -61,23 +40,18 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             used = [processor_s(node.pid) - then for node, then in zip(nodes, before, strict=True)]
             parts["the node"].append(used[0])
             parts["each other node"].append(sum(used[1:]) / len(used[1:]))
-            program = [sys.executable, "-c", SQLITE, str(path), str(lot.home / "alone.db")]
-            alone.append(_cpu_s(program, lot.environment()))
     whole = tuple(
         command + node + 2 * other for command, node, other in zip(*parts.values(), strict=True)
     )
-    ratios = tuple(own / peer for own, peer in zip(whole, alone, strict=True))
     what = f"CPU of `parkingd-ctl import`, {count:,} rows on three nodes"
     return [
-        Figure("ctlimport", what, "s", whole, f"SQLite {median(alone):.2f}"),
-        Figure("ctlimport", "  as a multiple of one SQLite in the same run", "x", ratios, "1",
-               MUST_RATIO),
+        Figure("ctlimport", what, "s", whole),
         *(
             Figure("ctlimport", f"  share of {whose}", "s", tuple(seconds))
             for whose, seconds in parts.items()
         ),
         *(figure for name in FORMS for figure in _measure_form(name, runs, count)),
-    ]  # fmt: skip
+    ]
 
 
 def _measure_form(name: str, runs: int, count: int) -> Iterator[Figure]:

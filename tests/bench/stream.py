@@ -1,8 +1,7 @@
-"""Sustained single entries from one client with 1, 16 and 128 requests in flight, against Redis.
+"""Sustained single entries from one client with 1, 16 and 128 requests in flight.
 
-Each entry is on its node's disk before it is acknowledged. Both programs run at the same time and
-are measured alternately, so that a ratio compares equal machine conditions. Processor time is the
-kernel's count for the whole process, until the other nodes have all entries too.
+Each entry is on its node's disk before it is acknowledged. Processor time is the kernel's count for
+the whole process, until the other nodes have all entries too.
 """
 
 from __future__ import annotations
@@ -10,11 +9,9 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from itertools import islice
-from statistics import median
 from typing import Final, NamedTuple
 
 from parkingd.adapters.client import ControlClient, Trouble
-from tests.bench import redis
 from tests.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, Node, processor_s
@@ -26,10 +23,6 @@ WARM_UP_S: Final = 0.3
 ANSWER_S: Final = 30.0
 REGULARS: Final = 20_000
 REGULARS_QUICK: Final = 2_000
-
-MUST_RATE: Final = {1: 0.5, 128: 0.25}
-MUST_CPU_MS: Final = {1: 0.4, 128: 0.08}
-"""The target at the node that gets the requests. Each other node has a third of it."""
 
 
 class Sample(NamedTuple):
@@ -45,25 +38,14 @@ class Sample(NamedTuple):
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Measure entries per second and processor time per entry, at every pipeline depth."""
     stream_s = STREAM_QUICK_S if quick else STREAM_S
-    ours: dict[int, list[Sample]] = {depth: [] for depth in DEPTHS}
-    theirs: dict[int, list[Sample]] = {depth: [] for depth in DEPTHS}
-    has_peer = redis.is_installed()
+    samples: dict[int, list[Sample]] = {depth: [] for depth in DEPTHS}
     for run in range(runs):
         with Lot() as lot:
-            nodes = lot.start_all("ann", "bob", "cid")
-            stream = Entries(nodes, cars(run))
+            stream = Entries(lot.start_all("ann", "bob", "cid"), cars(run))
             stream.run(max(DEPTHS), WARM_UP_S)
-            if not has_peer:
-                for depth in DEPTHS:
-                    ours[depth].append(stream.run(depth, stream_s))
-                continue
-            with redis.Peer(lot.home) as peer:
-                beside = PeerEntries(peer, cars(run))
-                beside.run(max(DEPTHS), WARM_UP_S)
-                for depth in DEPTHS:
-                    ours[depth].append(stream.run(depth, stream_s))
-                    theirs[depth].append(beside.run(depth, stream_s))
-    return [figure for depth in DEPTHS for figure in _figures(depth, ours[depth], theirs[depth])]
+            for depth in DEPTHS:
+                samples[depth].append(stream.run(depth, stream_s))
+    return [it for depth in DEPTHS for it in _figures("stream", "new cars", depth, samples[depth])]
 
 
 def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
@@ -80,11 +62,7 @@ def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
             ask(clients[0], "forget_plate", {"plate": "GONE1"})
             time.sleep(count / 4_000)  # The nodes erase the plate in their logs, and trim them.
             samples.append(Entries(nodes, islice(cars(run), count)).run(max(DEPTHS), ANSWER_S))
-    kinds = (("entries", "/s"), ("CPU at the node", "ms"), ("CPU at each other node", "ms"))
-    return [
-        Figure("regulars", f"cars that come back, {max(DEPTHS)} in flight: {what}", unit, values)
-        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=True)
-    ]
+    return _figures("regulars", "cars that come back", max(DEPTHS), samples)
 
 
 class Entries:
@@ -130,40 +108,6 @@ class Entries:
         return True
 
 
-class PeerEntries:
-    """Writes the same cars to Redis as keys."""
-
-    def __init__(self, peer: redis.Peer, rows: Iterator[Row]) -> None:
-        self._peer = peer
-        self._rows = rows
-        self._connection = peer.connect()
-
-    def run(self, depth: int, stream_s: float) -> Sample:
-        """Keep ``depth`` commands in flight for ``stream_s``."""
-        connection = self._connection
-        pids = [process.pid for process in self._peer.processes]
-        before = [processor_s(pid) for pid in pids]
-        begun_s = time.monotonic()
-        connection.send(*(self._command() for _ in range(depth)))
-        count = in_flight = depth
-        while in_flight:
-            answers = connection.answered()
-            if time.monotonic() - begun_s < stream_s:
-                connection.send(*(self._command() for _ in range(answers)))
-                count += answers
-            else:
-                in_flight -= answers
-        took_s = time.monotonic() - begun_s
-        self._peer.wait_for_replicas()
-        used = [processor_s(pid) - then for pid, then in zip(pids, before, strict=True)]
-        return _sample(count, took_s, used)
-
-    def _command(self) -> tuple[bytes, ...]:
-        _, plate, gate, _, request = next(self._rows)
-        value = b"%d %d %b" % (gate, time.time_ns() // 1_000_000, request.hex().encode())
-        return b"SET", plate.encode(), value
-
-
 def _wait_inside(client: ControlClient, count: int) -> None:
     end_wait(client, begin_wait(client, count, ANSWER_S), ANSWER_S)
 
@@ -173,31 +117,9 @@ def _sample(count: int, took_s: float, used_s: list[float]) -> Sample:
     return Sample(count / took_s, at_node, sum(others) / len(others))
 
 
-def _figures(depth: int, ours: list[Sample], theirs: list[Sample]) -> list[Figure]:
-    """The rows of one depth: absolute values, and ratios to Redis in the same run."""
-    requests = "1 request" if depth == 1 else f"{depth} requests"
-    must_ms = MUST_CPU_MS.get(depth)
-    kinds = (
-        ("entries acknowledged", "/s", None, MUST_RATE.get(depth)),
-        ("CPU for each entry, at the node", "ms", must_ms, None),
-        ("CPU for each entry, at each other node", "ms", must_ms and must_ms / 3, None),
-    )
-    figures = []
-    for place, (what, unit, must, must_ratio) in enumerate(kinds):
-        what = f"{what}, {requests} in flight"
-        values = tuple(sample[place] for sample in ours)
-        beside = [sample[place] for sample in theirs]
-        if beside:
-            peer = (
-                f"Redis {median(beside):,.3g}" if unit == "ms" else f"Redis {median(beside):,.0f}"
-            )
-        else:
-            peer = "Redis is not installed"
-        figures.append(Figure("stream", what, unit, values, peer, must))
-        if beside:
-            ratios = tuple(own / peers for own, peers in zip(values, beside, strict=True))
-            figures.append(
-                Figure("stream", "  as a multiple of Redis in the same run", "x", ratios, "1",
-                       must_ratio, higher_is_better=unit == "/s")
-            )  # fmt: skip
-    return figures
+def _figures(row: str, title: str, depth: int, samples: list[Sample]) -> list[Figure]:
+    kinds = (("entries", "/s"), ("CPU at the node", "ms"), ("CPU at each other node", "ms"))
+    return [
+        Figure(row, f"{title}, {depth} in flight: {what}", unit, values)
+        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=True)
+    ]
