@@ -1,8 +1,7 @@
 """The benchmark: ``python -m tests.bench`` measures real daemons through their public interfaces.
 
-Each figure is printed with its target, if it has one. The row `stream` compares with Redis, if it
-is installed, and `ctlimport` with SQLite. A missed target is not a failure: the exit status is 1
-only if a run itself failed.
+Each figure is printed with its target, if it has one. A missed target is not a failure: the exit
+status is 1 only if a run itself failed.
 """
 
 from __future__ import annotations

@@ -143,7 +143,6 @@ def _meter(
 def _beside_etcd(
     what: str, unit: str, values: Sequence[float], must: float | None, note: str = ""
 ) -> Figure:
-    """``values``: in the order of `_pids`. ``must``: None for half of etcd's median."""
+    """``values``: in the order of `_pids`."""
     ours, etcd = tuple(values[: len(NAMES)]), median(values[len(NAMES) :])
-    must = etcd / 2 if must is None else must
     return Figure("cost", what, unit, ours, f"etcd {shown(etcd)}", must, note=note)
