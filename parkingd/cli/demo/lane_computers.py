@@ -81,6 +81,8 @@ class LaneComputers:
         """The names of the running daemons, in the order of `NAMES`."""
         return [name for name in NAMES if name in self._clients]
 
+    living = running  # The name in the `replay_day.py` of 0.2.0.
+
     def call(
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = REQUEST_S_MAX
     ) -> dict[str, Any]:
