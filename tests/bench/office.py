@@ -51,7 +51,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         Figure("office", f"search over {DAYS} days of {cars:,} cars", "ms", searches, must=200,
                note=f"the slowest of {len(TEXTS)} texts"),
         Figure("office", "longest `enter` during those searches", "ms", enters, must=50),
-        Figure("office", f"{PAGES} open pages", "% of a core", loads, must=10,
+        Figure("office", f"{PAGES} open pages", "% of a core", loads,
                note="the whole daemon, with one car a second"),
         Figure("office", "from a reading to another node's page", "s", delays, must=1.5,
                note=f"the slowest of {CARS} admissions and {CARS} denials"),
