@@ -100,8 +100,10 @@ def lost_disks(options: Options, rng: random.Random) -> Options:
 
 @kind(1 / 2)
 def clocks(options: Options, rng: random.Random) -> Options:
-    """the clock of a running machine is set to a wrong time; in a storm also at every boot"""
-    if not options.is_storm or rng.random() < 1 / 3:
+    """one clock is set wrong, or a time server sets all wrong; in a storm also at every boot"""
+    if not options.is_storm:
+        return _with(options, rng, jump=25, jump_all=25)
+    if rng.random() < 1 / 3:
         return _with(options, rng, jump=25)
     errors = [0] * options.nodes
     for _ in range(rng.choice((1, 1, 1, options.nodes))):

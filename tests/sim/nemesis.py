@@ -71,6 +71,7 @@ class Nemesis:
             "clone": self._disks.clone,
             "running_clone": self.clones.copy_disk,
             "jump": self._jump,
+            "jump_all": partial(self._jump, count=cluster.options.nodes),
             "new_id": self._refuse_id,
         }
 
@@ -294,10 +295,11 @@ class Nemesis:
                 machine, Sender("old", 1, 1, None), forgotten_refusal(machine.replica, ())
             )
 
-    def _jump(self, rng: random.Random) -> None:
+    def _jump(self, rng: random.Random, count: int = 1) -> None:
         error_ms = rng.choice(SLOW_CLOCKS_MS + FAST_CLOCKS_MS)
         lasts_ms = rng.randrange(2_000, 40_000)
-        self.cluster.boot_clocks.set_wrong(self._random_machine(rng), error_ms, lasts_ms)
+        for machine in rng.sample(self.cluster.machines, count):
+            self.cluster.boot_clocks.set_wrong(machine, error_ms, lasts_ms)
 
     # --- operators -------------------------------------------------------------------------------
 
