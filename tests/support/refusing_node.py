@@ -14,4 +14,6 @@ def refusing_node(take_frame=lambda _: None):
         caller.take(Reply(0, True, "Error", "gary", 0, {"code": "overloaded", "reason": "busy"}))
 
     loop = SimpleNamespace(call_soon_threadsafe=lambda work, *args: work(*args))
-    return NodeCalls(SimpleNamespace(node="gary", is_closed=False, submit=submit, loop=loop))
+    server = SimpleNamespace(node="gary", is_closed=False, submit=submit, loop=loop)
+    server.abandon = lambda _: None
+    return NodeCalls(server)
