@@ -584,6 +584,7 @@ class Node:
         """The clients of these requests have disconnected. Each request still gets its `Reply`."""
         self._begin(now)
         self._on_late(lambda handle, _command, _deadline_ms: handle in handles, now)
+        self._waits.expire(handles, now)
 
     def _drop_abandoned(self, now: Now) -> None:
         if abandoned := self._delegation.take_abandoned(now):

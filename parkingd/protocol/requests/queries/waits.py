@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import WaitFor
@@ -35,6 +35,13 @@ class Waits:
     def add(self, handle: int, command: WaitFor, deadline_ms: int) -> None:
         """Queue the request until its conditions hold, or until ``deadline_ms`` (monotonic)."""
         self.waiting.append((handle, command, deadline_ms))
+
+    def expire(self, handles: Container[int], now: Now) -> None:
+        """Let the deadlines of these requests pass now."""
+        self.waiting = [
+            (handle, command, now.mono_ms if handle in handles else deadline_ms)
+            for handle, command, deadline_ms in self.waiting
+        ]
 
     def check(self, now: Now) -> None:
         """Respond to the requests whose conditions hold or whose deadline has passed."""

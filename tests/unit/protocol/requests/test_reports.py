@@ -248,6 +248,14 @@ def waiting(box: Box, *conditions: Condition, wait_ms: int = 5_000) -> int:
     return box.submit(WaitFor(conditions), wait_ms)
 
 
+def test_a_wait_ends_when_its_client_has_gone() -> None:
+    (a,) = Stage().found("a")
+    gone, kept = (waiting(a, Condition("inside", 9, at_least=True)) for _ in range(2))
+    a.abandon(gone)
+    assert not a.answer(gone).met
+    assert not a.replies.get(kept)
+
+
 def test_a_wait_is_answered_when_all_its_conditions_hold() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
