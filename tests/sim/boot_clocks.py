@@ -32,8 +32,8 @@ class BootClocks:
         self._wrong_since_ms = self._repaired_ms = 0
         self._recorded: defaultdict[int, set[str]] = defaultdict(set)
         """By machine: the plates that it has recorded while a repair was pending."""
-        self._dated: set[str] = set()
-        """Those with a time from a camera, a list or a corrected stay."""
+        self._dated: dict[str, int] = {}
+        """Those with a time from a camera, a list or a corrected stay -> the end of that repair."""
         self._unrepaired: set[str] = set()
 
     @property
@@ -80,19 +80,22 @@ class BootClocks:
     def dated(self, plate: str) -> None:
         """Note that this plate gets a record whose time is not the present."""
         if self.is_repair_pending:
-            self._dated.add(plate)
+            self._dated[plate] = self._repaired_ms
 
     def died(self, machine: Machine, *, can_restamp: bool) -> None:
         """The machine's process has ended. ``can_restamp``: the machine keeps running and keeps its
         disk, so the next process can restamp the live readings."""
         if self.is_repair_pending:
-            self._unrepaired |= self._dated
+            self._unrepaired |= {it for it, ms in self._dated.items() if ms == self._repaired_ms}
             if not can_restamp:
                 self._unrepaired |= self._recorded[machine.index]
 
     def excuse_for(self, car: Car) -> Excuse | None:
-        """Why this car may be listed wrongly. One late reading alone must have its effect."""
+        """Why this car may be listed wrongly. One late reading alone must have its effect, and so
+        must a passage after the repair."""
         if car.plate in self._unrepaired:
             return Excuse.WRONG_CLOCK
         passages = sum(it.time_ms >= self._wrong_since_ms for it in car.events)
-        return Excuse.LATE_RECORD if car.plate in self._dated and passages > 1 else None
+        last_ms = max((it.time_ms for it in car.events if it.acknowledged), default=0)
+        is_unordered = passages > 1 and last_ms < self._dated.get(car.plate, 0)
+        return Excuse.LATE_RECORD if is_unordered else None

@@ -12,15 +12,82 @@ Seed: TypeAlias = tuple[str, int] | tuple[str, int, str]
 """The values of ``--tier``, ``--seed`` and ``--world``."""
 
 GATE_SEEDS: Final = {
-    "exact": range(14),
-    "site": range(24),
-    "storm": range(10),
+    "exact": (*range(10), 13, 18),
+    "site": range(22),
+    "storm": (*range(7), 9, 10, 12, 16, 18, 32),
     "strong": range(5, 9),
 }
-"""Tier -> the seeds that ``.ci/run`` plays."""
+"""Tier -> the seeds that ``.ci/run`` plays. They draw every world and every kind of fault."""
 
-ONCE_FAILED: Final[dict[Seed, str]] = {}
+ONCE_FAILED: Final[dict[Seed, str]] = {
+    ("site", 25, "power-cut"): "a buffered reading meets a record of a slow clock",
+    ("site", 44): "the policy forgiving admits a car that is inside and like a listed plate",
+    ("storm", 15): "one plate is inside both with and without its region",
+}
 """Seed -> the rare state that it reached."""
 
-CAUGHT_BY: Final[dict[str, Seed]] = {}
+CAUGHT_BY: Final[dict[str, Seed]] = {
+    "addresses-of-members-forgotten": ("site", 5, "power-cut"),
+    "admission-without-counting": ("exact", 3, "rush"),
+    "camera-message-survives-forget": ("exact", 0, "cameras"),
+    "claim-before-the-first-exchange": ("site", 0, "crashes"),
+    "clock-follows-future-timestamps": ("site", 4, "clocks"),
+    "clone-exits-without-a-handover": ("storm", 0, "clones"),
+    "clone-taken-for-a-restart": ("storm", 0, "clones"),
+    "copies-keep-erased-plates": ("site", 0, "past,erasures"),
+    "copies-numbered-as-own-lines": ("exact", 0, "past"),
+    "counts-not-copied": ("exact", 0, "past"),
+    "death-without-confirmation": ("site", 5, "broken-links"),
+    "dots-reused-after-disk-loss": ("site", 0, "lost-disks"),
+    "early-removals-forgotten": ("storm", 4, "loss"),
+    "epoch-not-checked-at-the-gate": ("site", 5, "partitions"),
+    "events-of-a-decommissioned-member-dropped": ("storm", 0, "lost-disks"),
+    "every-node-pulses-at-once": ("exact", 0, "barriers"),
+    "exit-marks-lost-in-a-merge": ("site", 0, "lots"),
+    "expired-lines-copied": ("site", 1, "partitions,past"),
+    "fence-without-the-incarnation": ("storm", 1, "lots,lost-disks"),
+    "future-exit-mark-not-restamped": ("site", 4, "clocks"),
+    "gates-served-after-a-pause": ("site", 0, "pauses"),
+    "hold-is-renewed-too-late": ("exact", 3, "barriers"),
+    "hours-of-permits-ignored": ("exact", 4, "permits"),
+    "imports-stamped-with-the-current-time": ("exact", 0, "lists"),
+    "journal-counts-a-car-twice": ("exact", 0),
+    "journal-published-before-the-commit": ("exact", 0),
+    "last-write-undoes-a-removal": ("site", 3, "partitions,access"),
+    "late-failover": ("site", 0, "partitions"),
+    "late-requests-performed-as-new": ("site", 0, "pauses,shares"),
+    "leaving-without-a-hand-over": ("site", 4, "restarts"),
+    "lines-copied-before-their-events": ("storm", 0, "past,stragglers"),
+    "marks-collected-by-age-alone": ("site", 1, "partitions,messy"),
+    "marks-collected-too-early": ("site", 2, "partitions,messy"),
+    "marks-only-on-blind-exits": ("site", 1, "partitions,messy"),
+    "minting-before-the-rollback-check": ("storm", 0, "copies"),
+    "misread-stay-outlives-the-exit": ("site", 0, "partitions,messy"),
+    "moves-without-damping": ("site", 0, "restarts"),
+    "no-objection-to-an-old-id": ("storm", 5, "barriers,stragglers"),
+    "no-restamping-after-a-clock-correction": ("site", 0, "power-cut"),
+    "no-timeout-for-a-hung-disk": ("site", 11, "disks"),
+    "occupancy-summed-by-type": ("exact", 1, "past"),
+    "only-the-owner-pulses": ("site", 28, "barriers"),
+    "owner-asked-only-directly": ("site", 1, "broken-links"),
+    "permit-used-by-two-cars": ("exact", 1, "permits"),
+    "published-before-the-commit": ("exact", 0),
+    "pulse-after-a-restart": ("site", 0, "crashes,barriers"),
+    "pulse-on-an-old-id": ("exact", 8, "barriers"),
+    "readings-refused-at-a-failing-disk": ("site", 0, "disks"),
+    "refutation-without-raising-the-number": ("site", 0, "broken-links"),
+    "removals-of-a-covered-event-skipped": ("storm", 6, "listings,stragglers,loss"),
+    "repeated-requests-counted": ("exact", 0, "past"),
+    "replaced-plate-list-entry-applied": ("storm", 0, "listings,stragglers,loss"),
+    "reply-before-the-commit": ("exact", 0),
+    "resumed-node-accuses-its-peers": ("site", 0, "pauses"),
+    "retried-entry-recorded-twice": ("exact", 1),
+    "retries-stamped-with-the-current-time": ("site", 14, "power-cut"),
+    "settings-of-the-older-lot-kept": ("site", 7, "lots"),
+    "share-taken-after-a-goodbye": ("site", 8, "restarts,shares"),
+    "snapshot-chunks-applied-early": ("storm", 3, "loss"),
+    "tables-share-their-registers": ("site", 0, "partitions,devices"),
+    "truncated-reply-with-full-context": ("site", 0, "partitions,messy"),
+    "waiting-car-taken-for-parked": ("exact", 4, "barriers"),
+}
 """Planted fault -> a seed that catches it."""
