@@ -81,8 +81,6 @@ class LaneComputers:
         """The names of the running daemons, in the order of `NAMES`."""
         return [name for name in NAMES if name in self._clients]
 
-    living = running  # The name in the `replay_day.py` of 0.2.0.
-
     def call(
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = REQUEST_S_MAX
     ) -> dict[str, Any]:
@@ -91,6 +89,8 @@ class LaneComputers:
         if isinstance(answer, Trouble):
             raise Unexpected(f"{name}: {verb}: {answer.code}: {answer.reason}")
         return answer
+
+    living, ask = running, call  # The names in the `replay_day.py` of 0.2.0.
 
     def import_cars(self, movements: Sequence[Movement]) -> None:
         """Import the cars that are inside at the start. Raises Unexpected if one is refused."""
