@@ -7,7 +7,14 @@ import pytest
 from parkingd.core.lot.levels import LEVEL_MIN
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.membership.outdated_nodes import EXPIRY_MS
-from parkingd.protocol.wire.messages import REFUSED_NAME_TAKEN, Address, Hello, Refused, Sender
+from parkingd.protocol.wire.messages import (
+    REFUSED_NAME_TAKEN,
+    Address,
+    Hello,
+    Pull,
+    Refused,
+    Sender,
+)
 from tests.unit.scripted import Stage
 from tests.unit.watching import serves, warns
 
@@ -40,3 +47,16 @@ def test_an_old_node_cannot_take_the_name_of_a_running_node(name):
         a.receive(old, Refused(REFUSED_NAME_TAKEN, str(old.link)))
         stage.pass_ms(500)
         assert serves(a) == gates
+
+
+def test_the_gates_of_an_old_node_fail_over_although_it_keeps_sending():
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    hello, pull = b.has_sent(Hello)[-1]._replace(level=LEVEL_MIN - 1), b.has_sent(Pull)[-1]
+    b.kill()
+    a.start()
+    for _ in range(50):
+        a.receive(b.sender(b.route), hello)
+        a.receive(b.sender(b.route), pull)
+        stage.pass_ms(200)
+    assert serves(a) == {1, 2, 3, 4}
