@@ -56,7 +56,7 @@ class Counter:
         without reading it. A change of a stored line must clear the list."""
         self.must_commit = False
         """See `History.must_commit`."""
-        self._is_anchor_due = self._are_twins_due = True
+        self._is_anchor_due = True
         self._anchored_inside = 0
         self._oldest_new: int | None = None
         """The oldest quarter of an own line that was counted since the last anchor."""
@@ -91,8 +91,6 @@ class Counter:
             if not self.has_backlog:
                 break
             yield from self.yield_if_due(self._judge_backlog())
-        if self._are_twins_due:
-            self._judge_recent_twins()
         yield from self.count_dirty()
         self._anchor()
 
@@ -129,17 +127,6 @@ class Counter:
         self.judge(lines + moved, counted_seq(self._connection))
         return count
 
-    def _judge_recent_twins(self) -> None:
-        """A wrong clock puts repeats into distant quarters, which are counted separately."""
-        connection, upto = self._connection, counted_seq(self._connection)
-        while repeats := verdicts.distant_repeats(
-            lines := shared_lines.recent_twins(connection, upto)
-        ):
-            self._put([(it, verdicts.DISTANT) for it in repeats])
-            self.judge(repeats, upto)  # A repeat of one of these needs another original.
-        self._put_twins(lines)
-        self._are_twins_due = False
-
     def judge(self, lines: Sequence[Line], upto: int | None = None) -> None:
         """Update the verdicts that depend on these lines, which have appeared or gone.
         ``upto``: see `shared_lines.neighbours`."""
@@ -173,7 +160,6 @@ class Counter:
     def touch(self, times_ms: Iterable[int]) -> None:
         """Shared lines of these times have changed. Their twins may be in the next quarter."""
         times = set(times_ms)
-        self._are_twins_due |= bool(times)
         quarters = {max(0, it) for it in {at_ms // QUARTER_MS for at_ms in times}}
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}
         self._quarters.mark_dirty([*quarters, *self._quarters.filled_among(following - quarters)])

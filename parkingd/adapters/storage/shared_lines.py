@@ -24,12 +24,10 @@ from parkingd.protocol.lines import AFTER, DENIAL_SUMMARY, LOCAL, WAS, Occurrenc
 from parkingd.protocol.past.released import CONFLICT, kept_verdicts
 from parkingd.protocol.past.values import Position
 from parkingd.protocol.past.verdicts import (
-    ARRIVALS_MAX,
     JUDGED_TYPES,
     REPEAT_LINES,
     REPEAT_MS,
     STATE_TYPES,
-    TWIN_MS,
     VERDICT,
     Line,
     LineVerdict,
@@ -167,12 +165,6 @@ seq IN (SELECT seq FROM json_each(?1) CROSS JOIN journal INDEXED BY journal_dot
     UNION ALL SELECT -json_extract(value, '$[1]') FROM json_each(?1)
         WHERE json_extract(value, '$[1]') < 0)"""
 
-_ARRIVALS: Final = f"""(seq > max(0, (SELECT max(seq) FROM journal) - {ARRIVALS_MAX})
-    OR seq BETWEEN ?1 - {ARRIVALS_MAX} AND ?1)"""
-_RECENT_TWINS: Final = f"""{_ARRIVALS} AND +seq <= ?2 AND seq NOT IN unjudged
-    AND request IN (SELECT request FROM journal WHERE {_ARRIVALS} GROUP BY request
-        HAVING min(plate) < max(plate) OR max(at_ms) - min(at_ms) > {TWIN_MS})"""
-
 _DENIALS_OF_REQUESTS: Final = f"""
 seq IN (WITH asked AS (SELECT request AS id, min(at_ms) AS first, max(at_ms) AS last FROM journal
         WHERE seq IN (SELECT value FROM json_each(?)) GROUP BY request)
@@ -237,12 +229,6 @@ def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) ->
     return int(
         connection.execute(f"SELECT count(*) FROM journal WHERE {where}", values).fetchone()[0]
     )
-
-
-def recent_twins(connection: sqlite3.Connection, upto: int) -> list[Line]:
-    """Those of the newest own lines and copies whose request has several plates or distant times
-    among them. Lines that wait to be judged are left out: see ``upto`` of `neighbours`."""
-    return select(connection, _RECENT_TWINS, last_copy(connection), upto)
 
 
 def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:

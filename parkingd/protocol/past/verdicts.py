@@ -33,8 +33,6 @@ REPEAT_LINES: Final = 64
 TWIN_MS: Final = 120_000
 TWINS_MAX: Final = 4_096
 """A repeat under another plate follows within this time, and within this many requests."""
-ARRIVALS_MAX: Final = 4_096
-"""If a wrong clock has put the two further apart, they arrive within this many lines."""
 
 NO_BASIS: Final = 0
 """The basis of a verdict that does not depend on a line of the same plate. A replay changes such a
@@ -125,8 +123,9 @@ class LineVerdict(NamedTuple):
 
 
 DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
-"""The verdict of `distant_repeats`. Its basis has always expired, so it is final. No line repeats
-such a line, because a repair may move it before the one that counts."""
+"""A repeat that version 0.3.0 has found far from its original; this version only reads it. Its
+basis has always expired, so it is final. No line repeats such a line, because a repair may move it
+before the one that counts."""
 
 IsGone: TypeAlias = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
@@ -275,21 +274,6 @@ class Twins:
             self._firsts = dict(list(firsts.items())[-TWINS_MAX:])
             self._places = {it.plate: places[it.plate] for it, _ in self._firsts.values()}
         return found
-
-
-def distant_repeats(lines: Iterable[Line]) -> list[Line]:
-    """The repeats among these judged lines that a wrong clock has put out of the reach of `judge`
-    and `Twins`: more than `REPEAT_LINES` of their plate and `TWIN_MS` from their original."""
-    firsts: dict[tuple[str | None, str, str], Line] = {}
-    found = []
-    for line in sorted(lines, key=_original_order):
-        is_counted = (verdict := stored_verdict(line)) is None or verdict.is_counted
-        if is_counted and line.request and (line.type in ENTRIES or line.type in EXITS):
-            first = firsts.setdefault((line.plate, *_request_of(line)), line)
-            is_distant = TWIN_MS < abs(line.at_ms - first.at_ms) < REPEAT_MS
-            if is_distant and line.replica != first.replica and _is_later_copied(first, line):
-                found.append(line)
-    return found
 
 
 def _original_order(line: Line) -> tuple[int, ...]:

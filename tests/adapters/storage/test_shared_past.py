@@ -138,18 +138,21 @@ def test_a_retry_counts_once_if_a_wrong_clock_puts_ten_visits_before_it() -> Non
         assert totals(write(history, late)) == [11, 11, 0]
 
 
+MINUTES_APART_MS = 3 * 60_000
+"""More than `TWIN_MS`, but within one quarter."""
+
+
 @pytest.mark.parametrize(
     ("plate", "origin", "apart_ms", "entries"),
     [
-        ("AB1284", 2, 4 * QUARTER_MS, 1),
-        ("AB1284", 2, -4 * QUARTER_MS, 1),
+        ("AB1284", 2, MINUTES_APART_MS, 1),
         ("AB1284", 2, DAY_MS, 2),
-        ("AB1284", 1, 4 * QUARTER_MS, 2),
-        ("XY987", 2, 4 * QUARTER_MS, 2),
-        ("AB\n1234", 2, 4 * QUARTER_MS, 2),
+        ("AB1284", 1, MINUTES_APART_MS, 2),
+        ("XY987", 2, MINUTES_APART_MS, 2),
+        ("AB\n1234", 2, MINUTES_APART_MS, 2),
     ],
 )
-def test_a_passage_with_similar_plates_counts_once_if_one_node_has_a_wrong_clock(
+def test_a_passage_with_similar_plates_counts_once_within_a_quarter(
     plate: str, origin: int, apart_ms: int, entries: int
 ) -> None:
     history = history_of(line(DAY_MS, "entered", "AB1234", 1, 7))
@@ -165,7 +168,7 @@ def test_a_request_counts_once_if_two_nodes_have_given_its_plate_different_regio
     kind: str,
 ) -> None:
     history = history_of(line(0, kind, f"AB1234{REGION_MARK}CA", 1, 7))
-    pull(history, history_of(line(4 * QUARTER_MS, kind, f"AB1234{REGION_MARK}NV", 2, 7)))
+    pull(history, history_of(line(MINUTES_APART_MS, kind, f"AB1234{REGION_MARK}NV", 2, 7)))
     assert sum(totals(history)) == 1
 
 
@@ -183,16 +186,8 @@ def test_an_entry_that_is_withdrawn_under_two_plates_is_withdrawn_once(origin: i
 def test_an_unreadable_exit_counts_once_if_two_nodes_attribute_it_to_different_cars() -> None:
     """Seed 774812. One of the nodes has a wrong clock."""
     history = history_of(line(0, "exited", "NOPLATEFH6OWTLS", 1, 7))
-    pull(history, history_of(line(4 * QUARTER_MS, "exited", "NOPLATEXGHXC23P", 2, 7)))
+    pull(history, history_of(line(MINUTES_APART_MS, "exited", "NOPLATEXGHXC23P", 2, 7)))
     assert totals(history) == [0, 1, 0]
-
-
-def test_a_distant_retry_counts_once_after_a_busy_day_in_a_partition() -> None:
-    """Seed 774799."""
-    day = [line(n * 1_000, "entered", f"CAR{n}") for n in range(1, 2_000)]
-    history = history_of(line(0, "entered", "AB1284", 1, 7), *day)
-    pull(history, history_of(line(4 * QUARTER_MS, "entered", "AB1234", 2, 7)))
-    assert totals(history) == [2_000, 0, 0]
 
 
 @pytest.mark.parametrize("others", range(2 * counter.STEP_LINES - 4, 2 * counter.STEP_LINES - 1))
@@ -210,21 +205,20 @@ def test_a_copy_keeps_its_verdict_if_its_basis_is_stored_in_the_next_step(others
     assert all_counts(new).lot == all_counts(source).lot
 
 
-def visits_from(at_ms: int) -> list[Occurrence]:
-    """A hundred exits and entries of one plate."""
-    return [line(at_ms + n * 1_000, ("exited", "entered")[n % 2], "A") for n in range(200)]
-
-
 @pytest.mark.parametrize("repaired_ms", [None, -1_000, 1_000])
-@pytest.mark.parametrize("error_ms", [4 * QUARTER_MS, -4 * QUARTER_MS])
-@pytest.mark.parametrize("records", [1, 2])
-def test_a_retry_counts_once_if_a_wrong_clock_puts_many_lines_of_its_plate_between(
-    records: int, error_ms: int, repaired_ms: int | None
+@pytest.mark.parametrize(("plate", "verdict"), [("AB1234", "0 0 -1 -1"), ("AB1284", "0 0 -1 0")])
+def test_a_distant_repeat_that_version_0_3_0_has_found_counts_on_no_node(
+    plate: str, verdict: str, repaired_ms: int | None
 ) -> None:
-    """Also after a repair has put it just before or after the other records of its request."""
-    right = [line(DAY_MS + n, "entered", "A", 3 + n, 7) for n in range(records)]
-    history = history_of(*right, *visits_from(DAY_MS + error_ms // 2))
-    other = history_of(line(DAY_MS + error_ms, "entered", "A", 2, 7))
+    """Also after a repair has put it just before or after the other record of its request."""
+    error_ms = 4 * QUARTER_MS
+    visits = [
+        line(DAY_MS + QUARTER_MS + n, ("exited", "entered")[n % 2], plate) for n in range(200)
+    ]
+    retry = line(DAY_MS + error_ms, "entered", plate, 2, 7)
+    history = history_of(line(DAY_MS, "entered", "AB1234", 3, 7), *visits, retry)
+    assert totals(history) == [102, 100, 0]
+    other = history_of(retry._replace(detail=(("verdict", verdict),)))
 
     def check() -> None:
         for _ in range(2):
@@ -238,45 +232,29 @@ def test_a_retry_counts_once_if_a_wrong_clock_puts_many_lines_of_its_plate_betwe
         check()
 
 
-def test_a_distant_retry_counts_once_if_its_time_of_arrival_precedes_the_other_record() -> None:
-    """One node has discarded the retry by its future time, and another gave it the present."""
-    wrong = line(4 * QUARTER_MS, "entered", "A", 2, 7)
-    history = history_of(line(1_000, "entered", "A", 1, 7), *visits_from(QUARTER_MS))
-    pull(history, history_of(wrong))
-    assert totals(history) == [101, 100, 0]
-    other = history_of(wrong._replace(at_ms=MONDAY_MS))
-    for _ in range(2):
-        pull(history, other)
-        pull(other, history)
-    assert totals(history) == totals(other) == [101, 100, 0]
-
-
-@pytest.mark.parametrize("plate", ["AB1234", "AB1284"])
-def test_a_retry_counts_once_if_a_slow_node_has_dated_it_by_its_arrival(plate: str) -> None:
+def test_a_retry_counts_once_if_a_slow_node_has_dated_it_by_its_arrival() -> None:
     """One node first gets the retry from its origin, and another from the slow node."""
-    first = line(DAY_MS, "entered", "AB1234", 1, 7)
-    retry = line(DAY_MS + 900, "entered", plate, 2, 7)
-    ahead_ms = 4 * QUARTER_MS
+    first = line(MINUTES_APART_MS, "entered", "AB1234", 1, 7)
+    retry = line(MINUTES_APART_MS + 900, "entered", "AB1284", 2, 7)
+    ahead_ms = MINUTES_APART_MS
     slow = history_of(retry._replace(at_ms=retry.at_ms - ahead_ms, detail=((AHEAD, ahead_ms),)))
     origin = history_of(retry)
-    for history in origin, slow:
-        write(history, *(it._replace(plate=plate) for it in visits_from(DAY_MS - 2 * QUARTER_MS)))
     pull(origin, slow)
     for history in origin, slow:
         pull(history, history_of(first))
     for _ in range(2):
         pull(origin, slow)
         pull(slow, origin)
-    assert totals(origin) == totals(slow) == [101, 100, 0]
+    assert totals(origin) == totals(slow) == [1, 0, 0]
 
 
 def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
     """One node sees the wrong time, which is the later one, and the other the repaired time."""
-    wrong = line(4 * QUARTER_MS, "entered", "AB1284", 2, 7)
+    wrong = line(MINUTES_APART_MS, "entered", "AB1284", 2, 7)
     history, other = history_of(line(1_000, "entered", "AB1234", 1, 7)), history_of(wrong)
     pull(history, other)
     assert totals(history) == [1, 0, 0]
-    write(other, journal_moved=(MovedLines(1, 1, 2, -4 * QUARTER_MS),))
+    write(other, journal_moved=(MovedLines(1, 1, 2, -MINUTES_APART_MS),))
     write(other, line(1_000, "entered", "AB1234", 1, 7))
     assert totals(other) == [1, 0, 0]
     pull(history, other)
