@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from parkingd.core.events.kinds import (
     FLAG_ADMITTED,
-    FLAG_REDATED,
     Claim,
     Correction,
     Enter,
@@ -130,8 +129,6 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                     parts.fair_shares.on_readmission()
                 if has_just_read:
                     parts.rereads.on_entered(event, now)
-                if body.flags & FLAG_REDATED:
-                    parts.restamping.corrected.on_entered(event)
             elif isinstance(body, Removal):
                 parts.disputed_passages.on_event(body)
             elif isinstance(body, Correction):
@@ -220,7 +217,6 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.snapshots.recover(now)
             parts.claims.on_snapshot_joined()
             parts.gates.check_soon()
-            parts.restamping.corrected.check_all()
             parts.disputed_rereads.check_all()
             parts.disputed_passages.check_all()
             parts.lot_merge.reconcile(now)

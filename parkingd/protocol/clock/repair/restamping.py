@@ -30,7 +30,6 @@ from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now
 from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import backdated_time
-from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
 from parkingd.protocol.clock.repair.slow_times import has_time_of_row
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
 from parkingd.protocol.clock.source.offsets import STEP_MS_MIN, Period
@@ -74,7 +73,6 @@ class Restamping:
         self._by_clock: dict[Dot, HybridTime] = {}
         """An event restamped with a client's time -> the time that the clock gave it. That clock
         may turn out to be wrong as well."""
-        self.corrected = CorrectedTimes(shared)
 
     def tick(self, now: Now) -> int:
         """Restamp events with a wrong time and return their number. Call this once a second."""
@@ -84,7 +82,6 @@ class Restamping:
         if self._jumped_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
             self._jumped_ms = now.mono_ms
             self._offset_ms = offset_ms
-            self.corrected.check_all()
         if shared.clock.is_time_unknown(now):
             self._lower_bound_ms = offset_ms
             return 0
@@ -95,7 +92,7 @@ class Restamping:
         if not self._may_mint(now):
             return 0
         self._find(offset_ms)
-        count = self.corrected.follow(now)
+        count = 0
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
             if time_of(record):

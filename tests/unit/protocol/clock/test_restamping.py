@@ -308,10 +308,7 @@ def test_events_restamped_by_a_wrong_clock_are_restamped_back() -> None:
         assert (physical_ms(mark[TIME]), mark[SINCE]) == (left_ms + skew_ms, came_ms + skew_ms)
 
 
-@pytest.mark.parametrize("is_late", [False, True])
-def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry(
-    is_late: bool,
-) -> None:
+def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry() -> None:
     stage = Stage()
     a, b = wrong_from_boot(stage, -21 * 24 * HOUR_MS, running_ms=60_000)
     a.exit("KA9")  # A stay with a wrong time would hide behind this exit.
@@ -321,11 +318,7 @@ def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry(
     stage.heal()
     while not a.shown("KB1"):
         stage.pass_ms(10)
-    if is_late:
-        stage.partition("a")
     a.ask(Correct("KB1", "KA9", None), Change)
-    stage.pass_ms(10_000)
-    stage.heal()
     stage.pass_ms(20_000)
     for box in (a, b):
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
@@ -363,50 +356,6 @@ def test_a_removal_made_with_a_slow_clock_is_restamped() -> None:
     stage.pass_ms(5_000)
     marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[CAUSES]]
     assert abs(physical_ms(max(map(marked_at, marks))) - wall_ms(stage)) <= 5_000
-
-
-def corrected_in_a_partition(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
-    """A car enters at b, whose clock is wrong. Node a is then partitioned and corrects the plate.
-    Returns the cluster, both nodes, and the true time of the entry."""
-    stage = Stage()
-    a, b = wrong_from_boot(stage, skew_ms, running_ms=60_000, **settings)
-    came_ms = wall_ms(stage)
-    b.track("KB1", REQUEST)
-    stage.heal()
-    while not a.shown("KB1"):
-        stage.pass_ms(10)
-    stage.partition("a")
-    a.ask(Correct("KB1", "KA9", None), Change)
-    b.skew_ms = 0
-    stage.pass_ms(10_000)
-    assert abs(since_ms(b, "KB1") - came_ms) < 1_000 < abs(since_ms(a, "KA9") - came_ms)
-    return stage, a, b, came_ms
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
-@pytest.mark.parametrize("is_corrected_twice", [False, True])
-@pytest.mark.parametrize("way", ["snapshot", "new id", "restart"])
-def test_a_corrected_plate_is_restamped_after_a_snapshot_a_new_id_or_a_restart(
-    skew_ms: int, is_corrected_twice: bool, way: str
-) -> None:
-    stage, a, b, came_ms = corrected_in_a_partition(skew_ms, log_events_max=20)
-    if is_corrected_twice:
-        b.ask(Correct("KB1", "KA9", None), Change)
-    if way == "snapshot":
-        for number in range(50):
-            b.track(f"OTHER{number}")
-        stage.pass_ms(2_000)
-    elif way == "new id":
-        a.start()
-        stage.pass_ms(5_000)
-    else:  # The node saves the restamped entry, and restarts before it has processed it.
-        a.receive_events(b, *sorted(b.minted))
-        a.start()
-    heal_and_sync(stage)
-    assert a.has_logged("snapshot_joined") or way != "snapshot"
-    for box in (a, b):
-        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
 
 def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() -> None:
