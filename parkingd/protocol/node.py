@@ -175,7 +175,7 @@ class Node:
         self._intake, self._waits = parts.intake, parts.waits
         self._handovers, self._lot_announcement = parts.handovers, parts.lot_announcement
         self._disputed_passages = parts.disputed_passages
-        self._future_exits, self._disputed_rereads = parts.future_exits, parts.disputed_rereads
+        self._disputed_rereads = parts.disputed_rereads
         self._late_readings = parts.late_readings
         self._delegation = parts.delegation
         self._damage_repair, self._spelling_erasure = parts.damage_repair, parts.spelling_erasure
@@ -777,7 +777,6 @@ class Node:
         if not self._snapshots.is_joining:
             self._shared.journal.recount(now)
             self._restamping.tick(now)
-            self._future_exits.tick(now)
             self._late_readings.tick(now)
             self._disputed_rereads.tick(now)
             self._disputed_passages.tick(now)

@@ -6,7 +6,6 @@ from parkingd.protocol.access.control import AccessControl
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.local import LocalAdmission
-from parkingd.protocol.clock.repair.future_exits import FutureExits
 from parkingd.protocol.clock.repair.late_readings import LateReadings
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.consensus.rounds import Consensus
@@ -74,7 +73,6 @@ class Parts:
     decommissioning: Decommissioning
     exit_marks: ExitMarks
     restamping: Restamping
-    future_exits: FutureExits
     late_readings: LateReadings
     roots: Roots
     access: AccessControl

@@ -9,7 +9,6 @@ from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.admission.modes import AdmissionMode
 from parkingd.protocol.admission.strong import StrongAdmission
-from parkingd.protocol.clock.repair.future_exits import FutureExits
 from parkingd.protocol.clock.repair.late_readings import LateReadings
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.consensus.rounds import Consensus
@@ -103,9 +102,6 @@ def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, 
     parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
     replay = LogReplay(shared.replica)
     parts.damage_repair = DamageRepair(shared, parts.snapshots, replay)
-    parts.future_exits = FutureExits(
-        shared, readiness.may_mint_unprompted, readiness.may_lack_events
-    )
     parts.consensus = Consensus(
         shared,
         parts.founding,

@@ -8,9 +8,8 @@ its first record arrives later, and an exit that followed it still ends it.
 
 A future time is corrected by the error of the sender's clock, if that gives a recent time.
 Otherwise the record gets the latest time that it can have: the start of a sender that found it on
-its disk, or else the current time. An exit also stays before a later visit of its car, as in
-`clock.repair.future_exits`. If the clock of this node turns out to be the wrong one, the record
-gets its own time back.
+its disk, or else the current time. An exit also stays before a later visit of its car. If the
+clock of this node turns out to be the wrong one, the record gets its own time back.
 """
 
 from __future__ import annotations

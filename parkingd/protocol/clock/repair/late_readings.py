@@ -31,10 +31,13 @@ from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now, dot_cause
 from parkingd.protocol.car_events import removals
 from parkingd.protocol.car_events.entries import is_before, open_dots, requests_of
-from parkingd.protocol.clock.repair.future_exits import WAIT_MS
 from parkingd.protocol.clock.repair.slow_times import latest_slow_time
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_POSTPONED, pack_intended, unpack_intended
+
+WAIT_MS: Final = 5_000
+"""How long a node has to restamp its records, once all members agree on the time. Half: a guess may
+replace the true time. Double: a car is listed wrongly for longer."""
 
 WAIT_MS_MAX: Final = 60_000
 """How long a decision waits for an absent member or a wrong clock. Half: a member that restarts

@@ -208,18 +208,6 @@ def test_a_late_entry_after_a_future_exit_yields_to_what_followed(has_left: bool
     assert a.shown("KA1") == c.shown("KA1") == expected
 
 
-def test_a_future_exit_that_a_retry_has_restamped_does_not_hide_a_second_reading() -> None:
-    """The other node has replaced the stay of the retried request."""
-    stage, a, c = with_a_future_exit()
-    c.ask(Track("KA1", 1, REQUEST), Entry)
-    stage.pass_ms(1_000)
-    again = c.track("KA1", b"2" * 16)
-    stage.pass_ms(1_000)
-    a.ask(Track("KA1", 1, REQUEST), Entry)
-    heal_and_sync(stage)
-    assert a.shown("KA1") == c.shown("KA1") == {again}
-
-
 @pytest.mark.parametrize("enters", [True, False])
 def test_a_late_reading_at_a_node_without_the_time_does_not_yield_to_an_earlier_visit(
     enters: bool,

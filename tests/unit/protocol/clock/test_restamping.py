@@ -11,7 +11,6 @@ from parkingd.core.events import kinds
 from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import (
-    AskToEnter,
     Correct,
     ImportRows,
     ReadUnmatched,
@@ -23,7 +22,6 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import (
     Change,
-    Decision,
     Entry,
     Exit,
     ImportResult,
@@ -517,19 +515,16 @@ def test_nothing_is_restamped_if_a_clock_is_within_tolerance_before_and_after_a_
     assert a.shown("KB1") == {entry}
 
 
-@pytest.mark.parametrize("entered", ["before", "after", "never"])
-def test_any_node_restamps_a_future_exit_that_hides_the_next_visit(entered: str) -> None:
-    """The exit's node has rebooted. An unmatched exit may be that of the hidden entry."""
+def test_a_future_exit_that_is_never_repaired_hides_a_car_only_until_its_next_entry() -> None:
+    """The exit's node has rebooted."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     stage.partition("b")
     b.skew_ms = TEN_YEARS_MS
     b.start()
     stage.pass_ms(6_000)
-    if entered == "before":
-        b.track("KA1")
+    b.track("KA1")
     b.exit("KA1")
-    others = {b.track("KA1")} if entered == "after" else set()
     b.stop()
     stage.pass_ms(10_000)
     came = a.track("KA1")
@@ -537,7 +532,10 @@ def test_any_node_restamps_a_future_exit_that_hides_the_next_visit(entered: str)
     b.start(knows=["a"])
     heal_and_sync(stage)
     stage.pass_ms(5_000)
-    assert a.shown("KA1") == b.shown("KA1") == (set() if entered == "never" else {came, *others})
+    assert b.node.state.context.contains(*came)
+    assert a.shown("KA1") == b.shown("KA1") == set()
+    again = a.track("KA1")
+    assert a.shown("KA1") == b.shown("KA1") == {again}
 
 
 def test_a_late_exit_is_not_a_second_reading_of_a_future_exit() -> None:
@@ -597,34 +595,6 @@ def test_an_exit_with_a_time_ahead_of_a_slow_clock_does_not_replace_a_later_exit
     stage.pass_ms(5_000)
     heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == set()
-
-
-@pytest.mark.parametrize(("kind", "outcome"), [(Track, Entry), (AskToEnter, Decision)])
-def test_a_future_exit_that_a_retry_has_restamped_does_not_hide_the_first_attempt(
-    kind: type[Track | AskToEnter], outcome: type
-) -> None:
-    """Another node has recorded that attempt, and the earliest record gives the time of entry."""
-    stage = Stage()
-    a, b, c = stage.found("a", "b", "c", gates=1)
-    a.track("KA1")
-    stage.pass_ms(1_000)
-    stage.partition("b")
-    b.skew_ms = TEN_YEARS_MS
-    b.start()
-    stage.pass_ms(6_000)
-    b.exit("KA1")
-    stage.heal()
-    wait_until(stage, lambda: not a.shown("KA1"))
-    b.stop()
-    stage.partition("c")
-    stage.pass_ms(6_000)
-    c.ask(kind("KA1", 1, REQUEST), outcome)
-    stage.pass_ms(3_000)
-    a.ask(kind("KA1", 1, REQUEST), outcome)
-    a.start()
-    heal_and_sync(stage)
-    assert len(a.shown("KA1")) == 1
-    assert a.shown("KA1") == c.shown("KA1")
 
 
 def test_a_restart_after_the_repair_does_not_move_a_reported_time() -> None:
