@@ -145,8 +145,8 @@ def hand_counts(options: Options, rng: random.Random) -> Options:
 def past(options: Options, rng: random.Random) -> Options:
     """disks keep their journal lines and nodes copy them, while old lines expire"""
     if options.tier is Tier.EXACT:
-        # P16 promises exact peaks neither for contradictory requests nor for a corrected count.
-        options = replace(options, messy=0, count_every_ms=0, devices_every_ms=0)
+        # P16 promises no exact peaks for contradictory requests, conflicts or a corrected count.
+        options = replace(options, messy=0, twins=0, count_every_ms=0, devices_every_ms=0)
     return replace(options, keeps_lines=True, old_stays_every_ms=rng.choice((0, 4_000, 15_000)))
 
 
