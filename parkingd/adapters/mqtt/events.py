@@ -55,7 +55,7 @@ class PendingEvents:
             _trim(self._pending)
 
     def take(self, *, is_publisher: bool) -> list[Document]:
-        """The messages that this node has to publish. They stay pending until `settle`."""
+        """The messages that this node has to publish. They stay pending until `confirm`."""
         with self._lock:
             return [it for it in self._pending.values() if is_publisher or it["type"] in OWN_TYPES]
 
@@ -69,7 +69,7 @@ class PendingEvents:
                 if it["type"] in OWN_TYPES or (_is_shared(it) and it["time"] >= before)
             }
 
-    def settle(self, id_: str) -> None:
+    def confirm(self, id_: str) -> None:
         """The broker has the event with this id."""
         with self._lock:
             self._pending.pop(id_, None)
@@ -79,7 +79,7 @@ class PendingEvents:
     def on_message(self, payload: bytes) -> None:
         """Take a message under the topic of the events, which any client may have sent."""
         try:
-            self.settle(str(json.loads(payload)["id"])[:32])
+            self.confirm(str(json.loads(payload)["id"])[:32])
         except (ValueError, LookupError, TypeError, RecursionError):
             return
 

@@ -112,7 +112,7 @@ class Publisher:
             link.publish(self._topics.events + event["type"], _text(event))
         if events and link.flush():
             for event in events:
-                self._events.settle(event["id"])
+                self._events.confirm(event["id"])
         if is_publisher:
             self._declare_offline(link, living)
             self._retain(link, self._state(list(members)))

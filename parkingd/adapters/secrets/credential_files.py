@@ -22,7 +22,7 @@ from parkingd.protocol.facts import MachineWarnings
 
 CHECK_S: Final = 2.0
 """The interval at which the files are checked for changes."""
-SETTLE_S: Final = 0.2
+STABLE_S: Final = 0.2
 """A changed file is read when it has not changed again for this long. So a file that is being
 written, or a certificate whose key follows, is not read too early."""
 EXPIRY_WARNING_S: Final = 30 * 24 * 3600
@@ -118,7 +118,7 @@ class CredentialFiles:
             is_forced = self._is_requested.is_set()
             self._is_requested.clear()
             for group in self._groups:
-                if is_forced or await _has_settled_change(group):
+                if is_forced or await _has_stable_change(group):
                     self._reload(group)
 
     def _reload(self, group: _Group) -> None:
@@ -138,11 +138,11 @@ class CredentialFiles:
                 self._expiries_s[certificate] = at_s
 
 
-async def _has_settled_change(group: _Group) -> bool:
+async def _has_stable_change(group: _Group) -> bool:
     versions = group.current_versions()
     if versions == group.versions:
         return False
-    await asyncio.sleep(SETTLE_S)
+    await asyncio.sleep(STABLE_S)
     return group.current_versions() == versions
 
 
