@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import tomllib
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -50,6 +51,7 @@ PROGRAMS = ("parkingd", "parkingd-ctl", "python")
 BLANK = re.compile(r"\s+")
 
 
+@cache
 def inline(page: Path) -> list[str]:
     """Every piece of inline code, on one line."""
     prose = FENCE.sub("", text_of(page))
@@ -73,6 +75,7 @@ def called(program: str) -> list[list[str]]:
     return [parts[1:] for parts in commands(*PAGES) if parts[0] == program]
 
 
+@cache
 def known_flags() -> set[str]:
     texts = [as_text(overview_page())]
     texts += [str(parsing.parse([name, "--help"])[1].text) for name in COMMANDS]
