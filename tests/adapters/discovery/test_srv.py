@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import logging
 import shutil
 import socket
@@ -257,18 +258,22 @@ def test_unanswered_targets_share_one_timeout(
     monkeypatch.setattr(resolver, "CONCURRENT_TARGETS_MAX", 2)
     monkeypatch.setattr(resolver, "ROUND_S", 0.1)
 
-    def asked() -> set[str]:
-        return {each.name for each in stub.asked} - {SERVICE}
+    ticks = itertools.count(1)
 
-    # The loop's clock stands still until two targets have been asked for. Then the round is over.
-    monkeypatch.setattr(asyncio.BaseEventLoop, "time", lambda _: 0.2 * (len(asked()) >= 2))
+    def asked() -> list[str]:
+        return [each.name for each in stub.asked if each.name.startswith("pod-")]
+
+    # The loop's clock stands still until both queries for each of two targets have arrived.
+    monkeypatch.setattr(
+        asyncio.BaseEventLoop, "time", lambda _: next(ticks) / 5 if len(asked()) >= 4 else 0
+    )
     stub.knows(SERVICE, "SRV", *(f"0 0 7744 pod-{number}.test." for number in range(40)))
     for number in range(40):
         for kind in ("A", "AAAA"):
             stub.says(f"pod-{number}.test", kind, silence)
     answer = resolved(stub)
     assert {failure(target).state for target in answer.targets} == {"timeout"}
-    assert len(asked()) == 2
+    assert len(set(asked())) == 2
 
 
 @pytest.mark.parametrize(
