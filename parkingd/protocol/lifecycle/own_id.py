@@ -25,7 +25,7 @@ from __future__ import annotations
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
 from parkingd.protocol.effects import Level
-from parkingd.protocol.membership.peering import RUNS_TWICE
+from parkingd.protocol.membership.name_conflicts import RUNS_TWICE
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_ABANDONED_ID, pack_id
 

@@ -34,6 +34,8 @@ from parkingd.protocol.wire.messages import (
     host_and_port,
 )
 
+RUNS_TWICE: Final = "another running node has the same replica id"
+
 CONFLICT_EXPIRY_MS: Final = 15_000
 """A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
 

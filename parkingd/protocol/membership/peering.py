@@ -23,7 +23,7 @@ from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, Member, Reac
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
-from parkingd.protocol.membership.name_conflicts import NameConflicts
+from parkingd.protocol.membership.name_conflicts import RUNS_TWICE, NameConflicts
 from parkingd.protocol.membership.outdated_nodes import OutdatedNodes
 from parkingd.protocol.membership.reachability import REDIAL_MS, Reachability
 from parkingd.protocol.membership.search_warnings import SearchWarnings
@@ -44,7 +44,6 @@ GOSSIP_INTERVAL_MS: Final = 10_000
 too, but they may be lost, and two members that join at the same moment are not in each other's
 list. Half: two members that only a third one knows connect after 5 s instead of 10 s. Double: half
 as many hellos between nodes that already know each other."""
-RUNS_TWICE = "another running node has the same replica id"
 REFUSED_BY_MEMBERS = "a member of version 0.1.0 has decommissioned this replica"
 
 PREDECESSORS_MAX: Final = 8
