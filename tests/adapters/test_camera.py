@@ -12,10 +12,11 @@ import pytest
 
 from parkingd.protocol.api.commands import AskToEnter, Command
 from parkingd.protocol.api.outcomes import Decision, Outcome
+from tests import ROOT
 from tests.adapters.control_fake import RunningServer, running
 from tests.programs import program_or_skip
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 SHELL = ("bash", str(EXAMPLES / "camera.sh"))
 PYTHON = (sys.executable, str(EXAMPLES / "camera.py"))
 both = pytest.mark.parametrize("camera", [SHELL, PYTHON], ids=["shell", "python"])

@@ -31,10 +31,11 @@ from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from typing import Any, Final, NamedTuple
 
+from tests import ROOT
 from tests.bench.cars import ask, cars
 from tests.bench.figures import BenchError, Figure, Unavailable
 from tests.bench.gates import GATES, until_shared
-from tests.bench.processes import ROOT, Lot, Node, in_sync
+from tests.bench.processes import Lot, Node, in_sync
 from tests.emulator import Emulator
 from tests.net.network import Network, refusal
 

@@ -12,9 +12,10 @@ from pathlib import Path
 from threading import Thread
 from typing import Final
 
+from tests import ROOT
 from tests.bench.cars import cars
 from tests.bench.figures import BenchError
-from tests.bench.processes import ROOT, Lot, ctl_command
+from tests.bench.processes import Lot, ctl_command
 from tests.bench.site import FLAGS, NAMES, Site
 from tests.net.network import Machine
 

@@ -23,7 +23,6 @@ from tests.bench.figures import BenchError, Unavailable
 from tests.daemon.harness import Cluster, Daemon
 from tests.net.network import Machine
 
-ROOT: Final = Path(__file__).parents[2]
 CLUSTER: Final = "default"
 START_S: Final = 20.0
 POLL_S: Final = 0.02

@@ -22,10 +22,11 @@ from dataclasses import asdict
 from itertools import islice
 from typing import Final
 
+from tests import ROOT
 from tests.bench import sockets
 from tests.bench.cars import ask, batches, begin_wait, cars, end_wait, record
 from tests.bench.figures import BenchError, Figure, Unavailable
-from tests.bench.processes import POLL_S, ROOT, Lot, Node, equal_roots
+from tests.bench.processes import POLL_S, Lot, Node, equal_roots
 from tests.bench.sockets import Ports
 
 CARS: Final = 100_000

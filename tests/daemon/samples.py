@@ -17,9 +17,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd.adapters.storage.data_dir import FS_IOC_GETVERSION
+from tests import ROOT
 from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
 
-GOLDEN: Final = Path(__file__).parents[1] / "golden"
+GOLDEN: Final = ROOT / "tests/golden"
 PLAIN_FILES: Final = ("identity", "incarnation")
 """The files of a data directory besides its database."""
 

@@ -11,10 +11,11 @@ from pathlib import Path
 import pytest
 
 import parkingd
+from tests import ROOT
 from tests.daemon.harness import Cluster
 from tests.polling import until
 
-PAGE = Path(__file__).parents[2] / "docs/howto-python.md"
+PAGE = ROOT / "docs/howto-python.md"
 
 
 @pytest.mark.slow

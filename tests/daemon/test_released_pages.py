@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import json
 import re
-from pathlib import Path
 from typing import Any, Final
 
 import pytest
 import zmq
 from prometheus_client.parser import text_string_to_metric_families
 
+from tests import ROOT
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.support.golden_control import reads_like
@@ -22,7 +22,7 @@ from tests.support.ops import get
 from tests.trouble.impostor import Impostor
 
 COOKIE: Final = "the cookie of this test"
-GOLDEN: Final = Path(__file__).parents[1] / "golden/0.1.0/ops.json"
+GOLDEN: Final = ROOT / "tests/golden/0.1.0/ops.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
 
 

@@ -6,10 +6,11 @@ import json
 from pathlib import Path
 from typing import Any, Final
 
+from tests import ROOT
 from tests.deploy.browser import Browser
 from tests.polling import until
 
-AXE: Final = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
+AXE: Final = ROOT / "node_modules/axe-core/axe.min.js"
 """`npm install` provides it."""
 
 _KEY_CODES: Final = {"Enter": 13, "Escape": 27, "Tab": 9, "ArrowDown": 40, "/": 191}

@@ -23,9 +23,9 @@ from typing import Final
 
 import pytest
 
+from tests import ROOT
 from tests.polling import until
 
-ROOT: Final = Path(__file__).parents[2]
 LOCK: Final = ROOT / "requirements.lock"
 BASE_VARIABLE: Final = "PARKINGD_TEST_BASE"
 """The variable that names an existing image to use as the base."""

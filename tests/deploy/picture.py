@@ -14,9 +14,10 @@ from html import escape
 from pathlib import Path
 from typing import Any, Final
 
+from tests import ROOT
 from tests.deploy.site_day import Prometheus, day
 
-DASHBOARD: Final = Path(__file__).parents[2] / "docs/monitoring/grafana-dashboard.json"
+DASHBOARD: Final = ROOT / "docs/monitoring/grafana-dashboard.json"
 UNIT_X, UNIT_Y, GAP = 60, 30, 6
 COLUMNS: Final = 24
 LEGEND_ROWS: Final = 2

@@ -16,8 +16,9 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Final
 
+from tests import ROOT
 from tests.deploy import zone
-from tests.deploy.engine import ROOT, Engine
+from tests.deploy.engine import Engine
 from tests.polling import until
 
 SUBNET: Final = "10.78.0.0/24"

@@ -16,7 +16,7 @@ from typing import Any, Final, cast
 import yaml
 
 from parkingd.config import load_config
-from tests.deploy.engine import ROOT
+from tests import ROOT
 
 K8S: Final = ROOT / "k8s"
 CHART: Final = K8S / "chart/parkingd"

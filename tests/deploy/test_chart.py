@@ -11,7 +11,7 @@ import yaml
 
 from parkingd import __version__
 from parkingd.config.options import OPTIONS
-from tests.deploy.engine import ROOT
+from tests import ROOT
 from tests.deploy.rendering import (
     CHART,
     SECRET,

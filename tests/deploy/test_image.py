@@ -13,7 +13,8 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.version import Version
 
-from tests.deploy.engine import LOCK, ROOT, Engine, download, tool
+from tests import ROOT
+from tests.deploy.engine import LOCK, Engine, download, tool
 from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)

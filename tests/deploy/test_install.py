@@ -20,8 +20,9 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.secrets.invitation import read_invitation
+from tests import ROOT
 from tests.deploy.booted import START_S, Machine, booted, build
-from tests.deploy.engine import BUILD_S, ROOT, Engine, download
+from tests.deploy.engine import BUILD_S, Engine, download
 from tests.polling import until
 from tests.support.markdown import blocks
 from tests.upgrade.release import unpack

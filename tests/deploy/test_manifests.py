@@ -12,8 +12,9 @@ import kubernetes_validate
 import pytest
 import yaml
 
+from tests import ROOT
 from tests.deploy import zone
-from tests.deploy.engine import ROOT, tool
+from tests.deploy.engine import tool
 from tests.deploy.rendering import (
     CHART,
     K8S,

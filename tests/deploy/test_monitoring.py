@@ -10,10 +10,11 @@ import pytest
 
 from parkingd.adapters.ops.metrics import exposition
 from parkingd.protocol.api.commands import AskToEnter
+from tests import ROOT
 from tests.adapters.ops_stage import OpsOnStage
 from tests.unit.scripted import Stage
 
-MONITORING = Path(__file__).parents[2] / "docs/monitoring"
+MONITORING = ROOT / "docs/monitoring"
 
 pytestmark = pytest.mark.skipif(
     shutil.which("promtool") is None, reason="promtool is missing: Debian package prometheus"

@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.office.static_files import static_files
-from tests.deploy.engine import ROOT, Engine
+from tests import ROOT
+from tests.deploy.engine import Engine
 from tests.deploy.pods import Pod, Pods
 from tests.deploy.rendering import CHART
 from tests.deploy.zone import ZONE

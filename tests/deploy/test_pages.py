@@ -11,7 +11,8 @@ import yaml
 
 from parkingd.cli.grammar import commands, parsing
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
-from tests.deploy.engine import ROOT, tool
+from tests import ROOT
+from tests.deploy.engine import tool
 from tests.deploy.rendering import CHART, OVERLAYS
 from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.deploy.engine import ROOT
+from tests import ROOT
 from tests.deploy.rendering import CHART, SECRET, named
 from tests.programs import program_or_skip
 from tests.upgrade.release import COMMITS

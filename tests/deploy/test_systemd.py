@@ -10,8 +10,9 @@ from pathlib import Path
 
 import pytest
 
+from tests import ROOT
 from tests.deploy.booted import START_S, Machine, booted, build
-from tests.deploy.engine import ROOT, Engine
+from tests.deploy.engine import Engine
 from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)

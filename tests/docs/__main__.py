@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import sys
 
-from tests.docs.pages import MADE, ROOT
+from tests import ROOT
+from tests.docs.pages import MADE
 
 
 def main(arguments: list[str]) -> int:

@@ -11,7 +11,6 @@ import dataclasses
 import inspect
 import json
 import textwrap
-from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
@@ -20,6 +19,7 @@ from parkingd.adapters.documents.documents import form_or_type, json_fields
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
+from tests import ROOT
 
 BEGIN: Final = (
     "# --- generated from parkingd.protocol.api.outcomes by python -m tests.docs: do not edit\n"
@@ -27,7 +27,7 @@ BEGIN: Final = (
 END: Final = "# --- end of the generated classes\n"
 
 RELEASED: Final[dict[str, dict[str, str]]] = json.loads(
-    (Path(__file__).parents[1] / "golden/0.2.0/python-answers.json").read_text(encoding="utf-8")
+    (ROOT / "tests/golden/0.2.0/python-answers.json").read_text(encoding="utf-8")
 )
 """Class -> field -> type and default, in version 0.2.0. These fields keep their order."""
 

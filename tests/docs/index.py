@@ -8,7 +8,9 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-FOLDER = Path(__file__).parents[2] / "docs"
+from tests import ROOT
+
+FOLDER = ROOT / "docs"
 
 KINDS = {
     "tutorial": "Learn it",

@@ -5,15 +5,14 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterable, Iterator
-from pathlib import Path
 
 from parkingd import __version__
 from parkingd.cli.grammar.commands import COMMANDS, RETRY_NOTES, overview_page, parser_of
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS
 from parkingd.cli.parkingd import help_page
 from parkingd.cli.text.flag_parser import Example, HelpPage, Section
+from tests import ROOT
 
-ROOT = Path(__file__).parents[2]
 EXIT_STATUS = "Exit status"
 COMMANDS_TITLE = "Commands"
 

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from parkingd.cli.ctl import main as ctl
+from tests import ROOT
 from tests.docs import (
     cameras,
     client_answers,
@@ -25,8 +26,6 @@ from tests.docs import (
     warning_table,
     wire,
 )
-
-ROOT = Path(__file__).parents[2]
 
 BEGIN = "<!-- made by python -m tests.docs -->\n"
 END = "<!-- end of what is made -->\n"

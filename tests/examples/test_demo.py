@@ -31,10 +31,11 @@ from parkingd.cli.demo.show import (
     opening_of,
     past_of,
 )
+from tests import ROOT
 from tests.emulator import Emulator
 from tests.polling import until
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 TIMEOUT_S = 60.0
 INTERRUPTED = 130
 

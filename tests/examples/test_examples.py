@@ -18,8 +18,9 @@ from three_terminals import Terminal
 from parkingd.cli.demo.car_park_day import recorded_hours
 from parkingd.cli.demo.lane_computers import LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from tests import ROOT
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 RUN_S_MAX = 60.0
 
 FAKE_CTL = """#!/bin/sh

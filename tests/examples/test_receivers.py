@@ -18,11 +18,12 @@ import pytest
 
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.adapters.system.clock import wall_ms
+from tests import ROOT
 from tests.adapters.journal_fake import event, journal_daemon
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 TIMEOUT_S = 30.0
 
 FIRST_CAR = ("--from", "1", "--plate", "KA PI 314", "--count")

@@ -14,12 +14,13 @@ from pathlib import Path
 
 import pytest
 
+from tests import ROOT
 from tests.daemon.harness import Cluster
 from tests.mqtt.broker import Mosquitto
 from tests.polling import until
 from tests.ports import free_port
 from tests.programs import program_or_skip
-from tests.upgrade.release import COMMITS, ROOT, unpack
+from tests.upgrade.release import COMMITS, unpack
 
 TODAY = "today"
 TESTED = set()

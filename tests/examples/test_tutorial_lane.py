@@ -8,11 +8,10 @@ import re
 import signal
 import socket
 import subprocess
-from pathlib import Path
 
 from parkingd.cli.demo.local_cluster import LocalCluster
+from tests import ROOT
 
-ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs/tutorial-lane.md").read_text(encoding="utf-8")
 PORTS = ("8081", "9745", "9746")
 PULSE = "relay 0 is on for 1 s  (shelly, from 127.0.0.1)"

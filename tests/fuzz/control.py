@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import nullcontext, suppress
-from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.control import control_wire
@@ -15,9 +14,10 @@ from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.event_types import EVENT_TYPES
+from tests import ROOT
 from tests.fuzz.target import Target, expanded, head_and_rest, in_pieces
 
-GOLDEN: Final = Path(__file__).parents[1] / "golden" / "control-1.txt"
+GOLDEN: Final = ROOT / "tests/golden" / "control-1.txt"
 
 
 def _session(pieces: Iterable[bytes], *, is_client: bool) -> object:

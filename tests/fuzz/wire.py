@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import nullcontext, suppress
 from functools import partial
-from pathlib import Path
 from typing import Final
 
 from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Heartbeat
+from tests import ROOT
 from tests.fuzz.target import Target, expanded
 
-GOLDEN: Final = Path(__file__).parents[1] / "golden" / "wire-1.txt"
+GOLDEN: Final = ROOT / "tests/golden" / "wire-1.txt"
 
 _DECODERS: Final = (
     partial(codec.unpack_event_untrusted, 1, 1),

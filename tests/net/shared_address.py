@@ -13,12 +13,13 @@ from itertools import count
 from pathlib import Path
 from typing import Final
 
+from tests import ROOT
 from tests.daemon.harness import frozen
 from tests.net.lab import TIMEOUT_S, TRIO, NetLab
 from tests.net.network import SUBNET, run
 from tests.polling import until
 
-EXAMPLE: Final = Path(__file__).parents[2] / "examples/keepalived.conf"
+EXAMPLE: Final = ROOT / "examples/keepalived.conf"
 ADDRESS: Final = f"{SUBNET}.100"
 TOKEN: Final = "a-token-for-the-camera-0123456789"
 CAMERA: Final = '[cameras.north]\ngate = 1\ndirection = "in"\nplate = "plate"\nask = true\n'

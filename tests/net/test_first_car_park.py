@@ -10,12 +10,13 @@ import sys
 from pathlib import Path
 
 from parkingd.adapters.secrets.keys import DEFAULT_FILE
+from tests import ROOT
 from tests.daemon.harness import Daemon, ctl_plain
 from tests.net.lab import TIMEOUT_S, NetLab
 from tests.net.network import Machine
 from tests.polling import until
 
-PAGE = (Path(__file__).parents[2] / "docs/tutorial-two-machines.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/tutorial-two-machines.md").read_text(encoding="utf-8")
 
 
 def blocks(language: str) -> list[str]:

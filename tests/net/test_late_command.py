@@ -8,11 +8,12 @@ import sys
 from contextlib import ExitStack
 from pathlib import Path
 
+from tests import ROOT
 from tests.net.lab import NetLab
 from tests.net.network import run
 from tests.polling import until
 
-RELAY = Path(__file__).parents[2] / "examples/relay.py"
+RELAY = ROOT / "examples/relay.py"
 PORT = 8081
 
 LOSE_DATA = """

@@ -8,7 +8,6 @@ earlier releases break.
 from __future__ import annotations
 
 import zlib
-from pathlib import Path
 from typing import get_args
 
 import msgpack
@@ -18,6 +17,7 @@ from parkingd.core.events import kinds as ev
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
+from tests import ROOT
 from tests.properties.strategies import pack_record
 from tests.properties.wire_samples import (
     BODIES,
@@ -37,7 +37,7 @@ from tests.properties.wire_samples import (
     frame_of,
 )
 
-GOLDEN = Path(__file__).parent.parent / "golden" / "wire-1.txt"
+GOLDEN = ROOT / "tests/golden" / "wire-1.txt"
 
 
 UNKNOWN = ev.Unknown(255, bytes.fromhex("93ccffcf01a0c4506c000005a56c61746572"))

@@ -17,12 +17,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Final
 
+from tests import ROOT
 from tests.sim.__main__ import seeds_of
 from tests.sim.corpus import Seed
 from tests.sim.digest import MESSAGES, PARTS
 from tests.sim.options import Tier
-
-ROOT: Final = Path(__file__).parents[2]
 
 PLAY: Final = """
 import json, sys

@@ -1,14 +1,13 @@
 """Every excuse of a checker is a documented limit, and the simulator counts it."""
 
-from pathlib import Path
-
 import pytest
 
+from tests import ROOT
 from tests.sim.excuses import Excuse, Excuses
 from tests.sim.history import Violation
 from tests.sim.options import Tier
 
-PROMISES = Path(__file__).parents[2] / "docs" / "promises.md"
+PROMISES = ROOT / "docs" / "promises.md"
 
 
 @pytest.mark.parametrize("excuse", Excuse)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import msgpack
 
-GOLDEN = Path(__file__).parent.parent / "golden" / "control-1.txt"
+from tests import ROOT
+
+GOLDEN = ROOT / "tests/golden" / "control-1.txt"
 Frame = dict[str, Any]
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.system.rundir import find_daemons
+from tests import ROOT
 from tests.daemon.harness import (
     COMMAND,
     CTL_COMMAND,
@@ -332,7 +333,7 @@ def test_the_documented_script_starts_a_daemon_and_waits_for_it(
     cluster: Cluster, spaces: str, status: int
 ) -> None:
     """The script of the manual must also exit when the daemon cannot start."""
-    text = (Path(__file__).parents[2] / "docs" / "howto-scripts.md").read_text("utf-8")
+    text = (ROOT / "docs" / "howto-scripts.md").read_text("utf-8")
     (script,) = (body for body in re.findall(r"```bash\n(.*?)```", text, re.S) if "kill -0" in body)
     search_path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     ended = subprocess.run(

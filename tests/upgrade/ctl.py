@@ -6,9 +6,9 @@ import json
 import subprocess
 from typing import Final
 
+from tests import ROOT
 from tests.daemon.harness import Cluster, Daemon
 from tests.upgrade.answers import Response
-from tests.upgrade.release import ROOT
 
 FILES: Final = "FILES"
 """A placeholder in the commands below: a folder for files."""

@@ -12,7 +12,8 @@ from typing import Final, NamedTuple
 
 import zmq
 
-ROOT: Final = Path(__file__).parents[2]
+from tests import ROOT
+
 COMMITS: Final = {"0.1.0": "3fe3d6c", "0.2.0": "b027367", "0.3.0": "8e191f6f"}
 """Version -> its commit. The programs of 0.2.0 report their version as 0.2.0.dev0."""
 *OUTDATED, PREVIOUS = COMMITS

@@ -16,6 +16,7 @@ import msgpack
 
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.core.events.records import MARK_FIELDS, PLATE
+from tests import ROOT
 from tests.bench.cars import ask
 from tests.bench.processes import processor_s
 from tests.daemon.harness import Cluster, Daemon
@@ -25,7 +26,6 @@ from tests.year.clock import LeapingClock
 GATES: Final = 4
 TIMEOUT_S: Final = 600.0
 """Enough for a member to catch up on 45 days, on a loaded machine."""
-ROOT: Final = Path(__file__).parents[2]
 
 _CAR_LINES: Final = "('admitted', 'entered', 'exited', 'unmatched_exit', 'denied')"
 

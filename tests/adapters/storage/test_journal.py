@@ -19,11 +19,12 @@ from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact, Persisted
 from parkingd.protocol.lines import LineFilter, MovedLines, Occurrence
+from tests import ROOT
 from tests.polling import until
 
 WALL_MS = 1_790_000_000_000
 PATIENCE_S = 20.0
-FORMAT_1 = Path(__file__).parents[2] / "golden/database-1.sql"
+FORMAT_1 = ROOT / "tests/golden/database-1.sql"
 GREAT = 2**64 - 2
 """A replica id that does not fit a signed integer."""
 

@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 from typing import Final
 
-from tests.deploy.engine import ROOT
+from tests import ROOT
 from tests.support.markdown import FENCE, text_of
 
 PAGE: Final = ROOT / "k8s/README.md"

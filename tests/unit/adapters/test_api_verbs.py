@@ -6,7 +6,6 @@ import json
 import re
 from base64 import b64encode
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -21,6 +20,7 @@ from parkingd.protocol.api.command_parsing import (
 )
 from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
 from parkingd.protocol.api.outcomes import ErrorCode
+from tests import ROOT
 from tests.schemas import DOCUMENT, flattened
 
 LANE = "lane-token-0123456789"
@@ -196,7 +196,7 @@ def missing(old: Any, new: Any, released: dict[str, Any], where: str = "") -> It
 
 
 def test_the_openapi_document_still_has_all_that_0_2_0_described() -> None:
-    golden = Path(__file__).parents[2] / "golden/0.2.0/openapi.json"
+    golden = ROOT / "tests/golden/0.2.0/openapi.json"
     text = golden.read_text(encoding="utf-8")
     text = text.replace("^[A-Za-z0-9]{1,63}$", FENCE_SCHEMA["prefixItems"][2]["pattern"])  # Wider.
     released = json.loads(text, object_hook=without_prose)

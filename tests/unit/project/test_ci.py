@@ -13,9 +13,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests import ROOT
 from tests.programs import program_or_skip
 
-ROOT = Path(__file__).parents[3]
 GATE, SEARCH, SETUP = (ROOT / ".ci" / name for name in ("run", "search", "setup.sh"))
 TEST_FILES = {path.relative_to(ROOT) for path in (ROOT / "tests").rglob("test_*.py")}
 

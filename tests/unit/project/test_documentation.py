@@ -26,13 +26,13 @@ from parkingd.cli.text.flag_parser import as_text
 from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.protocol.wire.messages import WIRE_VERSION
+from tests import ROOT
 from tests.certificates import make_certificate
 from tests.docs.pages import MADE
 from tests.docs.shell import calls
 from tests.programs import program_or_skip
 from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
 
-ROOT = Path(__file__).parents[3]
 README = ROOT / "README.md"
 ARCHITECTURE = ROOT / "docs/architecture.md"
 CHANGELOG = ROOT / "CHANGELOG.md"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import re
-from pathlib import Path
 
 import pytest
 
@@ -12,6 +11,7 @@ import parkingd
 from parkingd.adapters.api.arguments import parameters_of
 from parkingd.adapters.api.service import PATHS
 from parkingd.cli.grammar.commands import COMMANDS
+from tests import ROOT
 
 NONE = "-"
 
@@ -75,7 +75,7 @@ HOOKS = ("--kill-after", "--stop-on-error")
 
 def commands_and_options() -> list[str]:
     """From the reference, which is generated from the parser."""
-    page = Path(__file__).parents[3] / "docs/reference-commands.md"
+    page = ROOT / "docs/reference-commands.md"
     found = []
     for section in page.read_text(encoding="utf-8").split("\n## `")[1:]:
         command = re.split("[ `]", section)[0]

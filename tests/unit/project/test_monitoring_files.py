@@ -5,18 +5,18 @@ from __future__ import annotations
 import json
 import re
 from html import unescape
-from pathlib import Path
 
 import pytest
 from prometheus_client.core import Metric
 
 from parkingd.adapters.ops.health import DEGRADATIONS
 from parkingd.adapters.ops.metrics import families
+from tests import ROOT
 from tests.adapters.ops_stage import OpsOnStage
 from tests.support.ops import LABELS
 from tests.unit.scripted import Stage
 
-DOCS = Path(__file__).parents[3] / "docs"
+DOCS = ROOT / "docs"
 ALERTS = DOCS / "monitoring/alerts.yaml"
 ALERT_TESTS = DOCS / "monitoring/alerts_test.yaml"
 DASHBOARD = DOCS / "monitoring/grafana-dashboard.json"

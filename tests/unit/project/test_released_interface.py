@@ -25,8 +25,9 @@ from parkingd.cli.parkingd import help_page, main
 from parkingd.cli.session.ctl_session import exit_status
 from parkingd.cli.text.flag_parser import HelpPage
 from parkingd.protocol.api.event_types import EVENT_TYPES
+from tests import ROOT
 
-GOLDEN: Final = Path(__file__).parents[2] / "golden/0.1.0/interface.json"
+GOLDEN: Final = ROOT / "tests/golden/0.1.0/interface.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
 SETTINGS: Final[dict[str, Any]] = RELEASED["settings"]
 FLAG: Final = re.compile(r"(?<![\w-])--?[a-z][\w-]*")

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from parkingd.adapters.storage.journal import line_document
@@ -22,11 +20,12 @@ from parkingd.protocol.journal import count_change
 from parkingd.protocol.lines import AHEAD
 from parkingd.protocol.requests.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.wire.messages import Delta
+from tests import ROOT
 from tests.unit.scripted import Box, Stage
 
 DAY_MS = 24 * 3_600_000
 REQUEST = b"q" * 16
-PAGE = Path(__file__).parents[3] / "docs/reference-events.md"
+PAGE = ROOT / "docs/reference-events.md"
 
 
 def alone(**settings: object) -> tuple[Stage, Box]:

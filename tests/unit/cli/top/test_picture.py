@@ -12,8 +12,8 @@ import pytest
 from parkingd.cli.ctl import main
 from parkingd.cli.top.app import glyphs_of
 from parkingd.cli.top.ink import ASCII, UNICODE, Glyphs
+from tests import ROOT
 
-ROOT = Path(__file__).parents[4]
 PICTURE = ROOT / "docs/top.svg"
 PAGE = (ROOT / "docs/dashboard.md").read_text(encoding="utf-8")
 SVG = "{http://www.w3.org/2000/svg}"
