@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 
-from parkingd.adapters.system.hangup import ignore_reload_requests
+from parkingd.system.hangup import ignore_reload_requests
 
 
 def main() -> int:

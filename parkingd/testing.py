@@ -1,11 +1,11 @@
 """The public interface for trying a program without a car park: temporary daemons, a stand-in
 relay, and the cars of real days. `docs/howto-python.md` describes it."""
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from parkingd.cli.demo.car_park_day import Hour, Movement, Step, recorded_hours
 from parkingd.cli.demo.days import DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, flags_of
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected, run_script
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 
 __all__ = [
     "LocalCluster",

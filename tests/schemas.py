@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from parkingd.adapters.api.openapi import openapi
+from parkingd.web.api.openapi import openapi
 
 DOCUMENT = openapi()
 

@@ -16,9 +16,6 @@ from types import TracebackType
 from typing import Final
 
 from parkingd import __version__
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.system.text_files import trimmed
-from parkingd.adapters.system.time_zones import unknown_zone
 from parkingd.cli.commands.ctl_commands import run
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse
@@ -33,7 +30,10 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.flag_parser import cut_at_dashes
 from parkingd.cli.text.streams import replace_closed_streams
+from parkingd.client.control.client import Trouble
 from parkingd.errors import LocalError
+from parkingd.system.text_files import trimmed
+from parkingd.system.time_zones import unknown_zone
 
 COLLECTOR_THRESHOLD: Final = 50_000
 """An import allocates many short-lived objects without cycles. With the default threshold of 700,

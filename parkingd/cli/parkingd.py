@@ -25,9 +25,6 @@ from typing import Final
 import zmq
 
 from parkingd import __version__
-from parkingd.adapters.secrets.masking import MASK, masked
-from parkingd.adapters.storage.data_dir import CRASH_FILE
-from parkingd.adapters.system.own_command_line import hide_values
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
@@ -42,9 +39,12 @@ from parkingd.config.options import (
     OPTIONS,
 )
 from parkingd.config.toml_text import toml_value
+from parkingd.daemon.preflight import check_config
 from parkingd.errors import LocalError, UsageError
-from parkingd.preflight import check_config
+from parkingd.peers.secrets.masking import MASK, masked
 from parkingd.protocol.wire.messages import WIRE_VERSION
+from parkingd.storage.data_dir import CRASH_FILE
+from parkingd.system.own_command_line import hide_values
 
 EXIT_DONE: Final = 0
 EXIT_USAGE: Final = 2
@@ -109,7 +109,7 @@ def _run(config: Config) -> int:
 
     from parkingd.cli.text.banner import print_banner, print_found
     from parkingd.cli.text.car_lines import is_terminal_log, show_cars
-    from parkingd.daemon import run_daemon
+    from parkingd.daemon.daemon import run_daemon
 
     show = show_cars if is_terminal_log(config.log_format) else None
     return run_daemon(config, print_banner, print_found, show)

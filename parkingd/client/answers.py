@@ -24,7 +24,7 @@ from typing import (
     get_type_hints,
 )
 
-from parkingd.adapters.secrets.invitation import joining_command
+from parkingd.peers.secrets.invitation import joining_command
 
 Dot: TypeAlias = tuple[str, int]
 """The id of an event: a replica and a sequence number."""

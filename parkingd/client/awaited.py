@@ -18,12 +18,12 @@ from functools import partial, wraps
 from types import TracebackType
 from typing import Any, Concatenate, Final, NoReturn, ParamSpec, TypeVar, cast
 
-from parkingd.adapters.client import GRACE_S, timed_out
-from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.client.answers import Event
 from parkingd.client.car_park import CarPark, Requests
 from parkingd.client.connections import Connections, error_of
+from parkingd.client.control.client import GRACE_S, timed_out
 from parkingd.client.events import Events
+from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S
 
 THREADS_MAX: Final = 32
 """The limit on concurrent calls about cars, and on other calls that do not wait; further calls

@@ -14,31 +14,6 @@ from time import monotonic
 from types import TracebackType
 from typing import Any, Concatenate, Final, ParamSpec, Protocol, TypeVar, cast, overload
 
-from parkingd.adapters.cameras.saved import saved_text
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client import bulk_removal, searches, traffic_report
-from parkingd.adapters.ctl_client.asking import Ask, TakeItems
-from parkingd.adapters.ctl_client.conventions import (
-    CONDITION_FORMS,
-    LONGER_TIMEOUTS_S,
-    condition_of,
-    request_id,
-    setting_of,
-)
-from parkingd.adapters.ctl_client.export import export, export_list
-from parkingd.adapters.ctl_client.import_rows import (
-    SentRow,
-    in_batches,
-    listed_row,
-    texts_of,
-    timed_rows,
-)
-from parkingd.adapters.ctl_client.journal_pages import Selection
-from parkingd.adapters.ctl_client.past_pages import past_pages
-from parkingd.adapters.doctor.checkup import doctor
-from parkingd.adapters.documents.document_values import Document, ms_of
-from parkingd.adapters.secrets.invitation import peer_address
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.client.answers import (
     Answer,
     Backup,
@@ -86,10 +61,35 @@ from parkingd.client.answers import (
     answer_of,
 )
 from parkingd.client.connections import Connections, error_of, senseless
+from parkingd.client.control.client import Trouble
+from parkingd.client.doctor.checkup import doctor
 from parkingd.client.errors import Error, Refused
 from parkingd.client.events import Events, coming_events, past_events, shared_events
+from parkingd.client.operations import bulk_removal, searches, traffic_report
+from parkingd.client.operations.asking import Ask, TakeItems
+from parkingd.client.operations.conventions import (
+    CONDITION_FORMS,
+    LONGER_TIMEOUTS_S,
+    condition_of,
+    request_id,
+    setting_of,
+)
+from parkingd.client.operations.export import export, export_list
+from parkingd.client.operations.journal_pages import Selection
+from parkingd.client.operations.past_pages import past_pages
 from parkingd.core.events.terms import Terms
 from parkingd.errors import UsageError
+from parkingd.formats.cameras.saved import saved_text
+from parkingd.formats.documents.document_values import Document, ms_of
+from parkingd.formats.lists.import_rows import (
+    SentRow,
+    in_batches,
+    listed_row,
+    texts_of,
+    timed_rows,
+)
+from parkingd.peers.secrets.invitation import peer_address
+from parkingd.system.clock import wall_ms
 
 RECONNECT_S: Final = 60.0
 """A daemon restarts within seconds, and a machine reboots within a minute."""

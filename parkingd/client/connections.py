@@ -21,7 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.client import (
+from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
     CODE_NOT_PERMITTED,
@@ -31,13 +31,13 @@ from parkingd.adapters.client import (
     Trouble,
     timed_out,
 )
-from parkingd.adapters.ctl_client.conventions import SAID, UNCERTAIN, may_have
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.system.clock import boot_ms
-from parkingd.adapters.system.rundir import await_end
 from parkingd.client.errors import Error, NoAnswer, Refused
+from parkingd.client.operations.conventions import SAID, UNCERTAIN, may_have
 from parkingd.errors import LocalError
+from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial
+from parkingd.system.clock import boot_ms
+from parkingd.system.rundir import await_end
 
 CLOSED: Final = Trouble("closed", "the program has closed this car park", "connect again")
 

@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import Final
 
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.ctl_client.journal_pages import JournalPages, Page, Selection, missed_event
-from parkingd.adapters.documents.document_values import Document
 from parkingd.client.answers import Event, event_of
 from parkingd.client.connections import CLOSED, Connections, error_of, senseless
+from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.errors import LocalError
+from parkingd.formats.documents.document_values import Document
 
 _log: Final = logging.getLogger("parkingd.client")
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import os
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.conventions import timeout_s
-from parkingd.adapters.ctl_client.target import Target, find_socket
-from parkingd.adapters.system.text_files import trimmed
 from parkingd.client.answers import KnownPlate, PastCar
 from parkingd.client.awaited import AsyncCarPark
 from parkingd.client.car_park import CarPark
 from parkingd.client.connections import Connections, error_of
+from parkingd.client.control.client import Trouble
+from parkingd.client.control.target import Target, find_socket
 from parkingd.client.errors import Error, NoAnswer, Refused
+from parkingd.client.operations.conventions import timeout_s
 from parkingd.errors import LocalError
+from parkingd.system.text_files import trimmed
 
 __all__ = [
     "AsyncCarPark",

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.cameras.camera import Camera
-from parkingd.adapters.cameras.table_checks import table_doubts, table_faults
-from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.errors import ConfigError
+from parkingd.formats.cameras.camera import Camera
+from parkingd.formats.cameras.table_checks import table_doubts, table_faults
+from parkingd.peers.discovery.addresses import is_loopback
+from parkingd.web.api.tokens import Tokens
 
 
 def camera_faults(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT, OPTIONS
+from parkingd.peers.discovery.addresses import is_loopback
 from parkingd.protocol.wire.messages import Address
 
 SHARED_KEYS: Final = ("api", "office", "ops", "admission", "etcd", "journal_days")

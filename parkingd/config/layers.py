@@ -12,12 +12,12 @@ import tomllib
 from collections.abc import Mapping
 from typing import Final
 
-from parkingd.adapters.secrets.keys import others_bits
-from parkingd.adapters.system.text_files import decoded
 from parkingd.config.lines import key_lines
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, OPTIONS, OTHER_VARIABLES, suggestion
 from parkingd.config.values import quoted
 from parkingd.errors import ConfigError
+from parkingd.peers.secrets.keys import others_bits
+from parkingd.system.text_files import decoded
 
 FILE_BYTES_MAX: Final = 64 * 1024
 """Twice the size of the longest list of peers, with comments."""

@@ -17,23 +17,23 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.barriers.command import CommandRelay, read_command_relays
-from parkingd.adapters.cameras.camera import Camera
-from parkingd.adapters.cameras.tables import read_cameras
-from parkingd.adapters.discovery.addresses import dialable, valid_name
-from parkingd.adapters.etcd.access import EtcdAddress
-from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.storage.data_dir import sibling_names, state_home, stored_name
-from parkingd.adapters.system.rundir import control_socket_path, default_runtime_dir
-from parkingd.adapters.system.text_files import trimmed
 from parkingd.config.layers import cookie_warnings, environment_layer, file_layer, full_path
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, FILE_VARIABLE, OPTIONS
 from parkingd.config.values import Settings, Value, quoted
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresholds
+from parkingd.devices.barriers.command import CommandRelay, read_command_relays
 from parkingd.errors import ConfigError
+from parkingd.formats.cameras.camera import Camera
+from parkingd.formats.cameras.tables import read_cameras
+from parkingd.peers.discovery.addresses import dialable, valid_name
+from parkingd.peers.etcd.access import EtcdAddress
+from parkingd.peers.secrets.invitation import Invitation
 from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.settings import ADMISSION_MODES, LOCAL, STRONG
 from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.storage.data_dir import sibling_names, state_home, stored_name
+from parkingd.system.rundir import control_socket_path, default_runtime_dir
+from parkingd.system.text_files import trimmed
 
 PORT_MAX: Final = 65_534
 """The PUB socket listens on the next port, so 65,535 is not usable."""

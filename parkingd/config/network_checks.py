@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import Final, NamedTuple
 
-from parkingd.adapters.discovery.addresses import is_ip_address, is_loopback
-from parkingd.adapters.secrets.invitation import DEFAULT_PORT
-from parkingd.adapters.system.permissions import is_port_privileged, require_own_address
 from parkingd.config.loading import Config
 from parkingd.errors import ConfigError
+from parkingd.peers.discovery.addresses import is_ip_address, is_loopback
+from parkingd.peers.secrets.invitation import DEFAULT_PORT
+from parkingd.system.permissions import is_port_privileged, require_own_address
 
 _ANY: Final = "::"
 """All addresses of both families."""

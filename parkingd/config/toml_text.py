@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from parkingd.adapters.etcd.access import EtcdAddress
+from parkingd.peers.etcd.access import EtcdAddress
 from parkingd.protocol.wire.messages import Address
 
 

@@ -13,15 +13,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
-from parkingd.adapters.etcd.access import EtcdAddress
-from parkingd.adapters.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
-from parkingd.adapters.secrets.masking import masked
-from parkingd.adapters.system.text_files import encoding_of
 from parkingd.config.options import DEFAULT, OPTIONS, suggestion
 from parkingd.errors import ConfigError
+from parkingd.peers.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
+from parkingd.peers.etcd.access import EtcdAddress
+from parkingd.peers.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
+from parkingd.peers.secrets.masking import masked
 from parkingd.protocol.limits import NAME_LENGTH_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.system.text_files import encoding_of
 
 PEERS_MAX: Final = 256
 

@@ -8,9 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from parkingd.adapters.control.server import ControlServer
-from parkingd.adapters.system.clock import boot_ms
-from parkingd.adapters.system.rundir import ControlLock, control_socket_path
+from parkingd.control.server import ControlServer
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
 from parkingd.protocol.api.commands import (
@@ -104,6 +102,8 @@ from parkingd.protocol.api.outcomes import (
     VersionNodes,
     Wait,
 )
+from parkingd.system.clock import boot_ms
+from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.rows import LISTED_NODE, ROW_PLATE
 
 REPLICA = 0xAB

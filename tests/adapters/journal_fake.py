@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from parkingd.adapters.control.control_wire import Reply, Request
-from parkingd.adapters.system.rundir import control_socket_path
+from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.system.rundir import control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS
 from tests.adapters.stand_in import StandIn
 

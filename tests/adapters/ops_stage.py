@@ -11,18 +11,18 @@ from contextlib import contextmanager
 from itertools import count
 from types import SimpleNamespace
 
-from parkingd.adapters.http.messages import Request, Response
-from parkingd.adapters.http.server import HttpServer
-from parkingd.adapters.ops.capacity import Router
-from parkingd.adapters.ops.routes import Routes
-from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
-from parkingd.adapters.ops.service import OpsService
-from parkingd.adapters.transport.counters import Counters
 from parkingd.core.time.ids import Now
+from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import Effects
 from parkingd.protocol.wire.messages import Address, Message, Sender
+from parkingd.web.http.messages import Request, Response
+from parkingd.web.http.server import HttpServer
+from parkingd.web.ops.capacity import Router
+from parkingd.web.ops.routes import Routes
+from parkingd.web.ops.scrape import DaemonView, MetricsInput
+from parkingd.web.ops.service import OpsService
 from tests.unit.scripted import Box
 
 TIMEOUT_S = 10.0

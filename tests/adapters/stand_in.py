@@ -7,13 +7,13 @@ from pathlib import Path
 
 import zmq
 
-from parkingd.adapters.control.control_wire import (
+from parkingd.formats.control.control_wire import (
     Reply,
     Request,
     decode_request_untrusted,
     encode_reply,
 )
-from parkingd.adapters.system.rundir import ControlLock
+from parkingd.system.rundir import ControlLock
 
 POLL_MS = 10
 

@@ -8,9 +8,9 @@ import socket
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from parkingd.adapters.transport.curve import KeyPair, key_pair
-from parkingd.adapters.transport.monitor import LinkState
-from parkingd.adapters.transport.transport import Transport
+from parkingd.peers.transport.curve import KeyPair, key_pair
+from parkingd.peers.transport.monitor import LinkState
+from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.wire.messages import Address, Route
 from tests.polling import until_async
 

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.client import awaited
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.protocol.api.commands import Track, WaitFor
 from tests.adapters.control_fake import RunningServer, running, vehicle_rows
 from tests.polling import until

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.doctor.checkup import examine
-from parkingd.adapters.doctor.findings import check_of
+from parkingd.client.doctor.checkup import examine
+from parkingd.client.doctor.findings import check_of
 
 STATUS = {"node": "gary", "cluster": "default", "ready": True, "synced": True, "lot": None}
 STATUS |= {"warnings": [], "warning_codes": [], "warning_remedies": []}

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from parkingd.adapters.etcd import client as etcd
-from parkingd.adapters.etcd import gateway
-from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
-from parkingd.adapters.etcd.client import Etcd
-from parkingd.adapters.etcd.credentials import EtcdCredentials
+from parkingd.peers.etcd import client as etcd
+from parkingd.peers.etcd import gateway
+from parkingd.peers.etcd.access import EtcdAccess, EtcdAddress
+from parkingd.peers.etcd.client import Etcd
+from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from tests.adapters.etcd_fake import EtcdFake

@@ -7,8 +7,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from parkingd.adapters.transport.counters import Counters
-from parkingd.execution import EffectExecutor
+from parkingd.daemon.execution import EffectExecutor
+from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.effects import Effects, Publish
 from parkingd.protocol.limits import DELTA_BYTES_MAX
 from parkingd.protocol.wire.codec import encode

@@ -20,11 +20,11 @@ from typing import Any
 import pytest
 
 import parkingd
-from parkingd.adapters.control.control_wire import Reply, Request
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.system.rundir import control_socket_path
 from parkingd.client import answers, connections
+from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
+from parkingd.system.rundir import control_socket_path
 from tests.adapters.control_fake import NOON_MS, RunningServer, running
 from tests.adapters.journal_fake import JournalDaemon, event, journal_daemon
 from tests.adapters.stand_in import StandIn

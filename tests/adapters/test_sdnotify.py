@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.system.sdnotify import STATUS_EVERY_MS, ServiceManager, status_line
 from parkingd.protocol.api.outcomes import Lot, Status
+from parkingd.system.sdnotify import STATUS_EVERY_MS, ServiceManager, status_line
 
 USEC = 2_000_000
 """With this timeout, a watchdog ping is due every second."""

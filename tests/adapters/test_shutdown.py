@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from parkingd.ending import Shutdown
+from parkingd.daemon.ending import Shutdown
 from tests.polling import until_async
 
 

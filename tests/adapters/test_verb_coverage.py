@@ -17,7 +17,6 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.adapters.api.openapi import openapi
 from parkingd.cli.ctl import main
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.lot_arguments import GATE_NAME, SETTINGS
@@ -26,6 +25,7 @@ from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
+from parkingd.web.api.openapi import openapi
 from tests.adapters.control_fake import running
 
 OF_THE_OFFICE = {"set_password", "sign_out"}
@@ -55,7 +55,7 @@ def sent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[set[str]]:
             return command
         raise UsageError("refused by the test")
 
-    monkeypatch.setattr("parkingd.adapters.control.server.parse_command", note)
+    monkeypatch.setattr("parkingd.control.server.parse_command", note)
     for variable in ("CONTROL", "NAME", "CLUSTER"):
         monkeypatch.delenv(f"PARKINGD_{variable}", raising=False)
     monkeypatch.setenv("PARKINGD_RUNTIME_DIR", str(tmp_path))

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 
 import zmq
 
-from parkingd.adapters.control.control_wire import Reply, Request, decode_reply, encode_request
+from parkingd.formats.control.control_wire import Reply, Request, decode_reply, encode_request
 from tests.bench.cars import Row, ask, cars
 from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import arrival, owned_by, until_shared

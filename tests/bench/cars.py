@@ -9,7 +9,7 @@ from random import Random
 from string import ascii_uppercase
 from typing import Any, Final
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.bench.figures import BenchError
 
 BATCH_ROWS: Final = 500

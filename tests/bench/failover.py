@@ -17,8 +17,8 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.control.control_wire import Reply
+from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.formats.control.control_wire import Reply
 from tests.bench.cars import cars
 from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import View, arrival, gates_of, is_served, owned_by

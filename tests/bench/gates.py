@@ -6,7 +6,7 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from parkingd.adapters.client import ControlClient
+from parkingd.client.control.client import ControlClient
 from tests.bench.cars import Row, ask
 from tests.bench.figures import BenchError
 from tests.bench.processes import POLL_S

@@ -12,7 +12,7 @@ from itertools import chain
 from random import Random
 from typing import Final
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.bench.cars import REQUEST_TIMEOUT_S, Row, ask, batches, cars, record, wait_until_counted
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, processor_s

@@ -20,13 +20,13 @@ from multiprocessing.connection import Connection
 from random import Random
 from typing import Any, Final
 
-from parkingd.adapters.transport.curve import key_pair
-from parkingd.adapters.transport.dealers import IDLE_LINKS_MAX
-from parkingd.adapters.transport.transport import Transport
 from parkingd.core.events.kinds import Event, Join, Setting
 from parkingd.core.lot.levels import LEVEL, level_key
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
+from parkingd.peers.transport.curve import key_pair
+from parkingd.peers.transport.dealers import IDLE_LINKS_MAX
+from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.effects import Publish, Send, StoredState
 from parkingd.protocol.facts import DiscoveryReady, Persisted
 from parkingd.protocol.node import Node

@@ -12,7 +12,7 @@ from random import Random
 from statistics import quantiles
 from typing import Final
 
-from parkingd.adapters.client import ControlClient
+from parkingd.client.control.client import ControlClient
 from tests.bench.cars import ask, begin_wait, cars, end_wait
 from tests.bench.figures import Figure
 from tests.bench.processes import Lot, Node

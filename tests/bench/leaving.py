@@ -10,7 +10,7 @@ import time
 from collections import Counter
 from typing import Final
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.bench.cars import cars
 from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import owned_by

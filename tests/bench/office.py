@@ -18,7 +18,7 @@ from itertools import cycle, islice
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from parkingd.adapters.client import ControlClient
+from parkingd.client.control.client import ControlClient
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Figure
 from tests.bench.past import CARS_A_DAY, DAYS, GATES, start_with_past

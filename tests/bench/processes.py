@@ -17,7 +17,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Unavailable
 from tests.daemon.harness import Cluster, Daemon

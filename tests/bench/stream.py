@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final, NamedTuple
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, Node, processor_s

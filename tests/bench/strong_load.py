@@ -13,7 +13,7 @@ from threading import Event
 from types import TracebackType
 from typing import Final
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.bench.cars import Row, ask, batches, cars, record
 from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import GATES, arrival

@@ -11,7 +11,7 @@ from random import Random
 from threading import Event
 from typing import Final
 
-from parkingd.adapters.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, Trouble
+from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, Trouble
 from tests.bench.cars import Row
 from tests.bench.gates import arrival
 from tests.bench.processes import Node

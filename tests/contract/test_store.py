@@ -12,9 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import PastJob, Persist, StoredState
@@ -30,6 +27,9 @@ from parkingd.protocol.past.values import (
     TakePage,
 )
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.store import SqliteStore
 from tests.sim.disk import FakeDisk
 
 WALL_MS = 1_790_000_000_000

@@ -22,9 +22,9 @@ from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
-from parkingd.adapters.client import ControlClient
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.parkingd import main as daemon_main
+from parkingd.client.control.client import ControlClient
 from tests.polling import until
 from tests.support.http import Address
 
@@ -55,7 +55,7 @@ real, real_ns = time.time, time.time_ns
 time.time = lambda: real() + {seconds}
 time.time_ns = lambda: real_ns() + {seconds} * 10**9
 if {is_rebooted}:
-    from parkingd.adapters.system import clock
+    from parkingd.system import clock
     clock.boot_id = lambda: "another-boot"
 from parkingd.cli.parkingd import main
 sys.exit(main())

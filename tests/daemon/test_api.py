@@ -17,12 +17,12 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 import parkingd
-from parkingd.adapters.api.arguments import parameters_of
-from parkingd.adapters.api.capacity import Capacity
-from parkingd.adapters.api.openapi import STATUS_OF_CODE
-from parkingd.adapters.api.service import BODY_BYTES_MAX
-from parkingd.adapters.api.verbs import VERBS
 from parkingd.protocol.api.commands import ROLES
+from parkingd.web.api.arguments import parameters_of
+from parkingd.web.api.capacity import Capacity
+from parkingd.web.api.openapi import STATUS_OF_CODE
+from parkingd.web.api.service import BODY_BYTES_MAX
+from parkingd.web.api.verbs import VERBS
 from tests.adapters.ops_stage import Client
 from tests.certificates import make_certificate
 from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon

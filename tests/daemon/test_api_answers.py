@@ -15,10 +15,10 @@ from urllib.parse import urlencode
 import pytest
 
 import parkingd
-from parkingd.adapters.api.arguments import parameters_of
-from parkingd.adapters.api.verbs import PATH_VERBS
-from parkingd.adapters.barriers.stand_in import StandInRelay
 from parkingd.client.answers import Report, answer_of
+from parkingd.devices.barriers.stand_in import StandInRelay
+from parkingd.web.api.arguments import parameters_of
+from parkingd.web.api.verbs import PATH_VERBS
 from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.schemas import DOCUMENT, errors

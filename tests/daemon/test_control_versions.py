@@ -15,8 +15,8 @@ import msgpack
 import pytest
 import zmq
 
-from parkingd.adapters.control.control_wire import Request
-from parkingd.adapters.system.rundir import control_socket_path
+from parkingd.formats.control.control_wire import Request
+from parkingd.system.rundir import control_socket_path
 from tests.adapters.stand_in import StandIn
 from tests.daemon.harness import Cluster, ctl_plain
 from tests.support.golden_control import STORY, Frame, Recorded, reads_like

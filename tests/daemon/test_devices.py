@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import parkingd
-from parkingd.adapters.barriers.stand_in import StandInRelay
+from parkingd.devices.barriers.stand_in import StandInRelay
 from tests.daemon.harness import Cluster
 from tests.polling import until
 from tests.support.api import Api, tokens

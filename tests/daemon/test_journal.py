@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.control.control_wire import Reply
+from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.formats.control.control_wire import Reply
 from tests.daemon.harness import Cluster
 from tests.polling import until
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from parkingd.adapters.office.browser_rules import POLICY
-from parkingd.adapters.office.session_paths import SESSION_PATHS
+from parkingd.web.office.browser_rules import POLICY
+from parkingd.web.office.session_paths import SESSION_PATHS
 from tests.daemon.harness import Cluster, Daemon
 from tests.daemon.office_client import PASSWORD, Page, link_for, signed_in
 

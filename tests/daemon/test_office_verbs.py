@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.api.answer_schemas import reference
 from parkingd.client import answers
 from parkingd.client.answers import answer_of
+from parkingd.web.api.answer_schemas import reference
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.schemas import errors

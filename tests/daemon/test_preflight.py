@@ -13,14 +13,14 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.pages import read_tables
 from parkingd.cli import ctl
 from parkingd.config import load_config
+from parkingd.daemon.preflight import check_config
 from parkingd.errors import ConfigError
-from parkingd.preflight import check_config
+from parkingd.peers.secrets.invitation import Invitation
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.pages import read_tables
 from tests.polling import until
 
 COOKIE = "0123456789abcdef"

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import zmq
 
-from parkingd.adapters.control.control_wire import Request, decode_reply, encode_request
-from parkingd.adapters.system.clock import boot_ms
+from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
+from parkingd.system.clock import boot_ms
 from tests.daemon.harness import Cluster, Daemon, agree, ctl_plain
 from tests.polling import until
 

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.daemon.harness import Cluster, Daemon
 from tests.deploy.desk import Desk
 from tests.deploy.office import SPACES, day_of_cars

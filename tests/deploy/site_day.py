@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.client import ControlClient
+from parkingd.client.control.client import ControlClient
 from tests.bench.cars import GATES, ask
 from tests.bench.processes import Lot, Node, in_sync
 from tests.ports import free_port

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import read_invitation
+from parkingd.peers.secrets.invitation import read_invitation
 from tests import ROOT
 from tests.deploy.booted import START_S, Machine, booted, build
 from tests.deploy.engine import BUILD_S, Engine, download

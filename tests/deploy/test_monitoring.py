@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.ops.metrics import exposition
 from parkingd.protocol.api.commands import AskToEnter
+from parkingd.web.ops.metrics import exposition
 from tests import ROOT
 from tests.adapters.ops_stage import OpsOnStage
 from tests.unit.scripted import Stage

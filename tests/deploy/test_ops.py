@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.office.static_files import static_files
+from parkingd.web.office.static_files import static_files
 from tests import ROOT
 from tests.deploy.engine import Engine
 from tests.deploy.pods import Pod, Pods

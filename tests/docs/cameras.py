@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from parkingd.adapters.cameras.formats import FORMATS, Format
-from parkingd.adapters.cameras.paths import shown
-from parkingd.adapters.cameras.tables import KEYS
+from parkingd.formats.cameras.formats import FORMATS, Format
+from parkingd.formats.cameras.paths import shown
+from parkingd.formats.cameras.tables import KEYS
 
 
 def reference() -> str:

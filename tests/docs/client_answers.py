@@ -14,9 +14,9 @@ import textwrap
 from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
-from parkingd.adapters.documents.document_values import SPARSE_COLUMNS
-from parkingd.adapters.documents.documents import form_or_type, json_fields
 from parkingd.core.lot.gates import FencingToken
+from parkingd.formats.documents.document_values import SPARSE_COLUMNS
+from parkingd.formats.documents.documents import form_or_type, json_fields
 from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
 from tests import ROOT

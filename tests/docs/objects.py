@@ -10,8 +10,8 @@ import dataclasses
 import json
 from collections.abc import Iterator
 
-from parkingd.adapters.documents.document_values import Document, envelope
-from parkingd.adapters.documents.documents import to_document
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.outcomes import Failure, Outcome
 from tests.adapters.control_fake import NOON_MS, FakeNode
 from tests.rows import ROW_PLATE

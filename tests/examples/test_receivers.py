@@ -16,8 +16,8 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.system.clock import wall_ms
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.system.clock import wall_ms
 from tests import ROOT
 from tests.adapters.journal_fake import event, journal_daemon
 from tests.daemon.harness import Cluster, Daemon

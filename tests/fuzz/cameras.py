@@ -8,12 +8,12 @@ from contextlib import nullcontext
 from typing import Final
 from urllib.parse import quote_from_bytes
 
-from parkingd.adapters.cameras.bodies import BodyReducer, Text
-from parkingd.adapters.cameras.formats import FORMATS
-from parkingd.adapters.cameras.reader import CameraReader
-from parkingd.adapters.cameras.readings import Car
-from parkingd.adapters.cameras.tables import read_cameras
 from parkingd.errors import UsageError
+from parkingd.formats.cameras.bodies import BodyReducer, Text
+from parkingd.formats.cameras.formats import FORMATS
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.readings import Car
+from parkingd.formats.cameras.tables import read_cameras
 from parkingd.protocol.api.command_parsing import parse_command
 from tests.fuzz.target import Target, head_and_rest, in_pieces
 from tests.unit.adapters.cameras.samples import NOW_S, SAMPLES
@@ -104,12 +104,12 @@ _WORDS: Final = (
 BODY: Final = Target(
     lambda: nullcontext(_run_body),
     _seeds,
-    tuple(f"parkingd.adapters.cameras.bodies.{name}" for name in ("_emptied", "_unquoted")),
+    tuple(f"parkingd.formats.cameras.bodies.{name}" for name in ("_emptied", "_unquoted")),
     _WORDS,
 )
 MESSAGE: Final = Target(
     lambda: nullcontext(_run_message),
     _seeds,
-    ("parkingd.adapters.cameras.messages._Tree.end", "parkingd.adapters.cameras.reader._hash"),
+    ("parkingd.formats.cameras.messages._Tree.end", "parkingd.formats.cameras.reader._hash"),
     _WORDS,
 )

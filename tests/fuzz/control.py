@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator
 from contextlib import nullcontext, suppress
 from typing import Final
 
-from parkingd.adapters.control import control_wire
-from parkingd.adapters.control.control_wire import BadRequest, Request
-from parkingd.adapters.control.zmtp import CLIENT_HELLO, ZmtpSession, message
 from parkingd.errors import UsageError, WireError
+from parkingd.formats.control import control_wire
+from parkingd.formats.control.control_wire import BadRequest, Request
+from parkingd.formats.control.zmtp import CLIENT_HELLO, ZmtpSession, message
 from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
@@ -88,7 +88,7 @@ def _frame_seeds() -> Iterator[bytes]:
 ZMTP: Final = Target(
     lambda: nullcontext(_run_zmtp),
     _zmtp_seeds,
-    ("parkingd.adapters.control.zmtp.ZmtpSession._handle_command",),
+    ("parkingd.formats.control.zmtp.ZmtpSession._handle_command",),
     (b"\5READY", b"\4PING"),
 )
 FRAME: Final = Target(

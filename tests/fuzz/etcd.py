@@ -11,9 +11,9 @@ from types import SimpleNamespace
 from typing import Final
 from unittest.mock import patch
 
-from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
-from parkingd.adapters.etcd.client import Etcd, pack_run
-from parkingd.adapters.etcd.credentials import EtcdCredentials
+from parkingd.peers.etcd.access import EtcdAccess, EtcdAddress
+from parkingd.peers.etcd.client import Etcd, pack_run
+from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, LogRun
 from tests.fuzz.target import Run, Target, head_and_rest, in_pieces
@@ -63,7 +63,7 @@ def _open() -> Iterator[Run]:
 
     with (
         closing(asyncio.new_event_loop()) as loop,
-        patch("parkingd.adapters.etcd.client.TIMEOUT_S", 3_600),
+        patch("parkingd.peers.etcd.client.TIMEOUT_S", 3_600),
     ):
         yield run
 
@@ -89,6 +89,6 @@ def _seeds() -> Iterator[bytes]:
 ETCD: Final = Target(
     _open,
     _seeds,
-    ("parkingd.adapters.etcd.client.unpack_run", "parkingd.adapters.etcd.gateway._object"),
+    ("parkingd.peers.etcd.client.unpack_run", "parkingd.peers.etcd.gateway._object"),
     (b"[\xfe2000", b"9\xfe5000", b"a\xfe70000", b"\\ud800", b"HTTP/1.0", b"space exceeded"),
 )

@@ -22,19 +22,19 @@ from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import quote_from_bytes, urlencode
 
-from parkingd.adapters.api.arguments import parameters_of
-from parkingd.adapters.api.request_arguments import read_arguments
-from parkingd.adapters.api.service import ApiService
-from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import VERBS
-from parkingd.adapters.cameras.registry import CameraRegistry
-from parkingd.adapters.http.arrival import arrival_now
-from parkingd.adapters.http.channel import OPENING_BYTES
-from parkingd.adapters.http.messages import Request
-from parkingd.adapters.http.shares import Client
 from parkingd.errors import UsageError
+from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.protocol.api.commands import ROLES, Verb
 from parkingd.protocol.wire.messages import Address
+from parkingd.web.api.arguments import parameters_of
+from parkingd.web.api.request_arguments import read_arguments
+from parkingd.web.api.service import ApiService
+from parkingd.web.api.tokens import Tokens
+from parkingd.web.api.verbs import VERBS
+from parkingd.web.http.arrival import arrival_now
+from parkingd.web.http.channel import OPENING_BYTES
+from parkingd.web.http.messages import Request
+from parkingd.web.http.shares import Client
 from tests.fuzz.cameras import CAMERAS
 from tests.fuzz.control import parse_request
 from tests.fuzz.target import Run, Target, expanded, head_and_rest, in_pieces
@@ -213,11 +213,11 @@ CONNECTION: Final = Target(
     _open_connection,
     _connection_seeds,
     (
-        "parkingd.adapters.http.codings.Decoder.finish",
-        "parkingd.adapters.api.request_arguments._key",
-        "parkingd.adapters.api.tokens.base64.b64decode",
-        "parkingd.adapters.api.stream.EventStream.open",
-        "parkingd.adapters.cameras.reader.parse_stamp",
+        "parkingd.web.http.codings.Decoder.finish",
+        "parkingd.web.api.request_arguments._key",
+        "parkingd.web.api.tokens.base64.b64decode",
+        "parkingd.web.api.stream.EventStream.open",
+        "parkingd.formats.cameras.reader.parse_stamp",
         "tests.fuzz.control.parse_command",
     ),
     (
@@ -233,6 +233,6 @@ CONNECTION: Final = Target(
 ARGUMENTS: Final = Target(
     _open_arguments,
     lambda: (f"{name} ".encode() + _arguments_of(verb) for name, verb in VERBS.items()),
-    ("parkingd.adapters.api.arguments.timed_rows", "tests.fuzz.control.parse_command"),
+    ("parkingd.web.api.arguments.timed_rows", "tests.fuzz.control.parse_command"),
     (b"%ff", b"%00", b"%C2%B2", b"9\xfe5000", b"[\xfe900", b"\\ud800", b"0001-01-01", b"-23:59"),
 )

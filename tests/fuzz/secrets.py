@@ -12,11 +12,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from parkingd.adapters.secrets.authority import Authority
-from parkingd.adapters.secrets.certificates import expiry_s
-from parkingd.adapters.secrets.invitation import MARK, read_invitation
-from parkingd.adapters.transport.curve import key_pair
 from parkingd.errors import ConfigError
+from parkingd.peers.secrets.authority import Authority
+from parkingd.peers.secrets.certificates import expiry_s
+from parkingd.peers.secrets.invitation import MARK, read_invitation
+from parkingd.peers.transport.curve import key_pair
 from tests.fuzz.target import Run, Target, expanded
 
 
@@ -67,12 +67,12 @@ def _certificate_seeds() -> Iterator[bytes]:
 INVITATION: Final = Target(
     lambda: nullcontext(_run_invitation),
     _invitation_seeds,
-    ("parkingd.adapters.secrets.invitation.dialable",),
+    ("parkingd.peers.secrets.invitation.dialable",),
     (MARK.encode(), b"\\ud800", b"\\u0000", b"\\n", b"::ffff:", b"9\xfe5000", b"[\xfe2000"),
 )
 CERTIFICATE: Final = Target(
     _open_certificate,
     _certificate_seeds,
-    ("parkingd.adapters.secrets.certificates._not_after_s",),
+    ("parkingd.peers.secrets.certificates._not_after_s",),
     (b"-----BEGIN CERTIFICATE-----", b"-----END ", b"00010101", b"99991231"),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.devices.file import read_file
+from parkingd.devices.file import read_file
 from parkingd.protocol.api.commands import ApplyDevices, AskToEnter, ReadLot, RecordExit, SetRule
 from parkingd.protocol.api.outcomes import Change, DeviceChangeList, Exit, Lot
 from tests.month.drivers import device_file, drive

@@ -7,7 +7,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.certificates import make_certificate
 from tests.daemon.harness import Cluster, Daemon, agree, frozen
 from tests.mqtt.broker import LANES, Mosquitto

@@ -14,7 +14,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.daemon.harness import COMMAND
 from tests.net.lab import SPACES, TIMEOUT_S, Document, NetLab, served_once, shared_out, whole
 from tests.polling import until

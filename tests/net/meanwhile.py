@@ -16,7 +16,7 @@ from math import inf
 from pathlib import Path
 from typing import Any, Final, Self
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.daemon.harness import Daemon, plate_numbers
 from tests.net.lab import TIMEOUT_S, Document
 from tests.polling import until

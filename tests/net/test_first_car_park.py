@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from parkingd.adapters.secrets.keys import DEFAULT_FILE
+from parkingd.peers.secrets.keys import DEFAULT_FILE
 from tests import ROOT
 from tests.daemon.harness import Daemon, ctl_plain
 from tests.net.lab import TIMEOUT_S, NetLab

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE
+from parkingd.peers.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE
 from tests.daemon.harness import agree
 from tests.net.lab import PORT, TIMEOUT_S, NetLab, invited
 from tests.polling import until

@@ -25,7 +25,7 @@ SILENCE_S = 1.5
 
 TRAPPED = """
 import os, pathlib, signal, socket, sys
-from parkingd.adapters.barriers.connection import Connector
+from parkingd.devices.barriers.connection import Connector
 from parkingd.cli.parkingd import main
 
 def trapped(method, place):

@@ -25,8 +25,8 @@ table ip lossy {
 
 SENDER = f"""
 import contextlib, os, signal, socket, sys, threading
-from parkingd.adapters.barriers.presets import DeviceError, Relay, driver_of
-from parkingd.adapters.system.clock import boot_ms
+from parkingd.devices.barriers.presets import DeviceError, Relay, driver_of
+from parkingd.system.clock import boot_ms
 
 host, number, fate = sys.argv[1:]
 print(flush=True)

@@ -9,7 +9,7 @@ from contextlib import closing
 
 import pytest
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.daemon.harness import agree, frozen
 from tests.net.lab import (
     GATES,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import read_invitation
+from parkingd.peers.secrets.invitation import read_invitation
 from tests.daemon.harness import Daemon
 from tests.net.lab import GATES, PORT, TIMEOUT_S, NetLab, admitted, invited, last, shared_out, whole
 from tests.polling import until

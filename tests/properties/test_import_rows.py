@@ -9,16 +9,16 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from parkingd.adapters.ctl_client.import_rows import (
+from parkingd.formats.lists import json_objects, text_source
+from parkingd.formats.lists.car_list import CarList, ListOptions, Row
+from parkingd.formats.lists.car_rows import RowReader
+from parkingd.formats.lists.import_rows import (
     BATCH_BYTES_MAX,
     ROW_BYTES,
     in_batches,
 )
-from parkingd.adapters.lists import json_objects, text_source
-from parkingd.adapters.lists.car_list import CarList, ListOptions, Row
-from parkingd.adapters.lists.car_rows import RowReader
-from parkingd.adapters.lists.records import BadRow
-from parkingd.adapters.lists.separated import SeparatedText
+from parkingd.formats.lists.records import BadRow
+from parkingd.formats.lists.separated import SeparatedText
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
 
 NOON = "2026-08-01T12:00:00Z"

@@ -15,8 +15,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, assert_never
 
-from parkingd.adapters.control.calls import CLIENT_WATCH_S
-from parkingd.adapters.storage.pace import HANG_S
+from parkingd.control.calls import CLIENT_WATCH_S
 from parkingd.protocol.api.commands import Command, Track
 from parkingd.protocol.effects import (
     Disconnect,
@@ -42,6 +41,7 @@ from parkingd.protocol.node import Node
 from parkingd.protocol.outbox import NOTHING
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
+from parkingd.storage.pace import HANG_S
 from tests.sim.boot_clocks import BootClocks
 from tests.sim.checkers import Checkers
 from tests.sim.clock import MachineClock

@@ -15,7 +15,7 @@ from enum import Enum
 from hashlib import blake2b
 from typing import Final
 
-from parkingd.adapters.documents.documents import to_wire
+from parkingd.formats.documents.documents import to_wire
 from parkingd.protocol.effects import Persist, Reply
 from parkingd.protocol.lines import Occurrence
 

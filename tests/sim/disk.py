@@ -17,7 +17,6 @@ from bisect import bisect_left
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
 
-from parkingd.adapters.storage.history import History, MemoryDatabase
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -34,6 +33,7 @@ from parkingd.protocol.past.values import (
 from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED, load_meta
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage.history import History, MemoryDatabase
 
 
 @dataclass(slots=True)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from parkingd.adapters.control.calls import ANSWER_S
+from parkingd.control.calls import ANSWER_S
 from parkingd.protocol.api.commands import Command, RecordExit, Track
 
 if TYPE_CHECKING:

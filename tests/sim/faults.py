@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any, TypeAlias
 
-from parkingd.adapters.storage import shared_lines
 from parkingd.core.cars import plate_list
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import Event
@@ -53,6 +52,7 @@ from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests import delegation
 from parkingd.protocol.requests.changes import imports, recording
+from parkingd.storage import shared_lines
 from tests.sim.disk import FakeDisk
 
 Plant: TypeAlias = Callable[[], Iterator[None]]

@@ -12,12 +12,12 @@ from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
-from parkingd.adapters.documents.quarters import Quarters
-from parkingd.adapters.documents.traffic import HOUR, counted
 from parkingd.core.events.kinds import Event, Exit, Removal
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REPLICA_MAX
+from parkingd.formats.documents.quarters import Quarters
+from parkingd.formats.documents.traffic import HOUR, counted
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL, MOVED, SECOND_PLATES, Occurrence
 from tests.sim.excuses import Excuse

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 from uuid import uuid4
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.protocol.api.commands import VERBS
 from tests.daemon.harness import Daemon
 from tests.support.api import TOKENS

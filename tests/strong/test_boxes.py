@@ -9,7 +9,7 @@ from uuid import uuid4
 
 import pytest
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.net.lab import TIMEOUT_S, NetLab, last, shared_out, taken_over, whole
 from tests.net.network import refusal
 from tests.polling import until

@@ -8,7 +8,7 @@ from uuid import uuid4
 
 import pytest
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.strong.etcd import ELECTION_S, EtcdCluster

@@ -9,7 +9,7 @@ import subprocess
 import urllib.error
 from pathlib import Path
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.certificates import make_certificate
 from tests.daemon.harness import Cluster, Daemon, frozen
 from tests.polling import until

@@ -2,8 +2,8 @@
 
 from types import SimpleNamespace
 
-from parkingd.adapters.control.calls import NodeCalls
-from parkingd.adapters.control.control_wire import Reply
+from parkingd.control.calls import NodeCalls
+from parkingd.formats.control.control_wire import Reply
 
 
 def refusing_node(take_frame=lambda _: None):

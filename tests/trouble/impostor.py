@@ -13,9 +13,9 @@ from types import TracebackType
 import msgpack  # type: ignore[import-untyped]
 import zmq
 
-from parkingd.adapters.secrets.keys import derive_keys
-from parkingd.adapters.transport.curve import KeyPair
 from parkingd.core.lot.levels import LEVEL
+from parkingd.peers.secrets.keys import derive_keys
+from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message
 from tests.ports import free_port

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import zmq
 
-from parkingd.adapters.control.control_wire import Request, decode_reply, encode_request
+from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
 from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
 
 FLOOD_S = 4.0

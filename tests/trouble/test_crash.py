@@ -6,7 +6,7 @@ import signal
 import threading
 from typing import Any
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.daemon.harness import Cluster, Daemon, agree, plate_numbers
 from tests.polling import until
 

@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing, contextmanager
 
 import pytest
 
-from parkingd.adapters.client import Trouble
+from parkingd.client.control.client import Trouble
 from tests.daemon.harness import agree
 from tests.polling import until
 

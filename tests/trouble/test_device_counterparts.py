@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.barriers.failure import DeviceError
-from parkingd.adapters.barriers.presets import driver_of
-from parkingd.adapters.barriers.stand_in import StandInRelay
 from parkingd.core.lot.devices import Display
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.presets import driver_of
+from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
 from tests.adapters.barriers.scripted_device import ScriptedDevice, relay_at, soon
 from tests.polling import until
@@ -62,7 +62,7 @@ def test_lighttpd_accepts_only_the_right_password(
     tmp_path: Path, method: str, algorithm: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # lighttpd delays each rejection.
-    monkeypatch.setattr("parkingd.adapters.barriers.connection.RESPONSE_MS", 10_000)
+    monkeypatch.setattr("parkingd.devices.barriers.connection.RESPONSE_MS", 10_000)
     with lighttpd(tmp_path, method, algorithm) as port:
         relay = relay_at(port, "shelly", PASSWORD)
         driver = driver_of(relay)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.daemon.harness import Cluster, agree
 from tests.polling import until
 

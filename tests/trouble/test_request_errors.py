@@ -61,11 +61,11 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
 @pytest.mark.parametrize(
     ("target", "trigger"),
     [
-        ("parkingd.adapters.api.service:ApiService._route", "track"),
-        ("parkingd.adapters.api.answers:Answers.ask", "track"),
-        ("parkingd.adapters.control.server:parse_command", "track"),
+        ("parkingd.web.api.service:ApiService._route", "track"),
+        ("parkingd.web.api.answers:Answers.ask", "track"),
+        ("parkingd.control.server:parse_command", "track"),
         ("parkingd.protocol.node:Node.submit_tracks", "A1"),
-        ("parkingd.adapters.control.server:to_wire", "A1"),
+        ("parkingd.control.server:to_wire", "A1"),
     ],
 )
 def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, trigger):
@@ -79,9 +79,9 @@ def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, 
     ("target", "trigger", "words"),
     [
         ("parkingd.protocol.node:Node.submit", "ReadVehicles", ("vehicles",)),
-        ("parkingd.adapters.control.server:encode_reply", "VehicleList", ("vehicles",)),
-        ("parkingd.adapters.storage.journal:line_document", "", ("log",)),
-        ("parkingd.adapters.storage.history:History.counts", "", ("report",)),
+        ("parkingd.control.server:encode_reply", "VehicleList", ("vehicles",)),
+        ("parkingd.storage.journal:line_document", "", ("log",)),
+        ("parkingd.storage.history:History.counts", "", ("report",)),
     ],
 )
 def test_an_exception_in_a_query_fails_only_that_query(cluster, target, trigger, words):
@@ -93,7 +93,7 @@ def test_an_exception_in_a_query_fails_only_that_query(cluster, target, trigger,
 
 
 def test_an_exception_on_the_ops_port_gives_status_500(cluster):
-    gary = start_broken(cluster, "parkingd.adapters.ops.routes:Routes.answer", "/metrics")
+    gary = start_broken(cluster, "parkingd.web.ops.routes:Routes.answer", "/metrics")
     assert get(gary, "/metrics").status == 500
     assert_logged_once_and_serving(gary)
 

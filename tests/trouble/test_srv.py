@@ -18,9 +18,9 @@ NAMES = ("gary", "diane", "joe")
 
 HURRIED = """
 import sys
-from parkingd.adapters.discovery import resolver
+from parkingd.peers.discovery import resolver
 resolver.ROUND_S = 1.0
-from parkingd.adapters.discovery import srv
+from parkingd.peers.discovery import srv
 srv.ALONE_INTERVAL_S, srv.INTERVAL_S = 0.5, 2.0
 from parkingd.cli.parkingd import main
 sys.exit(main())

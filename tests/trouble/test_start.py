@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.system.rundir import find_daemons
+from parkingd.system.rundir import find_daemons
 from tests import ROOT
 from tests.daemon.harness import (
     COMMAND,
@@ -308,9 +308,9 @@ sys.exit(main(sys.argv[1:]))
 @pytest.mark.parametrize(
     ("module", "name"),
     [
-        ("parkingd.adapters.storage.database", "Database.apply"),  # in the writer thread
+        ("parkingd.storage.database", "Database.apply"),  # in the writer thread
         ("parkingd.protocol.node", "Node.tick"),  # in a callback
-        ("parkingd.adapters.discovery.local", "LocalSource._scan"),  # in a task
+        ("parkingd.peers.discovery.local", "LocalSource._scan"),  # in a task
     ],
 )
 def test_a_bug_in_any_thread_or_task_stops_the_daemon_with_one_line_and_a_crash_report(

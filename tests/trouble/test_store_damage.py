@@ -10,11 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage import checksums, maintenance
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.files import DAMAGED_FILES_MAX
-from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.adapters.storage.pages import readable_rows
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, RecordExit, Track
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -23,6 +18,11 @@ from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import StorageDamaged, StorageRebuilt
 from parkingd.protocol.lines import LineFilter
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage import checksums, maintenance
+from parkingd.storage.database import Database
+from parkingd.storage.files import DAMAGED_FILES_MAX
+from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.pages import readable_rows
 from tests.adapters.storage.damage_scene import (
     INSIDE,
     PATIENCE_S,

@@ -110,8 +110,8 @@ def start_too_early(
 
 UNCHECKED = """
 import sys
-import parkingd.preflight
-parkingd.preflight.check_listeners = lambda _: None
+import parkingd.daemon.preflight
+parkingd.daemon.preflight.check_listeners = lambda _: None
 from parkingd.cli.parkingd import main
 sys.exit(main(sys.argv[1:]))
 """
@@ -131,7 +131,7 @@ def test_a_start_that_waits_for_an_address_releases_its_other_ports(
 
 SIGNALLED = """
 import os, signal, time
-import parkingd.daemon as module
+import parkingd.daemon.daemon as module
 derive_keys = module.derive_keys
 def signalled(*words):
     os.kill(os.getpid(), signal.SIGTERM)

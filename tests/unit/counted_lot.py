@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.devices.file import read_file
-from parkingd.adapters.documents.documents import to_document
+from parkingd.devices.file import read_file
+from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import ApplyDevices, ReadLot
 from parkingd.protocol.api.outcomes import DeviceChangeList, Failure, Lot

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Iterator
 import pytest
 
 from parkingd.__main__ import main
-from parkingd.ending import Shutdown
+from parkingd.daemon.ending import Shutdown
 
 NUMBERS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 import zmq
 
-from parkingd import starting
+from parkingd.daemon import starting
+from parkingd.daemon.starting import TRANSIENT_AT_BOOT, is_transient
 from parkingd.errors import ConfigError, LocalError, StorageError
-from parkingd.starting import TRANSIENT_AT_BOOT, is_transient
 
 
 def caused_by(cause: BaseException) -> LocalError:
@@ -78,7 +78,7 @@ def test_a_directory_on_an_unmounted_disk_is_transient(
 
 def test_the_daemon_raises_its_descriptor_limit_as_far_as_allowed() -> None:
     code = (
-        "import resource; from parkingd.adapters.system.descriptors import raise_descriptor_limit;"
+        "import resource; from parkingd.system.descriptors import raise_descriptor_limit;"
         "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 200)); raise_descriptor_limit();"
         "print(resource.getrlimit(resource.RLIMIT_NOFILE))"
     )

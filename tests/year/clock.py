@@ -15,8 +15,8 @@ import sys
 import time
 from pathlib import Path
 
-from parkingd.adapters.system import clock
 from parkingd.core.time.ids import Now
+from parkingd.system import clock
 
 WITH_TIMERS = "with-timers"
 

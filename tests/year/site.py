@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 import msgpack
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.core.events.records import MARK_FIELDS, PLATE
 from tests import ROOT
 from tests.bench.cars import ask

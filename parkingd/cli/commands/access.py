@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.lists.source_file import read_text
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
+from parkingd.client.control.client import Trouble
+from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.limits import TOKEN_FILE_BYTES_MAX
 
 

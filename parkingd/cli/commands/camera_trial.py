@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.adapters.cameras.saved import saved_text
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.lists.source_file import open_file
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.cli.text.times import local_time
+from parkingd.client.control.client import Trouble
 from parkingd.errors import UsageError
+from parkingd.formats.cameras.saved import saved_text
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.lists.source_file import open_file
 
 FILE_BYTES_MAX: Final = 8 * 1024 * 1024
 """The HTTP API takes no larger message."""

@@ -17,17 +17,17 @@ from typing import Final
 
 import shtab
 
-from parkingd.adapters.ctl_client.target import places
-from parkingd.adapters.system.rundir import find_daemons
 from parkingd.cli.grammar.commands import COMMANDS, add_flags
 from parkingd.cli.grammar.daemon_flags import daemon_parser
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.grammar.lot_arguments import SETTINGS
 from parkingd.cli.grammar.terminal_arguments import NODES
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
+from parkingd.client.control.target import places
 from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.settings import ADMISSION_MODES
+from parkingd.system.rundir import find_daemons
 
 _LIST_NODES: Final = f"{PROGRAM} completion {NODES} 2>/dev/null"
 

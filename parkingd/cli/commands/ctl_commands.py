@@ -13,16 +13,6 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
-from parkingd.adapters.client import CODE_NO_DAEMON, Trouble
-from parkingd.adapters.control.control_wire import CONTROL_VERSION
-from parkingd.adapters.ctl_client.conventions import (
-    CONDITION_FORMS,
-    THRESHOLDS,
-    condition_of,
-    setting_of,
-)
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.system.rundir import ENDED_WAIT_S, await_end
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
@@ -35,9 +25,19 @@ from parkingd.cli.session.ctl_session import (
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import parse_event_time
+from parkingd.client.control.client import CODE_NO_DAEMON, Trouble
+from parkingd.client.operations.conventions import (
+    CONDITION_FORMS,
+    THRESHOLDS,
+    condition_of,
+    setting_of,
+)
 from parkingd.errors import UsageError
+from parkingd.formats.control.control_wire import CONTROL_VERSION
+from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
+from parkingd.system.rundir import ENDED_WAIT_S, await_end
 
 START_POLL_S: Final = 0.1
 """How often `wait` polls for a daemon that has not started yet."""

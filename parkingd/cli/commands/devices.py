@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.lists.source_file import read_text
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
+from parkingd.client.control.client import Trouble
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.limits import DEVICE_FILE_BYTES_MAX
 
 

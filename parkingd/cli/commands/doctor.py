@@ -9,16 +9,16 @@ import shutil
 import textwrap
 from collections.abc import Iterator
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.doctor.bug_report import bug_report
-from parkingd.adapters.doctor.checkup import checkup, examine, read
-from parkingd.adapters.doctor.findings import CRITICAL, OK, WARNING
-from parkingd.adapters.doctor.no_daemon import diagnose
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.printable import printable
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, exit_status
 from parkingd.cli.text.render import in_colour
+from parkingd.client.control.client import Trouble
+from parkingd.client.doctor.bug_report import bug_report
+from parkingd.client.doctor.checkup import checkup, examine, read
+from parkingd.client.doctor.findings import CRITICAL, OK, WARNING
+from parkingd.client.doctor.no_daemon import diagnose
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
 
 
 def run_doctor(session: Session) -> int:

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.spreadsheet import csv_line, escape_formula
 from parkingd.cli.text.event_words import detail_of
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import aligned, as_json, text_of, width_of
 from parkingd.cli.text.times import local_time
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.spreadsheet import csv_line, escape_formula
 from parkingd.protocol.api.event_types import EVENT_TYPES
 
 COLUMNS: Final = ("seq", "time", "type", "plate", "gate", "member", "detail")

@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.adapters.client import Trouble, daemon_s, items_of
-from parkingd.adapters.control.control_wire import Reply
-from parkingd.adapters.ctl_client.export import csv_header, csv_row, vehicle_row
-from parkingd.adapters.documents.document_values import API, rfc3339
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
+from parkingd.client.control.client import Trouble, daemon_s, items_of
+from parkingd.client.operations.export import csv_header, csv_row, vehicle_row
+from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.documents.document_values import API, rfc3339
 
 _EMPTY_LOG: Final = (
     "empty_log",

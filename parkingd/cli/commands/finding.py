@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.searches import ANYTHING, older, similar, where
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.session.ctl_session import EXIT_NOT_FOUND, Session
 from parkingd.cli.text.times import parse_time
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.searches import ANYTHING, older, similar, where
+from parkingd.system.clock import wall_ms
 
 
 def run_where(session: Session) -> int:

@@ -20,11 +20,11 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.printable import printable
 from parkingd.cli.grammar.journal_arguments import EVENT_VARIABLE, HOOK_FIELDS, variable_of
 from parkingd.cli.text.render import as_json
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
 
 TERM_S: Final = 1.0
 """The grace period between SIGTERM and SIGKILL."""

@@ -18,8 +18,15 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
-from parkingd.adapters.client import CODE_USAGE, ControlClient, Trouble, daemon_s
-from parkingd.adapters.ctl_client.import_rows import (
+from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
+from parkingd.cli.session.ctl_session import EXIT_NO, Session, local_document
+from parkingd.cli.text.error_text import message
+from parkingd.client.control.client import CODE_USAGE, ControlClient, Trouble, daemon_s
+from parkingd.core.plates.normalization import normalise_plate
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.lists.car_list import AnyRow, CarList, DetectedFormat, ListOptions
+from parkingd.formats.lists.import_rows import (
     LeftRow,
     Row,
     SentRow,
@@ -28,16 +35,9 @@ from parkingd.adapters.ctl_client.import_rows import (
     in_order,
     is_newest_first,
 )
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.lists.car_list import AnyRow, CarList, DetectedFormat, ListOptions
-from parkingd.adapters.lists.moments import is_placeholder
-from parkingd.adapters.lists.records import BadRow, in_blocks
-from parkingd.adapters.lists.source_file import open_file, size_of
-from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
-from parkingd.cli.session.ctl_session import EXIT_NO, Session, local_document
-from parkingd.cli.text.error_text import message
-from parkingd.core.plates.normalization import normalise_plate
-from parkingd.errors import UsageError
+from parkingd.formats.lists.moments import is_placeholder
+from parkingd.formats.lists.records import BadRow, in_blocks
+from parkingd.formats.lists.source_file import open_file, size_of
 
 IN_FLIGHT_MAX: Final = 4
 """While the daemon commits one request, it applies the next, and the others wait in the socket."""

@@ -7,19 +7,19 @@ import time
 from datetime import UTC, datetime
 from typing import Any, Final
 
-from parkingd.adapters.client import CODE_TIMED_OUT, Trouble
-from parkingd.adapters.discovery.addresses import is_ip_address, is_loopback
-from parkingd.adapters.discovery.static import system_lookup
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.secrets.invitation import joining_command, peer_address
-from parkingd.adapters.system.rundir import INSTALLED_PROGRAM, SYSTEM_DIR, check_name
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_TIMED_OUT,
     Session,
 )
+from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
+from parkingd.peers.discovery.addresses import is_ip_address, is_loopback
+from parkingd.peers.discovery.static import system_lookup
+from parkingd.peers.secrets.invitation import joining_command, peer_address
 from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.system.rundir import INSTALLED_PROGRAM, SYSTEM_DIR, check_name
 
 POLL_S: Final = 0.1
 

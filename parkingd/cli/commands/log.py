@@ -11,18 +11,18 @@ from collections.abc import Iterable, Iterator
 from operator import itemgetter
 from typing import TypeAlias
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.journal_pages import JournalPages, Selection
-from parkingd.adapters.ctl_client.past_pages import newest_past, past_pages
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.watching import follow_lines, gap_message
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import parse_time
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.journal_pages import JournalPages, Selection
+from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.system.clock import wall_ms
 
 _Pages: TypeAlias = Iterable[list[Document] | Trouble]
 

@@ -12,22 +12,22 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.export import export_list
-from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, listed_row, texts_of
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.lists.known_conflicts import denied_keys, resolve
-from parkingd.adapters.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
-from parkingd.adapters.lists.records import BadRow
-from parkingd.adapters.lists.source_file import open_file, size_of
-from parkingd.adapters.system.time_zones import stored_zone
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.times import local_time, parse_end, parse_start
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.export import export_list
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.lists.import_rows import SentRow, in_batches, listed_row, texts_of
+from parkingd.formats.lists.known_conflicts import denied_keys, resolve
+from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.records import BadRow
+from parkingd.formats.lists.source_file import open_file, size_of
 from parkingd.protocol.api.list_arguments import LIFTS_DENIAL
+from parkingd.system.time_zones import stored_zone
 
 
 def run_list(session: Session) -> int:

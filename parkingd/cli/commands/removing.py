@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.ctl_client.bulk_removal import remove_all
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.times import parse_time
+from parkingd.client.operations.bulk_removal import remove_all
+from parkingd.system.clock import wall_ms
 
 
 def remove_many(session: Session) -> int:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.traffic_report import report
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import parse_time
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.traffic_report import report
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.system.clock import wall_ms
 
 
 def run_report(session: Session) -> int:

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, NamedTuple, TypeVar
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.conventions import SAID
-from parkingd.adapters.lists.records import BadRow, SkippedRow, shortened
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document
 from parkingd.cli.text.error_text import message
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.conventions import SAID
+from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 
 FAILURES_SHOWN_MAX: Final = 100
 CODE_NOTHING_READ: Final = "nothing_read"

@@ -12,12 +12,12 @@ from collections.abc import Callable, Sequence
 from types import FrameType
 from typing import Final, NoReturn
 
-from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.journal_pages import JournalPages, Page, Selection, missed_event
-from parkingd.adapters.documents.document_values import Document
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, EXIT_NO, Session
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
+from parkingd.formats.documents.document_values import Document
 
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 

@@ -14,11 +14,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from typing import Any, Final
 
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.lane_computers import NAMES, REQUEST_S_MAX, LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.top.ink import Glyphs, Line, Part, line
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 
 HOST: Final = "127.0.0.1"
 

@@ -23,7 +23,7 @@ from pathlib import Path
 from types import FrameType, TracebackType
 from typing import Final, NoReturn
 
-from parkingd.adapters.client import ControlClient
+from parkingd.client.control.client import ControlClient
 
 START_S_MAX: Final = 20.0
 """The timeout for a control socket to appear. That takes half a second on an idle machine."""

@@ -9,11 +9,11 @@ import html
 import shutil
 from typing import Final
 
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.demo.car_park_day import GATES
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster
 from parkingd.cli.top.ink import Line, line
+from parkingd.system.clock import wall_ms
 
 SIDE_GATE: Final = GATES + 1
 DRIVER: Final = "LM 4821"

@@ -22,7 +22,6 @@ from contextlib import closing
 from itertools import cycle, pairwise
 from typing import Final, NamedTuple
 
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of
@@ -33,6 +32,7 @@ from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.top.app import Footer, glyphs_of, run_live
 from parkingd.cli.top.ink import Glyphs, Line
 from parkingd.cli.top.ui import Ui
+from parkingd.system.clock import wall_ms
 
 SHOWN: Final = "larry"
 VICTIMS: Final = tuple(name for name in NAMES if name != SHOWN)

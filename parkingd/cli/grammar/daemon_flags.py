@@ -7,7 +7,6 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, NoReturn
 
-from parkingd.adapters.secrets.invitation import MARK, is_complete
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import command_hint, flag_hint
@@ -18,6 +17,7 @@ from parkingd.config.options import (
     OPTIONS,
 )
 from parkingd.errors import UsageError
+from parkingd.peers.secrets.invitation import MARK, is_complete
 
 SUMMARY: Final = "Run one node of a car park that no single machine can take down."
 EXAMPLES: Final = (

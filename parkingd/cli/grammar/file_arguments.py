@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import argparse
 
-from parkingd.adapters.lists.choices import CARS, IGNORE, Choices, Vocabulary
 from parkingd.errors import UsageError
+from parkingd.formats.lists.choices import CARS, IGNORE, Choices, Vocabulary
 
 
 def add_import(parser: argparse.ArgumentParser) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 from typing import Final
 
-from parkingd.adapters.lists.choices import KNOWN_PLATES
 from parkingd.cli.grammar.file_arguments import (
     add_file_format_flags,
     check_file_format,
@@ -17,6 +16,7 @@ from parkingd.cli.grammar.shared_arguments import (
 )
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
+from parkingd.formats.lists.choices import KNOWN_PLATES
 
 LIST_ACTIONS: Final = ("add", "remove", "import", "export")
 """The subcommands of `list`; without one it shows the list."""

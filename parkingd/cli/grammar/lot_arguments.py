@@ -5,13 +5,13 @@ from __future__ import annotations
 import argparse
 from typing import Final
 
-from parkingd.adapters.ctl_client.conventions import THRESHOLDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import setting_hint
 from parkingd.cli.grammar.shared_arguments import (
     add_reason,
 )
 from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.client.operations.conventions import THRESHOLDS
 from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.errors import UsageError
 

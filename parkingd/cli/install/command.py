@@ -22,10 +22,6 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.ctl_client.target import places
-from parkingd.adapters.secrets.invitation import MARK, read_invitation
-from parkingd.adapters.secrets.masking import masked
-from parkingd.adapters.system.own_command_line import hide_values
 from parkingd.cli.grammar.daemon_flags import add_settings, given_flags
 from parkingd.cli.install.installation import Installation
 from parkingd.cli.install.machine import require_systemd
@@ -33,10 +29,14 @@ from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.client import Error
+from parkingd.client.control.target import places
 from parkingd.config.options import BY_KEY, FILE_FLAG, OPTIONS
 from parkingd.config.values import Settings, Value
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError, UsageError
+from parkingd.peers.secrets.invitation import MARK, read_invitation
+from parkingd.peers.secrets.masking import masked
+from parkingd.system.own_command_line import hide_values
 
 _PIPED: Final = "--request-from-stdin"
 _VARIABLES: Final = ("PARKINGD_", "XDG_STATE_HOME", "HOME")

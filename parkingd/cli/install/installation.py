@@ -12,9 +12,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.storage.data_dir import DATABASE_FILE
-from parkingd.adapters.storage.pages import read_tables
-from parkingd.adapters.storage.stored_lot import stored_lot
 from parkingd.cli.install import service, shared_address, take_over
 from parkingd.cli.install.machine import (
     CURRENT,
@@ -39,6 +36,9 @@ from parkingd.client import Error
 from parkingd.config.options import CAMERAS
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.errors import ConfigError, LocalError
+from parkingd.storage.data_dir import DATABASE_FILE
+from parkingd.storage.pages import read_tables
+from parkingd.storage.stored_lot import stored_lot
 
 BACKUP: Final = DATA / "before-upgrade.db"
 

@@ -12,9 +12,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from parkingd.adapters.storage.data_dir import fsync_directory
-from parkingd.adapters.system.rundir import INSTALLED_PROGRAM
 from parkingd.errors import ConfigError
+from parkingd.storage.data_dir import fsync_directory
+from parkingd.system.rundir import INSTALLED_PROGRAM
 
 USER: Final = "parkingd"
 SERVICE: Final = "parkingd.service"

@@ -8,8 +8,6 @@ import shutil
 import sys
 from collections.abc import Iterator
 
-from parkingd.adapters.storage.data_dir import stored_name
-from parkingd.adapters.system.rundir import SYSTEM_DIR, find_daemons
 from parkingd.cli.install import service, shared_address
 from parkingd.cli.install.machine import (
     CURRENT,
@@ -29,6 +27,8 @@ from parkingd.cli.install.machine import (
 from parkingd.cli.install.program import COMMANDS, LINKS, copies
 from parkingd.client import Error
 from parkingd.errors import UsageError
+from parkingd.storage.data_dir import stored_name
+from parkingd.system.rundir import SYSTEM_DIR, find_daemons
 
 
 class Removal:

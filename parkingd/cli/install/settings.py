@@ -13,16 +13,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.secrets.invitation import DEFAULT_PORT, Invitation, read_invitation
-from parkingd.adapters.secrets.keys import (
-    COOKIE_RANDOM_BYTES,
-    CookieSources,
-    derive_keys,
-    preview_cookie,
-)
-from parkingd.adapters.storage.data_dir import stored_identity
-from parkingd.adapters.storage.stored_lot import stored_lot
-from parkingd.adapters.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
 from parkingd.cli.install.machine import (
     CONFIG,
     COOKIE,
@@ -40,10 +30,20 @@ from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, DEFAULT, OPTIONS
 from parkingd.config.toml_text import toml_value
+from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
+from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.errors import ConfigError, UsageError
-from parkingd.preflight import check_machine, check_stored_admission, cookie_sources
+from parkingd.peers.secrets.invitation import DEFAULT_PORT, Invitation, read_invitation
+from parkingd.peers.secrets.keys import (
+    COOKIE_RANDOM_BYTES,
+    CookieSources,
+    derive_keys,
+    preview_cookie,
+)
 from parkingd.protocol.wire.messages import Address
-from parkingd.version_check import is_first_start, refuse_outdated_members
+from parkingd.storage.data_dir import stored_identity
+from parkingd.storage.stored_lot import stored_lot
+from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
 
 DEFAULT_PORTS: Final = {"api": "0.0.0.0:9745", "office": "0.0.0.0:9746", "ops": "9744"}
 BACKUPS: Final = Path("/var/backups/parkingd")

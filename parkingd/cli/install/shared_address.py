@@ -9,12 +9,12 @@ from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.discovery.addresses import advertised_addresses
 from parkingd.cli.install import service
 from parkingd.cli.install.machine import ETC, UNITS, File, Step, run, shipped
 from parkingd.config import Config
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.errors import ConfigError
+from parkingd.peers.discovery.addresses import advertised_addresses
 
 UNIT: Final = "parkingd-address.service"
 KEEPALIVED_CONF: Final = ETC / "keepalived.conf"

@@ -14,14 +14,14 @@ from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 import parkingd
-from parkingd.adapters.secrets.invitation import read_invitation
-from parkingd.adapters.storage.data_dir import DATABASE_FILE, state_home, stored_identity
-from parkingd.adapters.system.rundir import SYSTEM_DIR, Daemon, find_daemons
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags
 from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, ENVIRONMENT
 from parkingd.config.layers import environment_layer, file_layer
 from parkingd.config.options import FILE_VARIABLE
 from parkingd.errors import ConfigError, UsageError
+from parkingd.peers.secrets.invitation import read_invitation
+from parkingd.storage.data_dir import DATABASE_FILE, state_home, stored_identity
+from parkingd.system.rundir import SYSTEM_DIR, Daemon, find_daemons
 
 Flags: TypeAlias = dict[str, str | bool | list[str]]
 

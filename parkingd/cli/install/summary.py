@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from typing import Final
 
-from parkingd.adapters.discovery.addresses import advertised_addresses
 from parkingd.cli.install import service, shared_address
 from parkingd.client import CarPark, Error
 from parkingd.client.answers import Device
 from parkingd.config import Config
 from parkingd.core.lot.access import LANE, OPERATOR
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.peers.discovery.addresses import advertised_addresses
 from parkingd.protocol.wire.messages import Address
 
 FIRST_ACCOUNT: Final = "manager"

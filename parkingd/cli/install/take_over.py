@@ -8,14 +8,14 @@ import shutil
 import tomllib
 from pathlib import Path
 
-from parkingd.adapters.secrets.sealing import KEYS_FILE
-from parkingd.adapters.storage.data_dir import DATABASE_FILE, DataDir
-from parkingd.adapters.storage.succession import continue_in_copy
 from parkingd.cli.install.machine import DATA, USER, run
 from parkingd.client import CarPark
 from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.config.toml_text import toml_value
+from parkingd.peers.secrets.sealing import KEYS_FILE
+from parkingd.storage.data_dir import DATABASE_FILE, DataDir
+from parkingd.storage.succession import continue_in_copy
 
 
 def retired(trial: Path) -> Path:

@@ -16,7 +16,12 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-from parkingd.adapters.client import (
+from parkingd.cli.grammar.commands import COMMANDS, is_about_one_node
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.text.error_text import message, shortened
+from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv
+from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
     CODE_NOT_PERMITTED,
@@ -26,7 +31,8 @@ from parkingd.adapters.client import (
     Trouble,
     timed_out,
 )
-from parkingd.adapters.ctl_client.conventions import (
+from parkingd.client.control.target import Target, any_of_one_lot, find_socket
+from parkingd.client.operations.conventions import (
     LONGER_TIMEOUTS_S,
     SAID,
     TIMEOUT_S,
@@ -35,18 +41,12 @@ from parkingd.adapters.ctl_client.conventions import (
     request_id,
     timeout_s,
 )
-from parkingd.adapters.ctl_client.target import Target, any_of_one_lot, find_socket
-from parkingd.adapters.documents.document_values import Document, envelope
-from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.secrets.masking import masked
-from parkingd.adapters.system.rundir import Daemon
-from parkingd.cli.grammar.commands import COMMANDS, is_about_one_node
-from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.cli.text.error_text import message, shortened
-from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.printable import printable
+from parkingd.peers.secrets.masking import masked
+from parkingd.system.rundir import Daemon
 
 EXIT_DONE: Final = 0
 EXIT_NO: Final = 1

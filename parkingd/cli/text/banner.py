@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from parkingd.adapters.documents.printable import printable
+from parkingd.formats.documents.printable import printable
 
 if TYPE_CHECKING:
-    from parkingd.assembly import Started
+    from parkingd.daemon.assembly import Started
 
 
 def print_banner(started: Started) -> None:

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
 
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.printable import printable
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
 
 WIDTH: Final = 79
 NAME_WIDTH: Final = 16

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.adapters.documents.printable import printable
+from parkingd.formats.documents.printable import printable
 
 LINE_LETTERS_MAX: Final = 400
 """The maximum length of a line in a message: enough for a sentence with a long path."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from parkingd.adapters.documents.document_values import ENVELOPE
-from parkingd.adapters.documents.printable import printable
+from parkingd.formats.documents.document_values import ENVELOPE
+from parkingd.formats.documents.printable import printable
 from parkingd.protocol.api.event_types import RECOUNTED
 
 _FIELDS: Final = frozenset(

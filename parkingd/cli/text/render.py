@@ -16,13 +16,13 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from parkingd.adapters.documents.document_values import ENVELOPE, Document
-from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
 from parkingd.cli.text.report_table import report_rows
 from parkingd.cli.text.times import local_time
+from parkingd.formats.documents.document_values import ENVELOPE, Document
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.documents.spreadsheet import escape_formula
 from parkingd.protocol.api.denials import Denial
 
 _COLUMNS: Final[Mapping[str, str]] = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from datetime import datetime
 
-from parkingd.adapters.documents.document_values import Document
+from parkingd.formats.documents.document_values import Document
 
 
 def report_rows(report: Document) -> list[list[str]]:

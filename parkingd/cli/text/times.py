@@ -12,8 +12,8 @@ import re
 from datetime import UTC, datetime
 from typing import Final
 
-from parkingd.adapters.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
 
 _AGO: Final = re.compile(r"(?P<count>[0-9]{1,9}) ?(?P<unit>[smhd])")
 _UNIT_MS: Final = {"s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}

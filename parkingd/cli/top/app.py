@@ -16,7 +16,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final, TypeAlias
 
-from parkingd.adapters.client import CODE_TIMED_OUT, Trouble
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.top.demo import NOW as DEMO_NOW
 from parkingd.cli.top.demo import demo_model
@@ -28,6 +27,7 @@ from parkingd.cli.top.paint import Painter
 from parkingd.cli.top.screen import Screen, exit_by_signal
 from parkingd.cli.top.svg import svg
 from parkingd.cli.top.ui import Extent, Ui, press
+from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
 from parkingd.errors import UsageError
 
 TICK_S: Final = 1.0

@@ -10,9 +10,6 @@ import time
 from itertools import pairwise
 from typing import Any, Final
 
-from parkingd.adapters.documents.car_events import DAY_MS, HOUR_MS
-from parkingd.adapters.documents.document_values import Document, envelope, rfc3339
-from parkingd.adapters.documents.last_day import LastDay
 from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
@@ -28,6 +25,9 @@ from parkingd.cli.top.model import (
 )
 from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
 from parkingd.client.answers import VehicleList
+from parkingd.formats.documents.car_events import DAY_MS, HOUR_MS
+from parkingd.formats.documents.document_values import Document, envelope, rfc3339
+from parkingd.formats.documents.last_day import LastDay
 from parkingd.protocol.api.node_warnings import WarningKind
 
 NODE: Final = "gary"

@@ -18,20 +18,6 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.client import (
-    CODE_PROTOCOL_VERSION,
-    CODE_TIMED_OUT,
-    CODE_USAGE,
-    ControlClient,
-    Trouble,
-    document_of,
-    items_of,
-)
-from parkingd.adapters.control.control_wire import Reply
-from parkingd.adapters.documents.car_events import older_types
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.documents.last_day import COUNTED, LastDay
-from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.top.model import (
     Compared,
     Counted,
@@ -45,6 +31,20 @@ from parkingd.cli.top.model import (
 )
 from parkingd.cli.top.reading import MINUTE_MS, read, read_traffic
 from parkingd.client.answers import VehicleList
+from parkingd.client.control.client import (
+    CODE_PROTOCOL_VERSION,
+    CODE_TIMED_OUT,
+    CODE_USAGE,
+    ControlClient,
+    Trouble,
+    document_of,
+    items_of,
+)
+from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.documents.car_events import older_types
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.last_day import COUNTED, LastDay
+from parkingd.system.clock import wall_ms
 
 SLICE_S: Final = 0.1
 """The longest single wait, so that a thread soon notices a request to stop."""

@@ -14,8 +14,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
-from parkingd.adapters.client import CODE_NO_DAEMON
-from parkingd.adapters.documents.document_values import Document
 from parkingd.cli.top.concerns import Concern, of_roots, of_status
 from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
 from parkingd.client.answers import (
@@ -30,6 +28,8 @@ from parkingd.client.answers import (
     Status,
     Stay,
 )
+from parkingd.client.control.client import CODE_NO_DAEMON
+from parkingd.formats.documents.document_values import Document
 
 BUCKET_S: Final = 10
 BUCKETS: Final = 30

@@ -15,9 +15,9 @@ from itertools import cycle
 from types import UnionType
 from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin, get_type_hints
 
-from parkingd.adapters.documents.last_day import LastDay
-from parkingd.adapters.documents.printable import printable
 from parkingd.cli.text.event_words import detail_of
+from parkingd.formats.documents.last_day import LastDay
+from parkingd.formats.documents.printable import printable
 
 MINUTE_MS: Final = 60_000
 """Traffic is counted per minute."""

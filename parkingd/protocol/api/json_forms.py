@@ -2,7 +2,7 @@
 
 A field needs none if JSON has its name and its value. Without an annotation, a tuple becomes a
 list, a dataclass or a named tuple an object, bytes hex digits, and a fencing token
-``[epoch, score, owner]``. `parkingd.adapters.documents.documents` applies these rules.
+``[epoch, score, owner]``. `parkingd.formats.documents.documents` applies these rules.
 """
 
 from __future__ import annotations

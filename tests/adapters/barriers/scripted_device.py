@@ -8,10 +8,10 @@ import threading
 from collections.abc import Callable
 from typing import Self
 
-from parkingd.adapters.barriers.presets import Driver, driver_of
-from parkingd.adapters.system.clock import boot_ms
 from parkingd.core.lot.device_tables import RELAY_KINDS
 from parkingd.core.lot.devices import Relay
+from parkingd.devices.barriers.presets import Driver, driver_of
+from parkingd.system.clock import boot_ms
 
 Script = bytes | Callable[[socket.socket], object]
 

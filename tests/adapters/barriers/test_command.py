@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.barriers import command
-from parkingd.adapters.barriers.command import CommandRelay
-from parkingd.adapters.barriers.failure import DeviceError
-from parkingd.adapters.system.clock import boot_ms
 from parkingd.cli.parkingd import config_as_toml
 from parkingd.config import Config, load_config
+from parkingd.daemon.preflight import check_config
+from parkingd.devices.barriers import command
+from parkingd.devices.barriers.command import CommandRelay
+from parkingd.devices.barriers.failure import DeviceError
 from parkingd.errors import ConfigError
-from parkingd.preflight import check_config
+from parkingd.system.clock import boot_ms
 from tests.adapters.barriers.scripted_device import soon
 from tests.polling import until
 

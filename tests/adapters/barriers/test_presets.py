@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.barriers import connection
-from parkingd.adapters.barriers.failure import DeviceError
-from parkingd.adapters.barriers.presets import driver_of
-from parkingd.adapters.system.clock import boot_ms
 from parkingd.core.lot.device_tables import RELAY_KINDS
+from parkingd.devices.barriers import connection
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.presets import driver_of
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.system.clock import boot_ms
 from tests.adapters.barriers.scripted_device import Script, ScriptedDevice, http, relay_at, soon
 from tests.polling import until
 
@@ -157,7 +157,7 @@ def test_the_deadline_is_checked_again_after_connecting(monkeypatch: pytest.Monk
 
     def connect_slowly(self: socket.socket, target: Any) -> None:
         connect(self, target)
-        monkeypatch.setattr("parkingd.adapters.barriers.failure.boot_ms", lambda: deadline_ms + 1)
+        monkeypatch.setattr("parkingd.devices.barriers.failure.boot_ms", lambda: deadline_ms + 1)
 
     monkeypatch.setattr(socket.socket, "connect", connect_slowly)
     with ScriptedDevice(CONFIRMED) as device, pytest.raises(DeviceError) as raised:
@@ -169,7 +169,7 @@ def test_a_slow_challenge_cannot_make_a_command_late(monkeypatch: pytest.MonkeyP
     deadline_ms = soon()
 
     def challenge_slowly(peer: socket.socket) -> None:
-        monkeypatch.setattr("parkingd.adapters.barriers.failure.boot_ms", lambda: deadline_ms + 1)
+        monkeypatch.setattr("parkingd.devices.barriers.failure.boot_ms", lambda: deadline_ms + 1)
         peer.sendall(DIGEST)
 
     with ScriptedDevice(challenge_slowly) as device, pytest.raises(DeviceError) as raised:

@@ -7,11 +7,11 @@ import threading
 
 import pytest
 
-from parkingd.adapters.barriers import connection
-from parkingd.adapters.barriers.command import CommandRelay
-from parkingd.adapters.barriers.service import BarrierService
-from parkingd.adapters.barriers.stand_in import Received, StandInRelay
 from parkingd.core.lot.devices import IN, Devices, Lane
+from parkingd.devices.barriers import connection
+from parkingd.devices.barriers.command import CommandRelay
+from parkingd.devices.barriers.service import BarrierService
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.effects import CheckBarrier, Pulse
 from parkingd.protocol.facts import BarrierAnswered, Fact
@@ -31,7 +31,7 @@ def test_a_pulse_waits_neither_for_a_read_nor_for_another_device(
     pulses: list[Received] = []
     may_answer = threading.Event()
     monkeypatch.setattr(
-        "parkingd.adapters.barriers.presets._Waveshare.read", lambda *_: may_answer.wait()
+        "parkingd.devices.barriers.presets._Waveshare.read", lambda *_: may_answer.wait()
     )
 
     async def run(devices: Devices) -> None:

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.system.rundir import ControlLock, control_socket_path
 from parkingd.cli.commands.completion import script_for
 from parkingd.cli.ctl import main
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.terminal_arguments import SHELLS
+from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.programs import program_or_skip
 
 WAIT_S = 20.0

@@ -20,10 +20,9 @@ import msgpack
 import pytest
 import zmq
 
-from parkingd.adapters.ctl_client import target
-from parkingd.adapters.system.rundir import ControlLock, control_socket_path
 from parkingd.cli.ctl import main
 from parkingd.cli.text.times import local_time
+from parkingd.client.control import target
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -46,6 +45,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
 from parkingd.protocol.outbox import storage_failure
+from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS, REPLICA, RunningServer, running, vehicle_rows
 from tests.polling import until
 
@@ -924,8 +924,8 @@ SLOW_TO_LOAD = [
     "dns",
     "inspect",
     "logging",
-    "parkingd.adapters.control.server",
-    "parkingd.adapters.documents.documents",
+    "parkingd.control.server",
+    "parkingd.formats.documents.documents",
     "parkingd.core.events.kinds",
     "parkingd.protocol.api.commands",
     "parkingd.protocol.wire.messages",
@@ -990,7 +990,7 @@ def test_an_interruption_exits_130_and_names_the_request_id(
     def interrupt(*_: object, **__: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("parkingd.adapters.client.ControlClient.call", interrupt)
+    monkeypatch.setattr("parkingd.client.control.client.ControlClient.call", interrupt)
     run = ctl("track", "A", "1")
     assert run.status == 130
     assert "may have been recorded" in run.err

@@ -10,10 +10,6 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.control.control_wire import Reply, Request
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.system.clock import wall_ms
-from parkingd.adapters.system.rundir import control_socket_path
 from parkingd.cli.top.feed import WATCH_S, Feed
 from parkingd.cli.top.model import (
     Compared,
@@ -27,6 +23,10 @@ from parkingd.cli.top.model import (
     Polled,
     after,
 )
+from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.system.clock import wall_ms
+from parkingd.system.rundir import control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS
 from tests.adapters.stand_in import StandIn
 from tests.polling import until

@@ -6,11 +6,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from parkingd.adapters.control import server as server_module
-from parkingd.adapters.control.calls import Arrival, NodeCalls
-from parkingd.adapters.system.clock import boot_ms
+from parkingd.control import server as server_module
+from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.protocol.api.commands import ReadLot
 from parkingd.protocol.api.outcomes import Lot
+from parkingd.system.clock import boot_ms
 from tests.adapters.control_fake import running, vehicle_rows
 from tests.polling import until
 

@@ -11,11 +11,11 @@ from typing import ClassVar
 import msgpack
 import pytest
 
-from parkingd.adapters import client as client_module
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.control.control_wire import Reply, Request, encode_reply
-from parkingd.adapters.system.rundir import ControlLock, control_socket_path
+from parkingd.client.control import client as client_module
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.errors import UsageError
+from parkingd.formats.control.control_wire import Reply, Request, encode_reply
+from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
 from tests.adapters.stand_in import StandIn
 from tests.polling import until

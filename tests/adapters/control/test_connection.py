@@ -11,11 +11,11 @@ from contextlib import closing
 
 import pytest
 
-from parkingd.adapters.client import ControlClient
-from parkingd.adapters.control import connection as connection_module
-from parkingd.adapters.control.connection import Connection
-from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
-from parkingd.adapters.system.rundir import control_socket_path
+from parkingd.client.control import connection as connection_module
+from parkingd.client.control.client import ControlClient
+from parkingd.client.control.connection import Connection
+from parkingd.formats.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
+from parkingd.system.rundir import control_socket_path
 from tests.adapters.control_fake import running
 from tests.adapters.stand_in import StandIn
 from tests.polling import until
@@ -127,7 +127,7 @@ def test_a_connection_uses_one_descriptor_and_releases_it(listener):
 
 def test_writing_to_a_closed_connection_does_not_raise_sigpipe(listener):
     program = (
-        "import signal, sys; from parkingd.adapters.control.connection import Connection;"
+        "import signal, sys; from parkingd.client.control.connection import Connection;"
         "signal.signal(signal.SIGPIPE, signal.SIG_DFL); made = Connection(sys.argv[1]);"
         "made.exchange(30); print(made.is_established, flush=True); input(); made.send(b'request')"
     )

@@ -6,9 +6,9 @@ from dataclasses import make_dataclass, replace
 
 import pytest
 
-from parkingd.adapters.documents.document_values import envelope, rfc3339
-from parkingd.adapters.documents.documents import to_document, to_wire
 from parkingd.core.lot.gates import FencingToken
+from parkingd.formats.documents.document_values import envelope, rfc3339
+from parkingd.formats.documents.documents import to_document, to_wire
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Command,

@@ -9,9 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.control import import_pace
-from parkingd.adapters.control.import_pace import DELAY_S_MAX, SPACING, ImportPace
+from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.control import import_pace
+from parkingd.control.import_pace import DELAY_S_MAX, SPACING, ImportPace
 from parkingd.protocol.api.outcomes import Digest, ImportResult
 from tests.adapters.control_fake import running
 from tests.polling import until

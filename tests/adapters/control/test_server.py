@@ -13,24 +13,25 @@ import msgpack
 import pytest
 import zmq
 
-from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.control import listener, zmtp
-from parkingd.adapters.control import server as control
-from parkingd.adapters.control.control_wire import (
+from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.control import listener
+from parkingd.control import server as control
+from parkingd.control.deadlines import HANDSHAKE_MS, DeadlineTracker
+from parkingd.control.server import ControlServer
+from parkingd.errors import ConfigError
+from parkingd.formats.control import zmtp
+from parkingd.formats.control.control_wire import (
     REQUEST_BYTES_MAX,
     Reply,
     Request,
     decode_reply,
     encode_request,
 )
-from parkingd.adapters.control.deadlines import HANDSHAKE_MS, DeadlineTracker
-from parkingd.adapters.control.server import ControlServer
-from parkingd.adapters.system.clock import boot_ms
-from parkingd.adapters.system.rundir import ControlLock
-from parkingd.errors import ConfigError
 from parkingd.protocol.api.commands import RecordExit, Where
 from parkingd.protocol.api.outcomes import Digest, Lot
 from parkingd.protocol.limits import RAW_LENGTH_MAX
+from parkingd.system.clock import boot_ms
+from parkingd.system.rundir import ControlLock
 from tests.adapters.control_fake import RunningServer, running, vehicle_rows
 from tests.polling import until
 from tests.rows import ROW_PLATE

@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.control.control_wire import (
+from parkingd.errors import WireError
+from parkingd.formats.control.control_wire import (
     DEADLINE_MS_MAX,
     REQUEST_BYTES_MAX,
     BadRequest,
@@ -19,7 +20,6 @@ from parkingd.adapters.control.control_wire import (
     encode_reply,
     encode_request,
 )
-from parkingd.errors import WireError
 
 REQUEST = Request(7, "track", {"plate": "A", "request": b"0" * 16}, 5_000)
 REPLY = Reply(7, False, "VehicleList", "gary", 10**12, {"rows": [["A", 1, 2**64 - 1]]})

@@ -7,8 +7,8 @@ import socket
 
 import pytest
 
-from parkingd.adapters.discovery import addresses
-from parkingd.adapters.discovery.addresses import (
+from parkingd.peers.discovery import addresses
+from parkingd.peers.discovery.addresses import (
     advertised_addresses,
     dialable,
     is_ip_address,

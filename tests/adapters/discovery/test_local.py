@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.discovery import local
-from parkingd.adapters.discovery.local import AddressFile, LocalSource
+from parkingd.peers.discovery import local
+from parkingd.peers.discovery.local import AddressFile, LocalSource
 from parkingd.protocol.facts import Candidate, LinkFailure
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address

@@ -26,10 +26,10 @@ from zeroconf import (
 )
 from zeroconf.asyncio import AsyncZeroconf
 
-from parkingd.adapters.discovery import mdns
-from parkingd.adapters.discovery.addresses import OwnNetwork
-from parkingd.adapters.discovery.announcement import Announcement
-from parkingd.adapters.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_interfaces
+from parkingd.peers.discovery import mdns
+from parkingd.peers.discovery.addresses import OwnNetwork
+from parkingd.peers.discovery.announcement import Announcement
+from parkingd.peers.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_interfaces
 from parkingd.protocol.facts import Candidate, Finding, LinkFailure
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address

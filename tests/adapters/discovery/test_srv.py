@@ -16,9 +16,9 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.discovery import resolver, srv
-from parkingd.adapters.discovery.resolver import Answer, DnsFailure, Target, look_up
-from parkingd.adapters.discovery.srv import SrvSource, jittered
+from parkingd.peers.discovery import resolver, srv
+from parkingd.peers.discovery.resolver import Answer, DnsFailure, Target, look_up
+from parkingd.peers.discovery.srv import SrvSource, jittered
 from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address

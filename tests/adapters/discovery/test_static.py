@@ -9,8 +9,8 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.adapters.discovery import static
-from parkingd.adapters.discovery.static import StaticSource, system_lookup
+from parkingd.peers.discovery import static
+from parkingd.peers.discovery.static import StaticSource, system_lookup
 from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
 from tests.polling import until_async

@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.api import capacity
-from parkingd.adapters.control import office_verbs
-from parkingd.adapters.control.office_verbs import OfficeVerbs
-from parkingd.adapters.documents.office import Site
-from parkingd.adapters.http.messages import JSON, Response
+from parkingd.control import office_verbs
+from parkingd.control.office_verbs import OfficeVerbs
+from parkingd.formats.documents.office import Site
 from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.facts import StorageSlow
 from parkingd.protocol.past.values import Latest
+from parkingd.web.api import capacity
+from parkingd.web.http.messages import JSON, Response
 from tests.unit.scripted import Stage
 
 

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.adapters.http.messages import Request
-from parkingd.adapters.office import throttle
-from parkingd.adapters.office.browser_rules import forgery, to_https
-from parkingd.adapters.office.passwords import hash_password, is_password, weakness
-from parkingd.adapters.office.throttle import Throttle
-from parkingd.adapters.office.tickets import Tickets
 from parkingd.core.lot.access import Access, Grant
+from parkingd.web.http.messages import Request
+from parkingd.web.office import throttle
+from parkingd.web.office.browser_rules import forgery, to_https
+from parkingd.web.office.passwords import hash_password, is_password, weakness
+from parkingd.web.office.throttle import Throttle
+from parkingd.web.office.tickets import Tickets
 
 ANNA = Grant("A" * 13, "anna", "attendant", True, "hash", True)
 BERT = replace(ANNA, id="B" * 13, name="bert", role="operator")

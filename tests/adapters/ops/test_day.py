@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from types import SimpleNamespace
 from typing import Any
 
-from parkingd.adapters.documents.document_values import Document, rfc3339
-from parkingd.adapters.ops import day as day_module
-from parkingd.adapters.ops.day import QUARTER_MS, Day
+from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.protocol.api.commands import ReadCounts, ReadJournal
+from parkingd.web.ops import day as day_module
+from parkingd.web.ops.day import QUARTER_MS, Day
 
 NOW_MS = 20_000 * 24 * 3_600_000 + 50 * QUARTER_MS + 60_000
 """A minute after a full quarter."""

@@ -13,15 +13,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.http import channel, exchange
-from parkingd.adapters.http import server as http
-from parkingd.adapters.http.exchange import HEAD_BYTES_MAX
-from parkingd.adapters.http.messages import Request, Response
-from parkingd.adapters.http.server import UNIDENTIFIED_MAX, HttpServer
-from parkingd.adapters.ops import capacity
-from parkingd.adapters.ops.capacity import Router
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
+from parkingd.web.http import channel, exchange
+from parkingd.web.http import server as http
+from parkingd.web.http.exchange import HEAD_BYTES_MAX
+from parkingd.web.http.messages import Request, Response
+from parkingd.web.http.server import UNIDENTIFIED_MAX, HttpServer
+from parkingd.web.ops import capacity
+from parkingd.web.ops.capacity import Router
 from tests.adapters.ops_stage import ANY_PORT, BIG, Client, Running, answer, running
 from tests.polling import until
 

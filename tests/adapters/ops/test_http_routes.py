@@ -11,10 +11,10 @@ from contextlib import ExitStack
 
 import pytest
 
-from parkingd.adapters.http import channel, server, shares
-from parkingd.adapters.http.messages import Request, Response
-from parkingd.adapters.http.server import HttpServer, Route
-from parkingd.adapters.http.shares import Share
+from parkingd.web.http import channel, server, shares
+from parkingd.web.http.messages import Request, Response
+from parkingd.web.http.server import HttpServer, Route
+from parkingd.web.http.shares import Share
 from tests.adapters.ops_stage import ANY_PORT, Client, Reply, Running
 from tests.polling import until
 

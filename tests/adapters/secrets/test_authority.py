@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from parkingd.adapters.office.certificates import Certificates
-from parkingd.adapters.secrets import authority
-from parkingd.adapters.secrets.authority import Authority
-from parkingd.adapters.transport.curve import key_pair
+from parkingd.peers.secrets import authority
+from parkingd.peers.secrets.authority import Authority
+from parkingd.peers.transport.curve import key_pair
+from parkingd.web.office.certificates import Certificates
 
 KEYS = key_pair(bytes(range(32)))
 OURS, OTHER = Authority(KEYS), Authority(key_pair(bytes(range(1, 33))))

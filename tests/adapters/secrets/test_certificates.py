@@ -5,7 +5,7 @@ import ssl
 import pytest
 from cryptography import x509
 
-from parkingd.adapters.secrets.certificates import expiry_s
+from parkingd.peers.secrets.certificates import expiry_s
 from tests.certificates import make_certificate
 
 

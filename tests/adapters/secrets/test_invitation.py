@@ -10,8 +10,9 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import MARK, Invitation, joining_command, read_invitation
-from parkingd.adapters.secrets.keys import (
+from parkingd.errors import ConfigError
+from parkingd.peers.secrets.invitation import MARK, Invitation, joining_command, read_invitation
+from parkingd.peers.secrets.keys import (
     DATA_DIR_FILE,
     DEFAULT_FILE,
     CookieSources,
@@ -19,7 +20,6 @@ from parkingd.adapters.secrets.keys import (
     load_cookie,
     preview_cookie,
 )
-from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 
 INVITATION = Invitation(
@@ -112,7 +112,7 @@ def test_a_configured_cookie_is_created_if_missing_and_must_match_otherwise(tmp_
 
 def test_the_values_of_secret_flags_are_hidden_from_other_users() -> None:
     program = (
-        "from parkingd.adapters.system.own_command_line import hide_values;"
+        "from parkingd.system.own_command_line import hide_values;"
         "hide_values('--cookie', '--join');"
         "print(*open('/proc/self/cmdline').read().split('\\0')[3:-1])"
     )

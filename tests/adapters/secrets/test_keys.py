@@ -14,10 +14,10 @@ import pytest
 import zmq
 from zmq.utils import z85
 
-from parkingd.adapters.secrets import keys
-from parkingd.adapters.secrets.keys import COOKIE_BYTES_MAX, Cookie, derive_keys, load_cookie
-from parkingd.adapters.transport.curve import key_pair
 from parkingd.errors import ConfigError
+from parkingd.peers.secrets import keys
+from parkingd.peers.secrets.keys import COOKIE_BYTES_MAX, Cookie, derive_keys, load_cookie
+from parkingd.peers.transport.curve import key_pair
 
 not_root = pytest.mark.skipif(os.geteuid() == 0, reason="root may write everywhere")
 
@@ -65,7 +65,7 @@ def test_the_error_for_a_refused_scrypt_mentions_fips_mode(tmp_path: Path) -> No
         "[algorithms]\ndefault_properties = fips=yes\n"
     )
     program = (
-        "from parkingd.adapters.secrets.keys import derive_keys\n"
+        "from parkingd.peers.secrets.keys import derive_keys\n"
         "from parkingd.errors import ConfigError\n"
         "try:\n    derive_keys('secret', 'default')\n"
         "except ConfigError as error:\n    print(error, error.hint)\n"
@@ -242,7 +242,7 @@ def test_secrets_do_not_appear_when_printed() -> None:
 
 def test_two_processes_that_start_together_share_one_cookie(tmp_path: Path) -> None:
     code = (
-        "from parkingd.adapters.secrets.keys import load_cookie; "
+        "from parkingd.peers.secrets.keys import load_cookie; "
         "from pathlib import Path; import sys;"
         "print(load_cookie(text=None, file=None, home=Path(sys.argv[1])).text)"
     )

@@ -8,11 +8,11 @@ from collections import defaultdict
 from collections.abc import Callable
 from pathlib import Path
 
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.events.records import PLATE
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.facts import Fact
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.store import SqliteStore
 from tests.polling import until
 from tests.sim.disk import Image
 from tests.unit.scripted import WALL_MS, Box, Stage

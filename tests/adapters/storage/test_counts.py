@@ -12,21 +12,21 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.documents.quarters import quarters_of
-from parkingd.adapters.storage import background_pace, counter, counts_table
-from parkingd.adapters.storage import store as store_module
-from parkingd.adapters.storage.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.ephemeral_store import EphemeralStore
-from parkingd.adapters.storage.history import run_steps
-from parkingd.adapters.storage.journal import line_document
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import StorageError
+from parkingd.formats.documents.quarters import quarters_of
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import MovedLines, Occurrence
 from parkingd.protocol.past.values import Changes, ListChanges
+from parkingd.storage import background_pace, counter, counts_table
+from parkingd.storage import store as store_module
+from parkingd.storage.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.ephemeral_store import EphemeralStore
+from parkingd.storage.history import run_steps
+from parkingd.storage.journal import line_document
+from parkingd.storage.store import SqliteStore
 
 PATIENCE_S = 20.0
 DAY_MS = 24 * 3_600_000

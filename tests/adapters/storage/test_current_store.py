@@ -7,12 +7,12 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from parkingd.adapters.storage import current_store
-from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact, Persisted
 from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_LOT_METADATA
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage import current_store
+from parkingd.storage.current_store import CurrentStore
 from tests.polling import until_async
 
 OWN, OTHER = 1, 2

@@ -11,14 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage import maintenance
-from parkingd.adapters.storage.checksums import STORE_CHECKSUM
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.database_format import OVERWRITES
-from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.adapters.storage.scrub import scrub_in_steps
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import StorageError
@@ -27,6 +19,14 @@ from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage import maintenance
+from parkingd.storage.checksums import STORE_CHECKSUM
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.database_format import OVERWRITES
+from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.scrub import scrub_in_steps
+from parkingd.storage.store import SqliteStore
 from tests.polling import until
 from tests.unit.scripted import WALL_MS, Box, Stage
 

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage import journal_table
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact, Persisted
 from parkingd.protocol.lines import LineFilter, MovedLines, Occurrence
+from parkingd.storage import journal_table
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.store import SqliteStore
 from tests import ROOT
 from tests.polling import until
 

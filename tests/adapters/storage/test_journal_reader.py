@@ -10,19 +10,19 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.documents.time_corrections import corrected_events
-from parkingd.adapters.storage import journal, journal_table
-from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.ephemeral_store import EphemeralStore
-from parkingd.adapters.storage.journal import JournalReader, line_document
-from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.time.ids import REPLICA_MAX
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.documents.time_corrections import corrected_events
 from parkingd.protocol.api.commands import ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact
 from parkingd.protocol.lines import LineFilter, MovedLines, Occurrence
+from parkingd.storage import journal, journal_table
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.ephemeral_store import EphemeralStore
+from parkingd.storage.journal import JournalReader, line_document
+from parkingd.storage.store import SqliteStore
 from tests.polling import until_async
 
 WALL_MS = 1_790_000_000_000

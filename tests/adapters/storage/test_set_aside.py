@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage import maintenance
 from parkingd.core.events.erased import erased_key
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import MachineWarnings
 from parkingd.protocol.lines import ErasedLines
+from parkingd.storage import maintenance
 from tests.adapters.storage.damage_scene import PATIENCE_S, Disk, pair, save
 
 UNTIL_MS = ((erased_key("KA314"), 9),)

@@ -9,11 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.storage import copies, counter, past_search
-from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.history import History
-from parkingd.adapters.storage.journal_table import LineQuery, greatest_seq, read_lines
-from parkingd.adapters.storage.rebuild import rebuild_at_start
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.event_types import QUARTER_MS
@@ -30,6 +25,11 @@ from parkingd.protocol.past.values import (
     TakePage,
     Want,
 )
+from parkingd.storage import copies, counter, past_search
+from parkingd.storage.database import Database
+from parkingd.storage.history import History
+from parkingd.storage.journal_table import LineQuery, greatest_seq, read_lines
+from parkingd.storage.rebuild import rebuild_at_start
 from tests.adapters.storage.histories import (
     DAY_MS,
     MONDAY_MS,

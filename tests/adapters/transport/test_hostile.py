@@ -13,9 +13,9 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 import pytest
 import zmq
 
-from parkingd.adapters.transport.monitor import LinkState
-from parkingd.adapters.transport.probe import GREETING
-from parkingd.adapters.transport.sockets import (
+from parkingd.peers.transport.monitor import LinkState
+from parkingd.peers.transport.probe import GREETING
+from parkingd.peers.transport.sockets import (
     Context,
     Socket,
     new_context,

@@ -11,17 +11,17 @@ import sys
 import pytest
 import zmq
 
-from parkingd.adapters.transport import dealers
-from parkingd.adapters.transport import transport as transport_module
-from parkingd.adapters.transport.monitor import LinkState
-from parkingd.adapters.transport.sockets import (
+from parkingd.errors import ConfigError
+from parkingd.peers.transport import dealers
+from parkingd.peers.transport import transport as transport_module
+from parkingd.peers.transport.monitor import LinkState
+from parkingd.peers.transport.sockets import (
     new_context,
     new_dealer,
     new_pub,
     new_router,
     new_sub,
 )
-from parkingd.errors import ConfigError
 from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
@@ -606,8 +606,8 @@ def test_zmtp_heartbeats_are_on_router_and_dealer_and_never_on_a_sub() -> None:
 
 LAGGING_CONSUMER = """
 import sys, time, zmq
-from parkingd.adapters.transport.curve import key_pair
-from parkingd.adapters.transport.sockets import new_context, new_pub, new_sub
+from parkingd.peers.transport.curve import key_pair
+from parkingd.peers.transport.sockets import new_context, new_pub, new_sub
 
 keys = key_pair(bytes(32))
 pub_context, sub_context = new_context(), new_context()

@@ -14,7 +14,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from tests.net.meanwhile import Workers
 from tests.net.mixture.history import History
 

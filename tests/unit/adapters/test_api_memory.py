@@ -13,9 +13,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.api.procedures import LongBody
-from parkingd.adapters.cameras.bodies import TEXT_BYTES_MAX, VALUE_BYTES_MAX
 from parkingd.errors import UsageError
+from parkingd.formats.cameras.bodies import TEXT_BYTES_MAX, VALUE_BYTES_MAX
+from parkingd.web.api.procedures import LongBody
 from tests.unit.adapters.cameras.lane import parsed
 
 MULTIPART = "Multipart/Form-Data; charset=utf-8; Boundary=B-1"

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.api.service import PATHS, ApiService
-from parkingd.adapters.api.tokens import UNCONFIRMED, Tokens
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, register_of, token_grant
 from parkingd.core.lot.registers import RULES
 from parkingd.protocol.wire.messages import Address
+from parkingd.web.api.service import PATHS, ApiService
+from parkingd.web.api.tokens import UNCONFIRMED, Tokens
 from tests.support.refusing_node import refusing_node
 
 TABLE = {

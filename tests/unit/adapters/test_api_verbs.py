@@ -10,16 +10,16 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.api.arguments import FENCE_SCHEMA, parameters_of, wire_arguments
-from parkingd.adapters.api.openapi import STATUS_OF_CODE, openapi
-from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import PATH_VERBS, VERBS
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.command_parsing import (
     parse_command,
 )
 from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
 from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.web.api.arguments import FENCE_SCHEMA, parameters_of, wire_arguments
+from parkingd.web.api.openapi import STATUS_OF_CODE, openapi
+from parkingd.web.api.tokens import Tokens
+from parkingd.web.api.verbs import PATH_VERBS, VERBS
 from tests import ROOT
 from tests.schemas import DOCUMENT, flattened
 

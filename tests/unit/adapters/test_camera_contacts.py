@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.api import camera_contacts
-from parkingd.adapters.api.service import CAMERA_BYTES_MAX, ApiService
-from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.cameras.registry import CameraRegistry
-from parkingd.adapters.cameras.tables import read_cameras
+from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.formats.cameras.tables import read_cameras
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.facts import DeviceContact, Fact
 from parkingd.protocol.wire.messages import Address
+from parkingd.web.api import camera_contacts
+from parkingd.web.api.service import CAMERA_BYTES_MAX, ApiService
+from parkingd.web.api.tokens import Tokens
 from tests.support.refusing_node import refusing_node
 
 LANE, READ = "lane-0123456789abcdef", "read-0123456789abcdef"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.cameras.excerpt import message_excerpt, path_excerpt
+from parkingd.formats.cameras.excerpt import message_excerpt, path_excerpt
 
 TOKEN = "ab/cd-0123456789abc="
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from parkingd.adapters.api.camera_readiness import camera_readiness
-from parkingd.adapters.api.tokens import Tokens
 from parkingd.protocol.api.commands import Leave, Track
+from parkingd.web.api.camera_readiness import camera_readiness
+from parkingd.web.api.tokens import Tokens
 from tests.unit.scripted import Box, Stage
 
 

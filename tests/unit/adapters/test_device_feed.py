@@ -6,12 +6,12 @@ import asyncio
 from dataclasses import replace
 from pathlib import Path
 
-from parkingd.adapters.cameras.registry import CameraRegistry
-from parkingd.adapters.cameras.tables import read_cameras
-from parkingd.adapters.devices.feed import DeviceFeed
-from parkingd.adapters.secrets.sealing import KEYS_FILE, Sealer
 from parkingd.core.lot.devices import Devices, Endpoint
+from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
+from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.formats.cameras.tables import read_cameras
+from parkingd.peers.secrets.sealing import KEYS_FILE, Sealer
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChangeList
 from tests.unit.scripted import Box, Stage

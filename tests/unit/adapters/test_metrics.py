@@ -14,10 +14,6 @@ from prometheus_client.core import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
 from parkingd import __version__
-from parkingd.adapters.ops import service
-from parkingd.adapters.ops.health import LOOP_STALL_MS_MAX, degradations
-from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition, families
-from parkingd.adapters.ops.tally import Histogram, Tally
 from parkingd.protocol.api.commands import (
     AskToEnter,
     CameraView,
@@ -35,6 +31,10 @@ from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
 from parkingd.protocol.effects import Effects, Level, Notice, Reply
 from parkingd.protocol.facts import DevicesConfigured
+from parkingd.web.ops import service
+from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
+from parkingd.web.ops.metrics import CONTENT_TYPE, exposition, families
+from parkingd.web.ops.tally import Histogram, Tally
 from tests.adapters.ops_stage import OpsOnStage
 from tests.support.ops import LABELS
 from tests.unit.scripted import Box, Stage

@@ -6,10 +6,10 @@ import json
 
 import pytest
 
-from parkingd.adapters.cameras.tables import read_cameras
-from parkingd.adapters.mqtt.events import REMEMBERED_MAX, PendingEvents
-from parkingd.adapters.mqtt.topics import matches
+from parkingd.devices.mqtt.events import REMEMBERED_MAX, PendingEvents
+from parkingd.devices.mqtt.topics import matches
 from parkingd.errors import ConfigError
+from parkingd.formats.cameras.tables import read_cameras
 
 
 def event(seq: int, kind: str = "entered", **more: object) -> dict[str, object]:

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.system.rundir import (
+from parkingd.errors import ConfigError
+from parkingd.system.rundir import (
     ControlLock,
     control_socket_path,
     default_runtime_dir,
@@ -18,7 +19,6 @@ from parkingd.adapters.system.rundir import (
     lock_path,
     search_dirs,
 )
-from parkingd.errors import ConfigError
 
 UID = os.getuid()
 

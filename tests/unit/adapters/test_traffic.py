@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.documents.quarters import quarters_of
-from parkingd.adapters.documents.traffic import DAY, HOUR, counted, total_row
 from parkingd.cli.text.render import as_table
+from parkingd.formats.documents.quarters import quarters_of
+from parkingd.formats.documents.traffic import DAY, HOUR, counted, total_row
 
 
 @pytest.fixture(autouse=True)

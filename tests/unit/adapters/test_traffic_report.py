@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.client import CODE_TIMED_OUT, Trouble, timed_out
-from parkingd.adapters.ctl_client.traffic_report import report
+from parkingd.client.control.client import CODE_TIMED_OUT, Trouble, timed_out
+from parkingd.client.operations.traffic_report import report
 
 
 @pytest.mark.parametrize("silent", ["lot", "counts"])

@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
-from parkingd.adapters.control.control_wire import REPLY_BYTES_MAX, REQUEST_BYTES_MAX
-from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
 from parkingd.errors import WireError
+from parkingd.formats.control.control_wire import REPLY_BYTES_MAX, REQUEST_BYTES_MAX
+from parkingd.formats.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
 
 HELLO = GREETING + b"\x04\x1c\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
 BODIES = [b"", b"a", b"b" * 255, b"c" * 256]

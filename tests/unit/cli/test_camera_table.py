@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.render import as_table
+from parkingd.formats.documents.document_values import Document, envelope
 
 NORTH = {
     "name": "north",

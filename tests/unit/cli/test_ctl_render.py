@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.documents.document_values import Document, envelope
-from parkingd.adapters.documents.printable import printable
-from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.commands.event_lines import EventLines
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.documents.spreadsheet import escape_formula
 
 MEMBERS = envelope(
     "MemberList",

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from parkingd.adapters.documents.document_values import WALL_MS_MAX
-from parkingd.adapters.lists.moments import end_ms
 from parkingd.cli.text.times import local_time, parse_end, parse_event_time, parse_time
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import WALL_MS_MAX
+from parkingd.formats.lists.moments import end_ms
 
 NOON_MS = 1_785_585_600_000
 """2026-08-01T12:00:00Z, a Saturday in summer."""

@@ -6,7 +6,6 @@ import argparse
 
 import pytest
 
-from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
 from parkingd.cli.grammar.daemon_flags import daemon_parser
@@ -14,6 +13,7 @@ from parkingd.cli.grammar.parsing import parse
 from parkingd.cli.parkingd import help_page
 from parkingd.cli.session.ctl_session import EXIT_DONE
 from parkingd.cli.text.flag_parser import Example, FlagParser, HelpPage, as_text
+from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S
 from tests.docs.shell import typed
 
 PARSERS: dict[str, FlagParser] = {

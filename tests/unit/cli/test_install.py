@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import Invitation, read_invitation
 from parkingd.cli.install import shared_address
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.machine import File
@@ -17,6 +16,7 @@ from parkingd.config import Config, load_config
 from parkingd.config.invited import own_files, shared_settings
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError
+from parkingd.peers.secrets.invitation import Invitation, read_invitation
 from parkingd.protocol.wire.messages import Address
 
 ROUTES = """\
@@ -104,7 +104,7 @@ def test_the_examples_of_the_help_parse() -> None:
 
 @pytest.mark.slow
 def test_a_daemon_does_not_import_the_installer() -> None:
-    program = "import sys, parkingd.cli.parkingd, parkingd.daemon; print(*sys.modules)"
+    program = "import sys, parkingd.cli.parkingd, parkingd.daemon.daemon; print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True).stdout
-    assert b"parkingd.daemon" in loaded
+    assert b"parkingd.daemon.daemon" in loaded
     assert b"parkingd.cli.install" not in loaded

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.secrets.masking import masked
 from parkingd.cli import ctl, parkingd
 from parkingd.config import Config, load_config
 from parkingd.errors import ConfigError
+from parkingd.peers.secrets.invitation import Invitation
+from parkingd.peers.secrets.masking import masked
 
 SECRET = "c0ffee" * 8
 INVITATION = str(Invitation("default", (), SECRET, 2**40))

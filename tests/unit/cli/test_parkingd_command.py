@@ -16,13 +16,13 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
 from parkingd.config.options import OPTIONS
-from parkingd.credentials import etcd_credentials
+from parkingd.daemon.credentials import etcd_credentials
 from parkingd.errors import ConfigError, StorageError
+from parkingd.peers.secrets.credential_files import CredentialFiles
 
 Run = Callable[[Config], int]
 
@@ -49,9 +49,9 @@ def daemon(monkeypatch: pytest.MonkeyPatch) -> Callable[[Run], None]:
     """Replace the daemon with a stub."""
 
     def replace(run: Run) -> None:
-        stand_in = types.ModuleType("parkingd.daemon")
+        stand_in = types.ModuleType("parkingd.daemon.daemon")
         stand_in.run_daemon = lambda config, *_: run(config)  # type: ignore[attr-defined]
-        monkeypatch.setitem(sys.modules, "parkingd.daemon", stand_in)
+        monkeypatch.setitem(sys.modules, "parkingd.daemon.daemon", stand_in)
 
     return replace
 

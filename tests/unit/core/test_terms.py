@@ -8,10 +8,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from parkingd.adapters.system.time_zones import stored_zone
 from parkingd.core.events.terms import Terms, parse_days, parse_hours, weekly_phase
 from parkingd.core.time.zones import offset_at
 from parkingd.errors import UsageError
+from parkingd.system.time_zones import stored_zone
 
 BERLIN = "Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3"
 

@@ -14,9 +14,6 @@ from pathlib import Path
 import pytest
 
 from parkingd import __version__
-from parkingd.adapters.control.control_wire import CONTROL_VERSION
-from parkingd.adapters.storage.data_dir import IDENTITY_FORMAT
-from parkingd.adapters.storage.database_format import FORMAT
 from parkingd.cli.grammar import parsing
 from parkingd.cli.grammar.commands import COMMANDS, overview_page
 from parkingd.cli.grammar.journal_arguments import EVENT_VARIABLE, HOOK_FIELDS, variable_of
@@ -25,7 +22,10 @@ from parkingd.cli.parkingd import help_page, main
 from parkingd.cli.text.flag_parser import as_text
 from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
+from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.protocol.wire.messages import WIRE_VERSION
+from parkingd.storage.data_dir import IDENTITY_FORMAT
+from parkingd.storage.database_format import FORMAT
 from tests import ROOT
 from tests.certificates import make_certificate
 from tests.docs.pages import MADE

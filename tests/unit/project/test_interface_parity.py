@@ -8,9 +8,9 @@ import re
 import pytest
 
 import parkingd
-from parkingd.adapters.api.arguments import parameters_of
-from parkingd.adapters.api.service import PATHS
 from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.web.api.arguments import parameters_of
+from parkingd.web.api.service import PATHS
 from tests import ROOT
 
 NONE = "-"

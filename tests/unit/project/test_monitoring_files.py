@@ -9,8 +9,8 @@ from html import unescape
 import pytest
 from prometheus_client.core import Metric
 
-from parkingd.adapters.ops.health import DEGRADATIONS
-from parkingd.adapters.ops.metrics import families
+from parkingd.web.ops.health import DEGRADATIONS
+from parkingd.web.ops.metrics import families
 from tests import ROOT
 from tests.adapters.ops_stage import OpsOnStage
 from tests.support.ops import LABELS

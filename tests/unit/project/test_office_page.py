@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from string import Formatter
 
-from parkingd.adapters.cameras.formats import FORMATS
 from parkingd.core.lot.device_tables import RELAY_KINDS
+from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tests import ROOT
 
-STATIC = ROOT / "parkingd/adapters/office/static"
+STATIC = ROOT / "parkingd/web/office/static"
 SOURCES = {str(path.relative_to(STATIC)): path.read_text() for path in STATIC.rglob("*.js")}
 _ROW = r'"([\w.-]+)": \{\s*en: "(.*?)",\s*de: "(.*?)",?\s*\}'
 TEXTS = {key: (en, de) for key, en, de in re.findall(_ROW, SOURCES["text/table.js"])}

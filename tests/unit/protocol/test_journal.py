@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.storage.journal import line_document
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -20,6 +19,7 @@ from parkingd.protocol.journal import count_change
 from parkingd.protocol.lines import AHEAD
 from parkingd.protocol.requests.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.wire.messages import Delta
+from parkingd.storage.journal import line_document
 from tests import ROOT
 from tests.unit.scripted import Box, Stage
 

@@ -9,7 +9,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.adapters.storage.journal_table import LineQuery, read_lines
 from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.list_arguments import Condition
@@ -36,6 +35,7 @@ from parkingd.protocol.requests.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.messages import forgotten_refusal
+from parkingd.storage.journal_table import LineQuery, read_lines
 from tests.properties.strategies import messages
 from tests.sim.disk import FakeDisk, Image
 from tests.unit.scripted import WALL_MS, Box, Stage

@@ -5,11 +5,11 @@ from __future__ import annotations
 import tomllib
 from typing import Any
 
-from parkingd.adapters.cameras.bodies import BodyReducer
-from parkingd.adapters.cameras.camera import Camera
-from parkingd.adapters.cameras.messages import Message, read_messages
-from parkingd.adapters.cameras.reader import CameraReader
-from parkingd.adapters.cameras.tables import read_cameras
+from parkingd.formats.cameras.bodies import BodyReducer
+from parkingd.formats.cameras.camera import Camera
+from parkingd.formats.cameras.messages import Message, read_messages
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.tables import read_cameras
 from tests.unit.adapters.cameras.samples import NOW_S, Body, as_json
 
 

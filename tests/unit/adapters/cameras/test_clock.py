@@ -6,8 +6,8 @@ from itertools import count
 
 import pytest
 
-from parkingd.adapters.cameras.clock import parse_stamp
-from parkingd.adapters.cameras.readings import Heartbeat
+from parkingd.formats.cameras.clock import parse_stamp
+from parkingd.formats.cameras.readings import Heartbeat
 from tests.unit.adapters.cameras.lane import Lane, camera, one_way
 from tests.unit.adapters.cameras.samples import NOW_S, axis, dahua, hikvision
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.cameras.formats import FORMATS
-from parkingd.adapters.cameras.readings import Car, NotUnderstood, PassedOver
-from parkingd.adapters.cameras.saved import saved_text
-from parkingd.adapters.cameras.trial import trial
+from parkingd.formats.cameras.formats import FORMATS
+from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver
+from parkingd.formats.cameras.saved import saved_text
+from parkingd.formats.cameras.trial import trial
 from tests.unit.adapters.cameras.lane import Lane, one_way
 from tests.unit.adapters.cameras.samples import (
     FRIGATE_PLATE,

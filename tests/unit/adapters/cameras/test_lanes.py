@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.cameras.reader import COPIES_S
-from parkingd.adapters.cameras.readings import Car, PassedOver
-from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.core.lot.device_tables import devices_of
+from parkingd.formats.cameras.reader import COPIES_S
+from parkingd.formats.cameras.readings import Car, PassedOver
+from parkingd.formats.cameras.registry import CameraRegistry
 from tests.unit.adapters.cameras.lane import Lane, one_way
 from tests.unit.adapters.cameras.samples import NOW_S, frigate_event
 

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.cameras.messages import DEPTH_MAX
-from parkingd.adapters.cameras.reader import CARS_MAX
-from parkingd.adapters.cameras.readings import NotUnderstood, PassedOver
 from parkingd.core.time.ids import REQUEST_ID_BYTES
+from parkingd.formats.cameras.messages import DEPTH_MAX
+from parkingd.formats.cameras.reader import CARS_MAX
+from parkingd.formats.cameras.readings import NotUnderstood, PassedOver
 from tests.unit.adapters.cameras.lane import Lane
 from tests.unit.adapters.cameras.samples import PICTURE, SAMPLES, Body, as_json, multipart
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.cameras.formats import FORMATS
-from parkingd.adapters.cameras.table_checks import table_doubts, table_faults
 from parkingd.errors import ConfigError
+from parkingd.formats.cameras.formats import FORMATS
+from parkingd.formats.cameras.table_checks import table_doubts, table_faults
 from tests.unit.adapters.cameras.lane import camera, one_way
 
 OWN = 'gate = 1\ndirection = "in"\nplate = "p"\n'

@@ -6,8 +6,8 @@ import io
 from datetime import datetime
 from typing import Any, cast
 
-from parkingd.adapters.lists.choices import KNOWN_PLATES, Choices
-from parkingd.adapters.lists.known_list import KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
+from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 
 
 def local_ms(text: str) -> int:

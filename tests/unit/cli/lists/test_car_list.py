@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.ctl_client.import_rows import LeftRow, Row
-from parkingd.adapters.lists.car_list import CarList, ListOptions
-from parkingd.adapters.lists.records import BadRow
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.errors import UsageError
+from parkingd.formats.lists.car_list import CarList, ListOptions
+from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.records import BadRow
 from tests.unit.cli.lists.reading import local_ms
 
 

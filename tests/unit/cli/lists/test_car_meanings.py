@@ -8,11 +8,11 @@ from argparse import ArgumentParser
 
 import pytest
 
-from parkingd.adapters.ctl_client.import_rows import LeftRow, Row
-from parkingd.adapters.lists.car_list import CarList, ListOptions
-from parkingd.adapters.lists.records import BadRow, SkippedRow
 from parkingd.cli.grammar.file_arguments import add_import, check_import
 from parkingd.errors import UsageError
+from parkingd.formats.lists.car_list import CarList, ListOptions
+from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.records import BadRow, SkippedRow
 from tests.unit.cli.lists.reading import local_ms
 
 CAME, LEFT = "2026-08-01 08:00", "2026-08-01 17:30"

@@ -7,14 +7,14 @@ from datetime import datetime
 
 import pytest
 
-from parkingd.adapters.documents.spreadsheet import LIST_COLUMNS, csv_line
-from parkingd.adapters.lists.known_conflicts import resolve
-from parkingd.adapters.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
-from parkingd.adapters.lists.records import BadRow, SkippedRow
 from parkingd.cli.text.times import parse_end
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
+from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
+from parkingd.formats.lists.known_conflicts import resolve
+from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.records import BadRow, SkippedRow
 from tests.unit.cli.lists.reading import NOW_MS, denials, known, local_ms, plates
 
 

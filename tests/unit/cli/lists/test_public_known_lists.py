@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.lists.records import BadRow
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
+from parkingd.formats.lists.records import BadRow
 from tests.unit.cli.lists.reading import denials, known, local_ms, plates
 
 

@@ -6,8 +6,8 @@ from datetime import datetime
 
 import pytest
 
-from parkingd.adapters.lists.moments import wall_ms
-from parkingd.adapters.lists.time_column import TimeColumn
+from parkingd.formats.lists.moments import wall_ms
+from parkingd.formats.lists.time_column import TimeColumn
 
 
 @pytest.fixture(autouse=True)

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.lists.car_list import CarList, Row
-from parkingd.adapters.lists.choices import NO_CHOICES
-from parkingd.adapters.lists.records import Record
-from parkingd.adapters.lists.workbook import Workbook
 from parkingd.errors import UsageError
+from parkingd.formats.lists.car_list import CarList, Row
+from parkingd.formats.lists.choices import NO_CHOICES
+from parkingd.formats.lists.records import Record
+from parkingd.formats.lists.workbook import Workbook
 from tests.unit.cli.lists.reading import local_ms
 
 _NS = "http://schemas.openxmlformats.org"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from parkingd.adapters.documents.document_values import envelope
 from parkingd.cli.top.model import Moment, Polled
+from parkingd.formats.documents.document_values import envelope
 
 NOON_MS = 1_785_585_600_000
 

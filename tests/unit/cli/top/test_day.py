@@ -8,8 +8,6 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.documents.last_day import LastDay
 from parkingd.cli.top.day import day_lines
 from parkingd.cli.top.demo import demo_model
 from parkingd.cli.top.ink import ASCII, UNICODE
@@ -17,6 +15,8 @@ from parkingd.cli.top.model import Model
 from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
 from parkingd.cli.top.ui import Ui
 from parkingd.client.answers import Gate, LotCounts
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.documents.last_day import LastDay
 
 MINUTES = 24 * 60
 CURVE = 30

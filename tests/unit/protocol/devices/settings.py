@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from parkingd.adapters.devices.file import read_file
+from parkingd.devices.file import read_file
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChangeList
 from tests.unit.scripted import Box

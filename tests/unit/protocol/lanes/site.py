@@ -6,10 +6,10 @@ from dataclasses import asdict
 from itertools import count
 from typing import Any
 
-from parkingd.adapters.cameras.contacts import contact_of
-from parkingd.adapters.cameras.readings import Car
-from parkingd.adapters.cameras.registry import CameraRegistry
 from parkingd.core.lot.device_tables import text_of
+from parkingd.devices.camera_contacts import contact_of
+from parkingd.formats.cameras.readings import Car
+from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import ApplyDevices, DeviceTables, ReadCameras, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA

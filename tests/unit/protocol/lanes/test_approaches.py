@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from parkingd.adapters.cameras.formats import FORMATS
+from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import (
     AskToEnter,

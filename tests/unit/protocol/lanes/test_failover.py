@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.client import daemon_s
-from parkingd.adapters.control.calls import ANSWER_S
+from parkingd.client.control.client import daemon_s
+from parkingd.control.calls import ANSWER_S
 from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.wire.messages import Opened, Opening

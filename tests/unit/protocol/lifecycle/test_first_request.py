@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.client import daemon_s
-from parkingd.adapters.control.calls import ANSWER_S
-from parkingd.adapters.ctl_client.conventions import TIMEOUT_S
+from parkingd.client.control.client import daemon_s
+from parkingd.client.operations.conventions import TIMEOUT_S
+from parkingd.control.calls import ANSWER_S
 from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, Track
 from parkingd.protocol.api.outcomes import Decision, Entry, Lot, Outcome
 from parkingd.protocol.facts import DiscoveryReady

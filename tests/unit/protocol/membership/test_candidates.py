@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.adapters.discovery.proposals import Proposals
+from parkingd.peers.discovery.proposals import Proposals
 from parkingd.protocol.api.commands import ReadCandidates, ReadStatus
 from parkingd.protocol.api.outcomes import CandidateList, CandidateRow, Status
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp

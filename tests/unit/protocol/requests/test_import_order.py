@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.ctl_client.import_rows import LeftRow, Row, in_order
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.records import GATE
+from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
 from parkingd.protocol.api.commands import ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.list_arguments import ImportRow

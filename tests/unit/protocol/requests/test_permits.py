@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.adapters.documents.disclosure import without_other_plates
-from parkingd.adapters.documents.documents import to_document
 from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.formats.documents.disclosure import without_other_plates
+from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.commands import (
     AskToEnter,
     BackOut,

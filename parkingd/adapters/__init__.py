@@ -1,1 +1,0 @@
-"""Thin shells around sockets, disk, clocks and discovery."""

@@ -1,1 +1,0 @@
-"""Client code shared by `parkingd-ctl` and the Python interface."""

@@ -1,1 +1,0 @@
-"""The replicated devices at one daemon: reading their file, and handing them to adapters."""

@@ -1,0 +1,329 @@
+"""A small blocking client for the control socket that fails fast when no daemon is running.
+
+The client checks the daemon's lock file before it sends anything and while it waits, so neither a
+missing nor a dying daemon costs the full timeout. A restart between two checks shows as a closed
+connection; the new process does not know the old one's requests. Requests can be pipelined: call
+`send` several times, then `receive` until every reply has its last page.
+
+Errors are returned as `Trouble` values with the same codes as the daemon's own failures, so a
+caller handles an error reply and a missing reply alike.
+
+Invariants: no asyncio, no dataclasses and no libzmq (a one-shot command has 80 ms, and needs most
+of them to load Python and modules); `call` returns within its timeout, and what it has not sent by
+then is never sent; a request to one daemon process is never answered by another.
+"""
+
+from __future__ import annotations
+
+import os
+import socket
+import sys
+import time
+from collections.abc import Callable, Container
+from pathlib import Path
+from stat import S_ISSOCK
+from typing import Any, Final, NamedTuple
+
+from parkingd.client.control.connection import Connection
+from parkingd.errors import UsageError, WireError
+from parkingd.formats.control.control_wire import (
+    DEADLINE_MS_MAX,
+    REQUEST_BYTES_MAX,
+    Reply,
+    Request,
+    decode_reply,
+    encode_request,
+)
+from parkingd.formats.documents.document_values import (
+    SPARSE_COLUMNS,
+    Document,
+    envelope,
+    page_items,
+)
+from parkingd.system.clock import boot_ms
+from parkingd.system.rundir import SOCKET_SUFFIX, lock_holder, lock_path
+
+GRACE_S: Final = 0.25
+"""The daemon replies at the deadline of a request; that reply may take this long to arrive."""
+
+WATCH_S: Final = 0.25
+"""The interval at which a waiting client checks that the daemon is alive."""
+
+START_POLL_S: Final = 0.01
+START_WAIT_S_MAX: Final = 2.0
+"""A daemon takes its lock a moment before it binds its socket."""
+
+RECEIVE_FRAMES_MAX: Final = 16
+"""The most socket reads that `is_usable` performs; further pages wait in the daemon."""
+
+PATH_BYTES_MAX: Final = 107 if sys.platform == "linux" else 103
+"""The operating system's limit on the length of a Unix socket path."""
+
+CODE_NO_DAEMON: Final = "no_daemon"
+CODE_DAEMON_STOPPED: Final = "daemon_stopped"
+CODE_NOT_PERMITTED: Final = "not_permitted"
+CODE_TIMED_OUT: Final = "timed_out"
+CODE_USAGE: Final = "usage"
+CODE_PROTOCOL_VERSION: Final = "protocol_version"
+
+
+class Trouble(NamedTuple):
+    """An error: either the daemon's error reply, or the reason why no reply arrived."""
+
+    code: str
+    reason: str
+    hint: str = ""
+    node: str | None = None
+    """The node that reported the error; None if no daemon replied."""
+
+
+class ControlClient:
+    """A connection to one daemon. Create it with `connect`."""
+
+    def __init__(self, path: Path, node: str, timeout_s: float) -> None:
+        """Unlike `connect`, the constructor does not check that a daemon is running."""
+        self.node = node
+        self._path = path
+        self._timeout_s = timeout_s
+        self._has_lock = lock_path(path).exists()
+        self._next_id = 1
+        self._last_frame = b""
+        self.is_wanted: Callable[[], bool] = lambda: True
+        """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
+        which lets another thread cancel a request."""
+        self._connection = Connection(path)
+
+    @classmethod
+    def connect(cls, path: Path, timeout_s: float) -> ControlClient | Trouble:
+        """A client for the daemon at this socket path, or the reason why none is reachable."""
+        name = path.name.removesuffix(SOCKET_SUFFIX)
+        if len(os.fsencode(path)) > PATH_BYTES_MAX:
+            raise UsageError(f"{path} is too long for a socket path")
+        trouble = _find(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
+        return trouble if trouble is not None else cls(path, name, timeout_s)
+
+    def close(self) -> None:
+        """Close the connection and discard unsent requests."""
+        self._connection.close()
+
+    def is_usable(self) -> bool:
+        """False once the connection has closed, as it does when the daemon exits."""
+        for _ in range(RECEIVE_FRAMES_MAX):  # EOF is seen only after the pending replies.
+            if not self._connection.exchange(0):
+                break
+        return not self._connection.has_ended
+
+    def send(
+        self,
+        verb: str,
+        args: dict[Any, Any],
+        timeout_s: float | None = None,
+        first_ms: int | None = None,
+    ) -> int:
+        """Send a request and return the id that its reply will carry. ``first_ms``: for a retry,
+        the `clock.boot_ms` time of the first attempt. Raises UsageError: see `checked_frame`."""
+        timeout_s = self._timeout_s if timeout_s is None else timeout_s
+        deadline_ms = min(max(int(timeout_s * 1_000), 1), DEADLINE_MS_MAX)
+        id_ = self._next_id
+        self._next_id += 1
+        now_ms = boot_ms()
+        first_ms = now_ms if first_ms is None else first_ms
+        request = Request(id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
+        frame = checked_frame(request)
+        self._last_frame = frame
+        self._connection.send(frame, timeout_s, self.is_wanted)
+        return id_
+
+    def receive(self, until_s: float) -> Reply | Trouble:
+        """The next page of any reply. ``until_s`` is a `time.monotonic` deadline.
+
+        After `CODE_DAEMON_STOPPED` the client must reconnect, even if the daemon has restarted.
+        """
+        return _error_as_trouble(self._next_reply(until_s))
+
+    def _next_reply(self, until_s: float) -> Reply | Trouble:
+        """The next page, which may be an error reply; Trouble if none arrives."""
+        connection = self._connection
+        frame = connection.take()
+        while frame is None:
+            left_s = until_s - time.monotonic()
+            connection.exchange(min(left_s, WATCH_S), self.is_wanted)
+            if (frame := connection.take()) is not None:
+                break
+            if self._is_daemon_gone():
+                return daemon_stopped(self.node)
+            if left_s <= 0 or not self.is_wanted():
+                return timed_out(self.node)
+        try:
+            reply = decode_reply(frame)
+        except WireError:
+            return Trouble(
+                CODE_PROTOCOL_VERSION,
+                f"{self.node} sent an answer that this version cannot read",
+                "use the parkingd-ctl of the daemon's version",
+            )
+        self.node = reply.node
+        return reply
+
+    def _is_daemon_gone(self) -> bool:
+        """True if no reply can arrive any more. The lock is consulted only before the handshake:
+        afterwards, a daemon's last reply may still be in transit when its lock is released."""
+        if self._connection.is_established:
+            return self._connection.has_ended
+        return self._has_lock and lock_holder(self._path) is None
+
+    def page(self, id_: int, until_s: float) -> Reply | Trouble:
+        """The next page of the reply to this request."""
+        return self.page_of((id_,), until_s)
+
+    def page_of(self, ids: Container[int], until_s: float) -> Reply | Trouble:
+        """The next page of the reply to any of these requests. Replies to other requests, errors
+        included, are discarded: their callers have given up."""
+        while True:
+            reply = self._next_reply(until_s)
+            if isinstance(reply, Trouble) or reply.id in ids:
+                return _error_as_trouble(reply)
+
+    def call(
+        self,
+        verb: str,
+        args: dict[Any, Any],
+        timeout_s: float | None = None,
+        first_ms: int | None = None,
+        take_items: Callable[[list[Document]], None] | None = None,
+    ) -> Document | Trouble:
+        """Send a request and return the complete reply. The rows of each page are converted to
+        items while the daemon produces the next page. ``first_ms``: see `send`. ``take_items``
+        receives the items of each page, which the reply then lacks.
+
+        The timeout covers all pages. Only `wait` may take `GRACE_S` longer, because the timeout is
+        the time that its conditions get.
+        """
+        timeout_s = self._timeout_s if timeout_s is None else timeout_s
+        is_wait = verb == "wait"
+        until_s = time.monotonic() + timeout_s + (GRACE_S if is_wait else 0)
+        id_ = self.send(verb, args, timeout_s if is_wait else daemon_s(timeout_s), first_ms)
+        try:
+            items: list[Document] = []
+            while True:
+                page = self.page(id_, until_s)
+                if isinstance(page, Trouble):
+                    return page
+                (take_items or items.extend)(items_of(page))
+                if page.last:
+                    return document_of(page, items)
+                if time.monotonic() >= until_s or not self.is_wanted():
+                    return timed_out(self.node)
+        finally:
+            if self._connection.has_unsent:
+                self._connection.withdraw(self._last_frame)
+
+
+def checked_frame(request: Request) -> bytes:
+    """The encoded request. Raises UsageError for invalid Unicode, an integer of more than 64 bits,
+    or a size above 64 KiB."""
+    try:
+        frame = encode_request(request)
+    except UnicodeEncodeError as error:
+        raise UsageError(
+            "an argument is not valid text", "type it again, in the encoding of this terminal"
+        ) from error
+    except OverflowError as error:
+        raise UsageError("a number is too large", "give a smaller one") from error
+    if len(frame) > REQUEST_BYTES_MAX:
+        raise UsageError(
+            f"this request has {len(frame)} bytes; the limit is {REQUEST_BYTES_MAX}",
+            "give shorter arguments",
+        )
+    return frame
+
+
+def daemon_s(timeout_s: float) -> float:
+    """The part of a timeout that the daemon gets. The rest is for its reply to arrive."""
+    return timeout_s - min(GRACE_S, timeout_s / 4)
+
+
+def daemon_stopped(node: str) -> Trouble:
+    """The error for a request whose daemon has ended."""
+    return Trouble(CODE_DAEMON_STOPPED, f"{node} stopped during the request")
+
+
+def timed_out(node: str) -> Trouble:
+    """The error for a request to this node that got no complete reply in time."""
+    return Trouble(CODE_TIMED_OUT, f"{node} did not answer in time")
+
+
+def items_of(page: Reply) -> list[Document]:
+    """The rows of a page as items; empty for a reply without rows."""
+    return page_items(page.kind, page.body)
+
+
+def document_of(page: Reply, items: list[Document]) -> Document:
+    """The complete reply, built from its last page and the items of all its pages."""
+    body = dict(page.body)
+    for column in SPARSE_COLUMNS:
+        body.pop(column, None)
+    if body.pop("rows", None) is not None:
+        body["items"] = items
+    return envelope(page.kind, page.node, page.at_ms, body)
+
+
+def _error_as_trouble(reply: Reply | Trouble) -> Reply | Trouble:
+    """Convert an error reply to Trouble; return anything else unchanged."""
+    return trouble_of(reply) if isinstance(reply, Reply) and reply.kind == "Error" else reply
+
+
+def trouble_of(reply: Reply) -> Trouble:
+    """The daemon's error reply as Trouble."""
+    code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
+    return Trouble(code, reason, hint, reply.node)
+
+
+def _find(path: Path, name: str, until_s: float) -> Trouble | None:
+    """None if a daemon is running at this path and this user may use its socket."""
+    not_permitted = Trouble(
+        CODE_NOT_PERMITTED,
+        f"the control socket {path} belongs to another user",
+        "run this as the daemon's user",
+    )
+    while True:
+        try:
+            is_running = lock_holder(path) is not None
+            bound = _socket_file(path)
+            if bound and not os.access(path, os.R_OK | os.W_OK):
+                if _socket_file(path) == bound:
+                    return not_permitted
+                bound = None  # The file has just been removed, as it is when a daemon stops.
+        except PermissionError:
+            return not_permitted
+        if is_running and bound:
+            return None
+        if not is_running:
+            if bound and not lock_path(path).exists() and _listens(path):
+                return None
+            return Trouble(CODE_NO_DAEMON, f"no daemon named {name} is running here")
+        if time.monotonic() >= until_s:
+            return Trouble(CODE_NO_DAEMON, f"{name} is starting and has no control socket yet")
+        time.sleep(START_POLL_S)
+
+
+def _socket_file(path: Path) -> tuple[int, int, int] | None:
+    """The identity of the socket file (device, inode, ctime); None if there is no socket."""
+    try:
+        found = path.stat()
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    return (found.st_dev, found.st_ino, found.st_ctime_ns) if S_ISSOCK(found.st_mode) else None
+
+
+def _listens(path: Path) -> bool:
+    """Whether a process accepts connections on a socket that has no lock file beside it."""
+    with socket.socket(socket.AF_UNIX) as probe:
+        probe.setblocking(False)
+        try:
+            probe.connect(str(path))
+        except BlockingIOError:  # Its backlog is full.
+            return True
+        except OSError:
+            return False
+    return True

@@ -1,0 +1,142 @@
+"""Selects the daemon that a command line or a program addresses.
+
+The order of precedence is ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PARKINGD_NAME``, then
+the only running daemon, or for some commands any daemon of the only car park. A daemon is running
+if the lock file beside its control socket is held. The search covers the given runtime directory,
+or else all those of this user and of the system.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from contextlib import closing
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from parkingd.client.control.client import (
+    CODE_NO_DAEMON,
+    CODE_NOT_PERMITTED,
+    ControlClient,
+    Trouble,
+)
+from parkingd.errors import UsageError
+from parkingd.system.rundir import (
+    Daemon,
+    check_name,
+    find_daemons,
+    hidden_directory,
+    hidden_lock,
+    search_dirs,
+)
+
+PROBE_S_MAX: Final = 1.0
+"""One of several daemons is passed over if it does not report its status within this time."""
+
+
+class Target(NamedTuple):
+    """The options that select a daemon; None: not given."""
+
+    name: str | None = None
+    cluster: str | None = None
+    runtime_dir: str | None = None
+    control: str | None = None
+
+
+def find_socket(
+    given: Target,
+    environ: Mapping[str, str],
+    choose: Callable[[list[Daemon]], Daemon | None] = lambda _: None,
+) -> Path | Trouble:
+    """The control socket of the chosen daemon, or why there is none. Raises UsageError and
+    ConfigError. ``choose`` may select one of several daemons if no name is given."""
+    if given.control:
+        return _control_path(given.control)
+    if not given.name and environ.get("PARKINGD_CONTROL"):
+        return _control_path(environ["PARKINGD_CONTROL"])
+    name = given.name or environ.get("PARKINGD_NAME") or None
+    cluster = given.cluster or environ.get("PARKINGD_CLUSTER") or None
+    directories = places(given.runtime_dir, environ)
+    for what, text in (("node", name), ("cluster", cluster)):
+        if text is not None:
+            check_name(what, text)
+    running = find_daemons(directories, cluster)
+    matching = [daemon for daemon in running if name is None or daemon.name == name]
+    if len(matching) == 1:
+        return matching[0].socket
+    if matching:
+        if name is None and (chosen := choose(matching)):
+            return chosen.socket
+        listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in matching)
+        what = "daemons run here" if name is None else f"daemons named {name} run here"
+        raise UsageError(f"{len(matching)} {what}:\n{listed}", _disambiguation_hint(matching))
+    hidden = hidden_lock(directories, cluster, name)
+    if hidden is None and not running:
+        hidden = hidden_directory(directories)
+    who = f"no daemon named {name}" if name else "no daemon"
+    if hidden is not None:
+        return Trouble(
+            CODE_NOT_PERMITTED,
+            f"{who} of this user runs here, and {hidden} is not readable",
+            "run this as the daemon's user",
+        )
+    return _no_daemon(who, name, cluster, running, directories)
+
+
+def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
+    """The first daemon that is ready, or else responds; None if they may keep different lots. One
+    that reports no lot counts with those in its directory, where daemons discover each other."""
+    probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
+    statuses = {}
+    for daemon in daemons:
+        if not isinstance(client := ControlClient.connect(daemon.socket, probe_s), Trouble):
+            with closing(client):
+                if not isinstance(status := client.call("status", {}), Trouble):
+                    statuses[daemon] = status
+    lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}
+    unknown = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
+    if len({(it.cluster, lot) for it, lot in lots.items()}) + len(unknown) > 1:
+        return None
+    return max(statuses, key=lambda it: statuses[it]["ready"], default=None)
+
+
+def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:
+    """The directories to search for daemons."""
+    chosen = runtime_dir or environ.get("PARKINGD_RUNTIME_DIR")
+    return [Path(chosen).absolute()] if chosen else search_dirs(environ)
+
+
+def _control_path(endpoint: str) -> Path:
+    if not endpoint.startswith("ipc://") or len(endpoint) == len("ipc://"):
+        raise UsageError(
+            f"{endpoint!r} is not the address of a control socket", "use the form ipc:///run/..."
+        )
+    return Path(endpoint.removeprefix("ipc://")).absolute()
+
+
+def _disambiguation_hint(matching: list[Daemon]) -> str:
+    if len({daemon.name for daemon in matching}) == len(matching):
+        return "choose one with --name"
+    if len({daemon.cluster for daemon in matching}) == len(matching):
+        return "choose one with --cluster"
+    return "choose one with --name, --cluster and --runtime-dir"
+
+
+def _no_daemon(
+    who: str,
+    name: str | None,
+    cluster: str | None,
+    running: list[Daemon],
+    directories: list[Path],
+) -> Trouble:
+    who += f" of cluster {cluster}" if cluster else ""
+    looked = f"(looked in {', '.join(map(str, directories))})"
+    elsewhere = f"if {name} runs on another machine, run this command there"
+    if running:
+        hint = "running here: " + ", ".join(daemon.name for daemon in running)
+        hint += f"; {elsewhere}" if name else ""
+    elif name:
+        # A suggestion to start it would create a second node of that name.
+        hint = f"{elsewhere}; if it belongs to this one, start its daemon or service {looked}"
+    else:
+        hint = f"start one: parkingd{f' --cluster {cluster}' if cluster else ''} {looked}"
+    return Trouble(CODE_NO_DAEMON, f"{who} is running here", hint)

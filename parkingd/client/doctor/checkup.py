@@ -1,0 +1,269 @@
+"""The procedure of `doctor`: read the node, and go through the checks.
+
+The node decides what is a fault: every warning of `status` is a finding. A check adds what was
+measured, advice about what is not set up, and the few faults that the node does not warn of. A
+check that an older daemon cannot answer is `unknown`, never `ok`.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import asdict
+from typing import Final, TypeAlias
+
+from parkingd import __version__
+from parkingd.client.control.client import Trouble
+from parkingd.client.doctor import findings
+from parkingd.client.doctor.findings import CRITICAL, NOTE, OK, UNKNOWN, UPGRADE, WARNING
+from parkingd.client.operations.asking import Ask
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.protocol.api.document_shapes import Finding
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.system.clock import wall_ms
+from parkingd.system.permissions import require_own_address
+
+Readings: TypeAlias = Mapping[str, Document]
+"""Verb -> its answer. A verb that the node has not answered is missing."""
+
+_VERBS: Final = ("machine", "members", "cameras", "devices", "settings", "gates")
+
+CONNECT_S: Final = 1.0
+"""The timeout of the connection to the shared address, which is in the same network."""
+
+Result: TypeAlias = tuple[str, str, str, str]
+"""The state, code, text and remedy of a `Finding`."""
+Results: TypeAlias = Iterator[Result]
+
+
+def read(ask: Ask) -> Readings | Trouble:
+    """Send the requests. None of them changes anything."""
+    if isinstance(status := ask("status", {}), Trouble):
+        return status
+    answers = {verb: ask(verb, {}) for verb in _VERBS}
+    return {"status": status} | {
+        verb: answer for verb, answer in answers.items() if not isinstance(answer, Trouble)
+    }
+
+
+def doctor(ask: Ask) -> Document | Trouble:
+    """The `Checkup` of the node."""
+    readings = read(ask)
+    return readings if isinstance(readings, Trouble) else examine(readings)
+
+
+def examine(readings: Readings) -> Document:
+    """The `Checkup` for these answers. Every check has at least one finding."""
+    status, items = readings["status"], []
+    warnings = list(findings.of_status(status))
+    for check, (verbs, measure) in _CHECKS.items():
+        found = [it for it in warnings if it.check == check]
+        lacking = [verb for verb in verbs.split() if verb not in readings]
+        results = [_unanswered(status, lacking[0])] if lacking else measure(readings)
+        more = [Finding(check, *it) for it in results]
+        is_faulty = any(it.state in (WARNING, CRITICAL) for it in found + more)
+        items += found + [
+            it for it in more if it not in found and not (is_faulty and it.state == OK)
+        ]
+    return checkup(status["node"], items)
+
+
+def checkup(node: str | None, items: Iterable[Finding]) -> Document:
+    """The document for these findings."""
+    rows = [asdict(it) for it in items]
+    states = {it["state"] for it in rows}
+    state = next((it for it in (CRITICAL, WARNING) if it in states), OK)
+    return envelope("Checkup", node, wall_ms(), {"state": state, "items": rows})
+
+
+def _ok(text: str) -> Result:
+    return OK, "", text, ""
+
+
+def _unanswered(status: Document, verb: str) -> Result:
+    if "warning_codes" not in status:
+        return UNKNOWN, "old_daemon", "this version of the daemon does not report it", UPGRADE
+    return WARNING, "unanswered", f"the node has not answered `{verb}`", "Run this check again."
+
+
+def _node(readings: Readings) -> Results:
+    status = readings["status"]
+    if not status["ready"]:
+        remedy = "Wait a minute. If this lasts, `parkingd-ctl discover` shows whom it waits for."
+        yield WARNING, "not_ready", "this node is starting or stopping, and admits no car", remedy
+    elif not status["synced"]:
+        yield NOTE, "not_synced", "this node is catching up", "`parkingd-ctl wait --for synced`"
+    else:
+        yield _ok(f"{status['node']} of car park {status['cluster']} is ready and synced")
+
+
+def _lot(readings: Readings) -> Results:
+    if (lot := readings["status"]["lot"]) is None:
+        yield UNKNOWN, "no_lot", "this node has no record yet", "Wait until it is ready."
+    else:
+        yield _ok(f"{lot['inside']} of {lot['spaces']} spaces are taken")
+
+
+def _members(readings: Readings) -> Results:
+    members = readings["members"]["items"]
+    for name, state in sorted((it["name"], it["state"]) for it in members):
+        missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name))
+        if state == "left":
+            remedy = f"Start it, or run `parkingd-ctl members forget {name}` if it will not return."
+            yield WARNING, "member_stopped", f"{name} was stopped", remedy
+        elif state != "alive":  # The node itself warns later, and an older version never.
+            yield missing.state, missing.code, missing.text, missing.remedy
+    if len(members) == 1:
+        remedy = "`parkingd-ctl invite` adds a machine that takes over if this one fails."
+        yield NOTE, "single_node", "this node is the only member", remedy
+    else:
+        yield _ok(f"{', '.join(sorted(it['name'] for it in members))} are alive")
+
+
+def _versions(readings: Readings) -> Results:
+    members = readings["members"]["items"]
+    versions = {it["name"]: it["version"] for it in members if it["state"] == "alive"}
+    if set(versions.values()) == {__version__}:
+        yield _ok(f"all running nodes have {__version__}")
+    else:
+        listed = ", ".join(f"{name} has {version}" for name, version in versions.items())
+        remedy = "Upgrade the older ones, one at a time (docs/upgrading.md)."
+        yield NOTE, "mixed_versions", f"{listed}, and this command {__version__}", remedy
+
+
+def _clocks(readings: Readings) -> Results:
+    if sum(it["state"] == "alive" for it in readings["members"]["items"]) < 2:
+        text = f"no other node runs; the time here is {_minute(readings['status']['at'])}"
+        yield UNKNOWN, "single_clock", text, "Compare it with your watch."
+    elif offsets_s := readings.get("machine", {}).get("clock_offsets_s"):
+        yield _ok(f"the others are within {max(map(abs, offsets_s.values())):.1f} s of this one")
+    else:
+        yield _ok("the node reports no skew")
+
+
+def _disk(readings: Readings) -> Results:
+    machine = readings["machine"]
+    if machine["data_dir"] is None:
+        remedy = "Start it without --ephemeral, unless this is a demonstration."
+        yield NOTE, "ephemeral", "this node keeps nothing on disk", remedy
+    elif machine["free_bytes"] is None:
+        text = f"{machine['data_dir']} cannot be read"
+        yield CRITICAL, "data_dir_lost", text, "Mount the disk again, and restart the node."
+    else:
+        yield _ok(f"{machine['data_dir']} has {machine['free_bytes'] // 1_000_000:,} MB free")
+
+
+def _certificates(readings: Readings) -> Results:
+    until = readings["machine"]["certificates"]
+    valid = ", ".join(f"{key} is valid until {_minute(time)}" for key, time in until.items())
+    yield _ok(valid or "this node uses no certificate file")
+
+
+def _cameras(readings: Readings) -> Results:
+    cameras = [it for it in readings["cameras"]["items"] if it["state"] != "unknown"]
+    for name in (it["name"] for it in cameras if it["state"] == "waiting"):
+        remedy = f"Drive a car past it, and run `parkingd-ctl cameras show {name}`."
+        yield NOTE, "camera_waiting", f"no running node has heard camera {name}", remedy
+    for name in (it["name"] for it in cameras if it["state"] == "unreachable"):
+        text = f"no node that serves camera {name} can be reached"
+        yield WARNING, "camera_unreachable", text, "Start such a node."
+    for it in readings["devices"]["items"]:
+        if _is_camera(it["device"]) and it["node"] is None:
+            text = f"no node takes the messages of {it['device']}"
+            yield WARNING, "camera_unserved", text, "Start the nodes with --api."
+    if heard := [it["name"] for it in cameras if it["state"] == "ok"]:
+        yield _ok(f"heard: {', '.join(heard)}")
+    elif not cameras:
+        yield _ok("none is configured")
+
+
+def _barriers(readings: Readings) -> Results:
+    """The barriers, the signs and the MQTT broker."""
+    rows = [it for it in readings["devices"]["items"] if not _is_camera(it["device"])]
+    reached = dict.fromkeys(it["device"] for it in rows if it["state"] == "ok")
+    tried = {it["device"] for it in rows if it["state"] != "unknown"}
+    for name in sorted({it["device"] for it in rows} - tried):
+        remedy = "Wait 30 s. `parkingd-ctl devices` shows the state at each node."
+        yield UNKNOWN, "device_unchecked", f"no node has checked {name} yet", remedy
+    if reached or not rows:
+        yield _ok(f"reached: {', '.join(reached)}" if reached else "none is configured")
+
+
+def _is_camera(device: str) -> bool:
+    return device.startswith("cameras.") or ".plates" in device
+
+
+def _address(readings: Readings) -> Results:
+    settings = {it["key"]: it["value"] for it in readings["settings"]["items"]}
+    host, port = settings.get(ADDRESS, NO_ADDRESS), readings["machine"]["api_port"]
+    if host == NO_ADDRESS:
+        yield _ok("no shared address is set")
+    elif port is None:
+        remedy = "Start it with --api, so that it can take over the cameras."
+        yield WARNING, "address_unserved", f"this node has no API to serve {host}", remedy
+    else:
+        yield _try_address(host, port)
+
+
+def _try_address(host: str, port: int) -> Result:
+    try:
+        socket.create_connection((host, port), CONNECT_S).close()
+    except OSError as error:
+        text = (
+            f"the shared address {host} does not answer on port {port}: {error.strerror or error}"
+        )
+        remedy = (
+            "On each machine, install keepalived and curl, run `parkingd install`, and check "
+            "`systemctl status parkingd-address` (docs/howto-shared-address.md)."
+        )
+        return CRITICAL, "address_unreachable", text, remedy
+    try:
+        require_own_address(host)
+    except OSError:
+        return _ok(f"{host} answers, and another machine holds it")
+    return _ok(f"{host} answers, and this machine holds it")
+
+
+def _backup(readings: Readings) -> Results:
+    folder, times = readings["machine"]["backup_dir"], readings["machine"]["backups"]
+    if folder is None:
+        remedy = (
+            "Give one node --backup-dir DIR; for a service, `parkingd install --backup-dir DIR`."
+        )
+        yield NOTE, "no_backup_dir", "this node makes no daily backups", remedy
+    elif not times:
+        remedy = "The node makes one as soon as it is ready and can write there."
+        yield NOTE, "no_backup", f"{folder} has no backup yet", remedy
+    else:
+        yield _ok(f"the last of {len(times)} in {folder} is from {_minute(times[-1])}")
+
+
+def _past(readings: Readings) -> Results:
+    past = readings["status"]["past"]
+    if past["complete"]:
+        yield _ok(f"complete: {past['text']}")
+    else:
+        remedy = "Replace no disk until `parkingd-ctl wait --for past` succeeds on every node."
+        yield NOTE, "past_incomplete", f"incomplete: {past['text']}", remedy
+
+
+def _minute(time: str) -> str:
+    return f"{time[:10]} {time[11:16]} UTC"
+
+
+_CHECKS: Final[Mapping[str, tuple[str, Callable[[Readings], Results]]]] = {
+    "node": ("status", _node),
+    "lot": ("status", _lot),
+    "members": ("members", _members),
+    "versions": ("members", _versions),
+    "clocks": ("members", _clocks),
+    "disk": ("machine", _disk),
+    "certificates": ("machine", _certificates),
+    "cameras": ("cameras devices", _cameras),
+    "barriers": ("devices", _barriers),
+    "address": ("machine settings", _address),
+    "backup": ("machine", _backup),
+    "past": ("machine", _past),
+}
+"""Check -> the verbs without whose answers it cannot be made, and its function."""

@@ -1,0 +1,1 @@
+"""The operations that parkingd-ctl, the Python interface and the HTTP API share."""

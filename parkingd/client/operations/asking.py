@@ -1,0 +1,28 @@
+"""How a procedure sends its requests.
+
+A *procedure* is a command that needs several requests, or that computes its response from one: a
+search, a report, an export. Each is written once, against `Ask`, and `parkingd-ctl`, the Python
+interface and the HTTP API all call it. It runs in the client, so it also works with older daemons.
+
+A procedure that can return many items passes them to ``take_items`` page by page, as
+`ControlClient.call` does. Procedures raise UsageError for invalid arguments.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Protocol, TypeAlias
+
+from parkingd.client.control.client import Trouble
+from parkingd.formats.documents.document_values import Document
+
+TakeItems: TypeAlias = Callable[[list[Document]], None]
+
+
+class Ask(Protocol):
+    """Sends one request to the daemon."""
+
+    def __call__(
+        self, verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None
+    ) -> Document | Trouble:
+        """The response. It lacks the items that ``take_items`` has received."""

@@ -1,0 +1,57 @@
+"""The procedures that export the cars inside, the replication log or the known plates as CSV.
+
+Vehicles are written as ``plate,gate,time``, which ``import`` reads.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.asking import Ask
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
+
+VEHICLE_COLUMNS: Final = ("plate", "gate", "time")
+EVENT_COLUMNS: Final = ("time", "type", "plate", "gate", "replica", "seq", "detail")
+
+
+def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document | Trouble:
+    """Write the CSV text, a page at a time."""
+    write(csv_header(is_log=is_log) + "\n")
+
+    def take(items: list[Document]) -> None:
+        write("".join(csv_row(item, is_log=is_log) + "\n" for item in items))
+
+    return ask("log" if is_log else "vehicles", {}, take)
+
+
+def export_list(ask: Ask, write: Callable[[str], None], group: str | None) -> Document | Trouble:
+    """Write the known plates, or those of one group, as CSV that ``list import`` reads."""
+    lines = [csv_line(LIST_COLUMNS)]
+
+    def take(items: list[Document]) -> None:
+        lines.extend(csv_line(printable(it[key] or "") for key in LIST_COLUMNS) for it in items)
+        write("".join(f"{line}\n" for line in lines))
+        lines.clear()
+
+    return ask("list", {"group": group} if group else {}, take)
+
+
+def csv_header(*, is_log: bool) -> str:
+    """The first line."""
+    return csv_line(EVENT_COLUMNS if is_log else VEHICLE_COLUMNS)
+
+
+def csv_row(item: Document, *, is_log: bool) -> str:
+    """The line for an item of a VehicleList or an EventList."""
+    row = item | {"replica": item["dot"][0]} if is_log else vehicle_row(item)
+    columns = EVENT_COLUMNS if is_log else VEHICLE_COLUMNS
+    return csv_line(printable(str(row.get(column, ""))) for column in columns)
+
+
+def vehicle_row(stay: Document) -> Document:
+    """The exported fields of a stay."""
+    return {"plate": stay["plate"], "gate": stay["gate"], "time": stay["since"]}

@@ -1,0 +1,315 @@
+"""Cursor-based pagination of the daemon's journal, for `watch`, `log` and programs.
+
+Each request carries the reader's cursor, so the daemon keeps no state between requests. A slow
+reader delays no one: the daemon reports how many events it has missed. A reader that follows the
+journal long-polls, and the daemon replies when there is a new event.
+
+When the daemon stops, the reader retries for up to `reconnect_s` and then resumes at its cursor,
+because sequence numbers survive restarts. They do not survive a new data directory (the journal id
+changes) or a restore from an older backup (the last event read no longer matches). The reader then
+reports a reset and starts from the first event. It skips the events from before its last page,
+which a new or restored journal may have too: a hook must not open a barrier for them again.
+
+Invariants: every wait is bounded; sequence numbers increase unless a reset is reported.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, Final, NamedTuple, Protocol
+
+from parkingd.client.control.client import (
+    CODE_DAEMON_STOPPED,
+    CODE_NO_DAEMON,
+    CODE_TIMED_OUT,
+    ControlClient,
+    Trouble,
+    daemon_s,
+)
+from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.documents.document_values import API, Document, rfc3339
+from parkingd.formats.documents.time_corrections import corrected_events
+
+PAGE_EVENTS: Final = 500
+"""About 100 KiB: enough to read a month in seconds, with little memory."""
+
+WAIT_S: Final = 20
+"""The long-poll time: how long the daemon may wait for an event before it replies."""
+
+OUTPUT_CHECK_S: Final = 0.25
+"""How often an idle reader checks that its output is still being read."""
+
+RETRY_S_MIN: Final = 0.1
+RETRY_S_MAX: Final = 0.5
+"""The bounds of the exponential backoff between attempts to reach a stopped daemon."""
+
+WINDOW_EVENTS: Final = 1_000
+WINDOW_GROWTH: Final = 4
+"""The search for the newest events starts with this window, which grows by this factor."""
+
+CATCH_UP_S: Final = 600
+"""For this long after a reset, an old event is taken for a replay. Later it is an imported row."""
+
+BEGUN_ANEW: Final = "begun_anew"
+"""Says that a reader's cursor is not of this journal."""
+
+_TRANSIENT: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
+
+
+class Selection(NamedTuple):
+    """An event filter. Times are wall-clock milliseconds; None and an empty tuple match all."""
+
+    types: tuple[str, ...] = ()
+    plate: str | None = None
+    since_ms: int | None = None
+    until_ms: int | None = None
+
+    def arguments(self, after: int | None, limit: int, wait_s: int) -> dict[str, Any]:
+        """The arguments of the verb `journal`."""
+        chosen = {key: value for key, value in self._asdict().items() if value not in (None, ())}
+        return {"after": after, "limit": limit, "wait": wait_s} | chosen
+
+
+class Page(NamedTuple):
+    """One reply from the daemon. ``missed`` counts the expired events before its first one."""
+
+    events: list[Document]
+    after: int
+    """The cursor of the request: the page has events with greater sequence numbers."""
+    next_after: int
+    missed: int
+    last: int
+    """The highest sequence number that the journal has assigned."""
+    journal: str
+    """The journal id. A sequence number is meaningful only within its journal."""
+    node: str | None = None
+    at: str = ""
+    """The node that answered, and when."""
+
+
+class Reader(Protocol):
+    """What `JournalPages` needs from its reader: a connection and a sink for notices."""
+
+    timeout_s: float
+
+    def connect(self) -> ControlClient | Trouble:
+        """The connection to the daemon, opened if necessary."""
+
+    def close(self) -> None:
+        """Close the connection, if there is one."""
+
+    def note(self, code: str, text: str, hint: str = "") -> None:
+        """Report a notice that is not an error."""
+
+    def is_read(self) -> bool:
+        """Whether the output is still being read."""
+
+    def resume_hint(self, seq: int) -> str:
+        """A hint on how to resume later at this sequence number."""
+
+
+class JournalScan:
+    """Reads the events that a journal already has."""
+
+    def __init__(self, ask: Callable[[int | None, int, int], Page | Trouble]) -> None:
+        """``ask(after, limit, wait_s)`` fetches one page."""
+        self._ask = ask
+        self._followed: str | None = None
+        """The id of the journal that the cursor refers to; None if not yet known."""
+
+    def end(self) -> int | Trouble:
+        """The highest sequence number that the journal has assigned; 0 if none."""
+        page = self._ask(None, 1, 0)
+        if isinstance(page, Trouble):
+            return page
+        self._followed = page.journal
+        return page.last
+
+    def pages(self, after: int, last: int) -> Iterator[Page | Trouble]:
+        """The pages with sequence numbers in (``after``, ``last``]. A Trouble ends the sequence."""
+        while True:
+            page = self._ask(after, PAGE_EVENTS, 0)
+            if isinstance(page, Trouble):
+                yield page
+                return
+            yield page._replace(events=[each for each in page.events if each["seq"] <= last])
+            if page.next_after >= last or page.next_after <= after:
+                return
+            after = page.next_after
+
+    def newest(self, count: int, last: int) -> Iterator[Page | Trouble]:
+        """The newest ``count`` events up to ``last``, as one page.
+
+        Holds at most ``count`` matches in memory, and searches the end of the journal first.
+        """
+        window = max(WINDOW_EVENTS, count)
+        while True:
+            found: deque[Document] = deque(maxlen=count)
+            after = max(0, last - window)
+            for page in self.pages(after, last):
+                if isinstance(page, Trouble):
+                    yield page
+                    return
+                found.extend(page.events)
+            if len(found) == count or after == 0:
+                yield Page(list(found), 0, last, 0, last, self._followed or "")
+                return
+            window *= WINDOW_GROWTH
+
+
+class JournalPages(JournalScan):
+    """Fetches journal pages for one reader."""
+
+    def __init__(self, session: Reader, selection: Selection, reconnect_s: float = 0) -> None:
+        super().__init__(self._fetch)
+        self._session = session
+        self._selection = selection
+        self._reconnect_s = reconnect_s
+        self.watches_output = True
+        """Whether to raise BrokenPipeError as soon as the output is no longer read."""
+        self.corrects_times = False
+        """Whether to correct the timestamps that came from a wrong clock. Must be off when
+        following the journal, because a restore is detected by the timestamp of the last event."""
+
+    def follow(self, after: int) -> Iterator[Page | Trouble]:
+        """Yield pages of new events indefinitely. A Trouble ends the sequence."""
+        wait_s = 0  # The first request returns at once, to validate the cursor.
+        outage = _Outage(self._session, self._reconnect_s)
+        seen: Document | None = None
+        read_at, news_since, caught_up_s = "", "", 0.0
+        while True:
+            # After an outage, fetch the last event again to detect a restore from backup.
+            known = seen if outage.is_ongoing else None
+            page = self._ask(known["seq"] - 1 if known else after, PAGE_EVENTS, wait_s)
+            if isinstance(page, Trouble):
+                if outage.should_give_up(page, after):
+                    yield outage.final_error
+                    return
+                outage.pause()
+                self._require_reader()
+                self._session.close()
+                wait_s = 0
+                continue
+            outage.end(after)
+            resumed = _continued(page, after, known)
+            is_same = self._followed in (None, page.journal)
+            self._followed = page.journal
+            if resumed is None or (after and not is_same):
+                self._session.note(
+                    BEGUN_ANEW,
+                    f"event {after} is not in this journal: it was reset",
+                    "continuing with its " + ("new events" if read_at else "first event"),
+                )
+                after, seen, wait_s = 0, None, 0
+                news_since, caught_up_s = read_at, time.monotonic() + CATCH_UP_S
+                continue
+            if time.monotonic() >= caught_up_s or page.at < news_since:  # Or a clock was wrong.
+                news_since = ""
+            yield resumed._replace(events=[it for it in resumed.events if it["time"] >= news_since])
+            read_at = page.at
+            after, wait_s = resumed.next_after, WAIT_S
+            seen = resumed.events[-1] if resumed.events else seen
+
+    def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
+        until_s = time.monotonic() + wait_s + self._session.timeout_s
+        client = self._session.connect()
+        if isinstance(client, Trouble):
+            return client
+        args = self._selection.arguments(after, limit, wait_s)
+        id_ = client.send("journal", args, wait_s + daemon_s(until_s - wait_s - time.monotonic()))
+        reply = self._receive(client, id_, until_s)
+        if isinstance(reply, Trouble):
+            return reply
+        items = corrected_events(reply.body) if self.corrects_times else reply.body.get("items", ())
+        return _page_of(reply, items, after or 0)
+
+    def _receive(self, client: ControlClient, id_: int, until_s: float) -> Reply | Trouble:
+        while True:
+            reply = client.page(id_, min(until_s, time.monotonic() + OUTPUT_CHECK_S))
+            if isinstance(reply, Reply) or reply.node is not None or reply.code != CODE_TIMED_OUT:
+                return reply
+            if time.monotonic() >= until_s:
+                return reply
+            self._require_reader()
+
+    def _require_reader(self) -> None:
+        if self.watches_output and not self._session.is_read():
+            raise BrokenPipeError
+
+
+class _Outage:
+    """Tracks a daemon outage, from the first failed request to the next reply."""
+
+    def __init__(self, session: Reader, timeout_s: float) -> None:
+        self._session = session
+        self._timeout_s = timeout_s
+        self._until_s = 0.0
+        self._retry_s = RETRY_S_MIN
+        self.is_ongoing = False
+        self.final_error = Trouble("", "")
+        """The error to report if the reader gives up."""
+
+    def should_give_up(self, trouble: Trouble, after: int) -> bool:
+        """Whether the reader gives up after this error. Reports the start of an outage."""
+        resume = self._session.resume_hint(after + 1)
+        self.final_error = trouble._replace(hint=trouble.hint or resume)
+        if trouble.code not in _TRANSIENT or self._timeout_s <= 0:
+            return True
+        now_s = time.monotonic()
+        if not self.is_ongoing:
+            self.is_ongoing, self._until_s = True, now_s + self._timeout_s
+            hint = f"waiting up to {self._timeout_s:g} s for it"
+            self._session.note("reconnecting", trouble.reason, hint)
+        reason = f"{trouble.reason}, for {self._timeout_s:g} s"
+        self.final_error = trouble._replace(reason=reason, hint=resume)
+        return now_s >= self._until_s
+
+    def pause(self) -> None:
+        """Sleep, with exponential backoff."""
+        time.sleep(self._retry_s)
+        self._retry_s = min(2 * self._retry_s, RETRY_S_MAX)
+
+    def end(self, after: int) -> None:
+        """Record that the daemon has replied."""
+        if self.is_ongoing:
+            self._session.note("reconnected", "it is back", f"continuing with event {after + 1}")
+        self.is_ongoing, self._retry_s = False, RETRY_S_MIN
+
+
+def _continued(page: Page, after: int, known: Document | None) -> Page | None:
+    """The page reduced to events above ``after``; None if the journal was reset or restored.
+
+    ``known``: the last event that was read, with which the page should begin.
+    """
+    if page.last < after:
+        return None
+    missed = max(0, page.after + page.missed - after)
+    if known is not None and not page.missed:  # Otherwise the known event has expired.
+        first = page.events[0] if page.events else {}
+        if (first.get("seq"), first.get("time")) != (known["seq"], known["time"]):
+            return None
+    events = [event for event in page.events if event["seq"] > after]
+    return page._replace(events=events, after=after, missed=missed)
+
+
+def _page_of(reply: Reply, items: Iterable[Document], after: int) -> Page:
+    body = reply.body
+    at = rfc3339(reply.at_ms)
+    shared = {"api": API, "kind": "Event", "node": reply.node, "at": at}
+    events = [shared | item for item in items]
+    next_after = max(after, int(body["next"]))
+    missed, last, journal = int(body["missed"]), int(body["last"]), str(body.get("journal", ""))
+    return Page(events, after, next_after, missed, last, journal, reply.node, at)
+
+
+def missed_event(page: Page) -> Document:
+    """The placeholder event that stands for expired events in JSON output.
+
+    Its ``seq`` is that of the last missed event, so a reader can resume with the next number.
+    """
+    first, seq = page.after + 1, page.after + page.missed
+    gone = {"type": "missed", "seq": seq, "first": first, "count": page.missed}
+    shared = {"api": API, "kind": "Event", "node": page.node, "at": page.at}
+    return shared | gone | {"time": page.at}

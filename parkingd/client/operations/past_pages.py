@@ -1,0 +1,47 @@
+"""The procedure that reads the shared past page by page, for `log` and programs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.asking import Ask
+from parkingd.client.operations.journal_pages import PAGE_EVENTS, Selection
+from parkingd.formats.documents.document_values import ENVELOPE, Document
+
+_OLDER: Final = "the shared past needs version 0.3.0 or later at this node"
+
+
+def past_pages(
+    ask: Ask, chosen: Selection, limit: int | None, **options: object
+) -> Iterator[list[Document] | Trouble]:
+    """The first ``limit`` events, or all. ``options``: further arguments of the verb ``past``. A
+    Trouble ends the sequence."""
+    after = None
+    while True:
+        size = PAGE_EVENTS if limit is None else min(limit, PAGE_EVENTS)
+        args = chosen._asdict() | options | {"limit": size, "after": after}
+        page = ask("past", {key: value for key, value in args.items() if value not in (None, ())})
+        if isinstance(page, Trouble):
+            is_older = page.reason == "no verb 'past'"
+            yield page._replace(reason=_OLDER, hint="ask an upgraded node") if is_older else page
+            return
+        shared = {key: page[key] for key in ENVELOPE} | {"kind": "PastEvent"}
+        yield [shared | item for item in page["items"]]
+        after = page["next"]
+        limit = limit and limit - len(page["items"])
+        if after is None or limit == 0:
+            return
+
+
+def newest_past(
+    ask: Ask, chosen: Selection, limit: int | None, **options: object
+) -> list[Document] | Trouble:
+    """The newest ``limit`` events, or all, oldest first."""
+    found: list[Document] = []
+    for page in past_pages(ask, chosen, limit, **options):
+        if isinstance(page, Trouble):
+            return page
+        found += page
+    return found[::-1]

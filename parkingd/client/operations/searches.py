@@ -1,0 +1,105 @@
+"""Procedures that search the cars inside: by part of a plate, by similarity, and by age."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from fnmatch import translate
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.asking import Ask, TakeItems
+from parkingd.core.plates.normalization import (
+    REGION_MARK,
+    normalise_plate,
+    region_of,
+    without_region,
+)
+from parkingd.core.plates.similarity import index_of, search
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.protocol.limits import RAW_LENGTH_MAX
+
+ANYTHING: Final = "*"
+SIMILAR_MAX: Final = 5
+PAGE_ITEMS: Final = 2_000
+
+
+def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document | Trouble:
+    """The stays of one plate, or of every plate that matches a pattern with `ANYTHING`. A plate
+    without a region matches any region."""
+    if ANYTHING not in plate:
+        return ask("where", {"plate": plate})
+    pattern = plate.partition(REGION_MARK)[0]
+    matches = _matcher(plate)
+    items: list[Document] = []
+    is_inside = False
+
+    def take(stays: list[Document]) -> None:
+        nonlocal is_inside
+        matching = [stay for stay in stays if matches(stay["plate"])]
+        is_inside = is_inside or bool(matching)
+        (take_items or items.extend)(matching)
+
+    if isinstance(found := ask("vehicles", {}, take), Trouble):
+        return found
+    return found | {"kind": "Vehicle", "plate": pattern, "inside": is_inside, "items": items}
+
+
+def _matcher(plate: str) -> Callable[[str], bool]:
+    """A test for plate keys. `fnmatch` makes an expression that needs no exponential time."""
+    if len(plate) > RAW_LENGTH_MAX:
+        raise UsageError(f"the pattern has more than {RAW_LENGTH_MAX} characters")
+    pattern, _, named = plate.partition(REGION_MARK)
+    region = region_of(normalise_plate(f"A{REGION_MARK}{named}") or "")
+    match = re.compile(translate(ANYTHING.join(map(_letters, pattern.split(ANYTHING))))).match
+    return lambda key: (
+        match(without_region(key)) is not None and (not region or region_of(key) in ("", region))
+    )
+
+
+def _letters(part: str) -> str:
+    """The normal form of the text between two asterisks, which may be empty."""
+    letters = normalise_plate(part)
+    if letters is None and any(map(str.isalnum, part)):
+        raise UsageError(f"{part!r} is not a valid part of a plate", "* matches any characters")
+    return letters or ""
+
+
+def similar(ask: Ask, plate: str) -> Document | Trouble:
+    """The `SIMILAR_MAX` stays whose plates a camera would most easily confuse with this one, the
+    most similar first."""
+    if (key := normalise_plate(plate)) is None:
+        raise UsageError(f"{plate[:32]!r} is not a plate", "give 1 to 16 letters or digits")
+    index = index_of([key])
+    best: list[tuple[int, str, Document]] = []
+
+    def take(stays: list[Document]) -> None:
+        costs = {other: cost for _, cost, other in search(index, [it["plate"] for it in stays])}
+        best.extend((costs[it["plate"]], it["plate"], it) for it in stays if it["plate"] in costs)
+        best[:] = sorted(best, key=lambda each: each[:2])[:SIMILAR_MAX]
+
+    found = ask("vehicles", {}, take)
+    return found if isinstance(found, Trouble) else found | {"items": [it for _, _, it in best]}
+
+
+def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> Document | Trouble:
+    """The cars that entered before this time, oldest first: possible missed exits. They are sorted
+    as text, which takes a third of the memory of objects."""
+    before = rfc3339(before_ms)
+    lines: list[str] = []
+
+    def take(stays: list[Document]) -> None:
+        for stay in stays:
+            if stay["since"] < before:
+                lines.append(f"{stay['since']}{len(lines):09d} {json.dumps(stay)}")
+
+    if isinstance(found := ask("vehicles", {}, take), Trouble):
+        return found
+    lines.sort()
+    items: list[Document] = []
+    for start in range(0, len(lines), PAGE_ITEMS):
+        page = ",".join(line.partition(" ")[2] for line in lines[start : start + PAGE_ITEMS])
+        (take_items or items.extend)(json.loads(f"[{page}]"))
+    return found | {"items": items}

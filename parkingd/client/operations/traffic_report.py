@@ -1,0 +1,134 @@
+"""The procedure `report`: entries, exits, denied cars, peak and mean stay of each hour or day.
+
+The daemon keeps counts per quarter of an hour, for a year longer than its journal. If it has none
+(version 0.1.0, or a daemon without a data directory), the report is computed from its journal.
+"""
+
+from __future__ import annotations
+
+import math
+from datetime import datetime
+from itertools import starmap
+from typing import Final
+
+from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
+from parkingd.client.operations.asking import Ask
+from parkingd.errors import UsageError
+from parkingd.formats.documents.car_events import DAY_MS, HOUR_MS, older_types
+from parkingd.formats.documents.document_values import Document, envelope, midnight_ms, rfc3339
+from parkingd.formats.documents.quarters import GateCount, LotCount, Quarters, quarters_of
+from parkingd.formats.documents.time_corrections import corrected_events
+from parkingd.formats.documents.traffic import COUNTED, DAY, PERIODS, counted, total_row
+from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.system.clock import wall_ms
+
+DEFAULT_DAYS: Final = 30
+EMPTY_DAYS_MAX: Final = 2 * 366
+"""How far a report may reach before the first count, or into the future."""
+
+COUNTS_PER_ROW: Final = 10
+"""A row of a report takes as much memory as this many counts of one gate and quarter."""
+
+_FIELDS: Final = ("time", "type", "gate", "stay_s", "closed", "more")
+
+_COUNTING: Final = "it may still be counting the cars of an import or an upgrade"
+_TRY_AGAIN: Final = "try again in a moment; the count continues meanwhile"
+
+
+def report(
+    ask: Ask,
+    by: str,
+    since_ms: int | None,
+    until_ms: int | None,
+    *,
+    each_gate: bool,
+    rows_max: float = math.inf,
+) -> Document | Trouble:
+    """The report, in the local time of this process. By default it ends now, and begins at midnight
+    or, by day, `DEFAULT_DAYS` ago. ``rows_max``: a larger report is refused."""
+    if by not in PERIODS:
+        raise UsageError(f"{by!r} is not a valid period", f"give {' or '.join(PERIODS)}")
+    from_ms = _default_since_ms(by) if since_ms is None else since_ms
+    if until_ms is None or until_ms > wall_ms() + EMPTY_DAYS_MAX * DAY_MS:
+        until_ms = wall_ms()  # A distant end, such as 9999-12-31, means no end.
+    if from_ms >= until_ms:
+        raise UsageError("until is not later than since", "give an earlier since or a later until")
+    if isinstance(lot := ask("lot", {}), Trouble):
+        return lot
+    if isinstance(found := _counts(ask, from_ms, until_ms, rows_max), Trouble):
+        return found
+    quarters, known_ms = found
+    first = min(
+        {it.quarter for it in quarters.gates} | {it.quarter for it in quarters.lot}, default=None
+    )
+    if first is not None:
+        known_ms = min(known_ms, first * QUARTER_MS)
+    from_ms = max(from_ms, first * QUARTER_MS if since_ms is None and first else known_ms)
+    begins_ms = wall_ms() if first is None else first * QUARTER_MS
+    if from_ms < begins_ms - EMPTY_DAYS_MAX * DAY_MS:
+        from_ms = begins_ms  # A distant start, such as 1900-01-01, means no start.
+    _check_size((until_ms - from_ms) / (DAY_MS if by == DAY else HOUR_MS), rows_max)
+    since, until = (datetime.fromtimestamp(ms / 1_000).astimezone() for ms in (from_ms, until_ms))
+    periods = counted(
+        quarters, by, inside=lot["inside"], since=since, until=until, each_gate=each_gate
+    )
+    _check_size(len(periods), rows_max)
+    body = {
+        "by": by,
+        "known_since": rfc3339(known_ms) if known_ms else None,
+        "items": [period.row() for period in periods],
+        "total": total_row(periods),
+    }
+    return envelope("GateReport" if each_gate else "Report", lot["node"], wall_ms(), body)
+
+
+def _default_since_ms(by: str) -> int:
+    if by == DAY:
+        return wall_ms() - DEFAULT_DAYS * DAY_MS
+    return midnight_ms(wall_ms())
+
+
+def _check_size(rows: float, rows_max: float) -> None:
+    if rows > rows_max:
+        raise UsageError("the report is too large for one response", "ask for a shorter time")
+
+
+def _counts(
+    ask: Ask, since_ms: int, until_ms: int, rows_max: float
+) -> tuple[Quarters, int] | Trouble:
+    """The quarter-hour counts from ``since_ms`` on, and the time at which the node began counting
+    (0 if unknown). The occupancy is needed until now, the gates only until ``until_ms``."""
+    found = Quarters([], [])
+    while True:
+        answer = ask("counts", {"since_ms": since_ms})
+        if isinstance(answer, Trouble):
+            if answer.code == CODE_TIMED_OUT:  # The node has just answered another request.
+                return answer._replace(reason=f"{answer.reason}: {_COUNTING}", hint=_TRY_AGAIN)
+            if answer.code not in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
+                return answer
+            events = _events(ask, since_ms, COUNTED)
+            return events if isinstance(events, Trouble) else (quarters_of(events), 0)
+        gates = starmap(GateCount, answer["gates"])
+        found.gates.extend(each for each in gates if each.quarter * QUARTER_MS < until_ms)
+        found.lot.extend(starmap(LotCount, answer["lot"]))
+        _check_size((len(found.gates) + len(found.lot)) / COUNTS_PER_ROW, rows_max)
+        if answer["next_ms"] is None:
+            return found, answer["known_ms"] or 0
+        since_ms = answer["next_ms"]
+
+
+def _events(ask: Ask, since_ms: int, types: tuple[str, ...]) -> list[Document] | Trouble:
+    """The journal events of these types from ``since_ms`` to now."""
+    found: list[Document] = []
+    after = 0
+    while True:
+        page = ask("journal", {"after": after, "types": types, "since_ms": since_ms})
+        if isinstance(page, Trouble):
+            if page.code == ErrorCode.USAGE and (older := older_types(types)):
+                return _events(ask, since_ms, older)
+            return page
+        found += [{key: it[key] for key in _FIELDS if key in it} for it in corrected_events(page)]
+        if not after < page["next"] < page["last"]:
+            return found
+        after = page["next"]

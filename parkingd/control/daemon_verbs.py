@@ -1,0 +1,151 @@
+"""Handles the verbs that the daemon serves without its node, such as `version` and `backup`."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import assert_never
+
+from parkingd import __version__
+from parkingd.control.office_verbs import OfficeVerbs
+from parkingd.control.server import ControlServer
+from parkingd.errors import StorageError
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.trial import trial
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.peers.discovery.search import JOINED_MAX, Search
+from parkingd.peers.secrets.invitation import Invitation
+from parkingd.protocol.api.commands import (
+    Backup,
+    Direct,
+    Invite,
+    Join,
+    ReadCounts,
+    ReadJournal,
+    ReadMachine,
+    ReadOffice,
+    SearchPlates,
+    TryCamera,
+    Version,
+)
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.facts import ActionTaken, Fact
+from parkingd.protocol.past.values import ReadPast
+from parkingd.protocol.wire.messages import WIRE_VERSION, Address
+from parkingd.storage.current_store import CurrentStore
+from parkingd.storage.journal import JournalReader
+from parkingd.storage.past_reader import PastReader
+from parkingd.system.clock import wall_ms
+
+
+class DaemonVerbs:
+    """Replies to each request exactly once, through the control server."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        control: ControlServer,
+        journal: JournalReader,
+        past: PastReader,
+        office: OfficeVerbs,
+        store: CurrentStore,
+        invite: Callable[[int], Invitation],
+        search: Search,
+        cameras: Mapping[str, CameraReader],
+        observe: Callable[[Fact], None],
+        machine: Callable[[], Document],
+    ) -> None:
+        """``invite``: creates an invitation to this node, given its validity in seconds."""
+        self._loop = loop
+        self._control = control
+        self._journal = journal
+        self._past = past
+        self._office = office
+        self._store = store
+        self._invite = invite
+        self._search = search
+        self._cameras = cameras
+        self._observe = observe
+        self._machine = machine
+
+    def ask(self, handle: int, verb: Direct) -> None:
+        """Handle a request. The reply is sent at once, or when the disk I/O completes."""
+        match verb:
+            case Version():
+                body = {"version": __version__, "wire": WIRE_VERSION}
+                self._control.reply_document(handle, "Version", body)
+            case ReadMachine():
+                self._control.reply_document(handle, "Machine", self._machine())
+            case Invite(valid_s=valid_s):
+                self._observe(ActionTaken("invite", verb.by))
+                self._reply_invitation(handle, self._invite(valid_s))
+            case Join(host=host, port=port):
+                self._observe(ActionTaken("join", verb.by))
+                self._join(handle, Address(host, port))
+            case TryCamera():
+                self._try_camera(handle, verb)
+            case ReadJournal():
+                self._journal.serve(handle, verb)
+            case ReadCounts():
+                self._past.counts(handle, verb, self._control)
+            case ReadPast():
+                self._past.lines(handle, verb, self._control)
+            case ReadOffice():
+                self._office.overview(handle)
+            case SearchPlates():
+                self._office.search(handle, verb)
+            case Backup(path=path):
+                self._store.store.backup(Path(path), lambda e: self._backed_up(handle, path, e))
+            case _:
+                assert_never(verb)
+
+    def _reply_invitation(self, handle: int, invitation: Invitation) -> None:
+        body = {
+            "invitation": str(invitation),
+            "cluster": invitation.cluster,
+            "addresses": [str(address) for address in invitation.addresses],
+            "until": rfc3339(invitation.until_s * 1_000),
+        }
+        self._control.reply_document(handle, "Invitation", body)
+
+    def _join(self, handle: int, address: Address) -> None:
+        if not self._search.add_peer(address):
+            failure = Failure(
+                ErrorCode.OVERLOADED,
+                f"this node is already trying {JOINED_MAX} addresses",
+                "restart it with one --peer for each address that is needed",
+            )
+            self._control.reply(handle, failure)
+            return
+        self._control.reply_document(handle, "Join", {"address": str(address)})
+
+    def _try_camera(self, handle: int, verb: TryCamera) -> None:
+        readers = self._cameras
+        if verb.name not in readers:
+            reason = f"this node has no camera {verb.name!r}; it has {', '.join(readers) or 'none'}"
+            hint = "`parkingd-ctl cameras` shows the nodes of each camera"
+            self._control.reply(handle, Failure(ErrorCode.USAGE, reason, hint))
+            return
+        body = trial(readers[verb.name], verb.message, wall_ms() / 1_000)
+        self._control.reply_document(handle, "CameraTrial", body)
+
+    def _backed_up(self, handle: int, path: str, error: StorageError | None) -> None:
+        """Called by the writer thread."""
+        with contextlib.suppress(RuntimeError):  # The event loop has closed.
+            self._loop.call_soon_threadsafe(self._reply_backup, handle, path, error)
+
+    def _reply_backup(self, handle: int, path: str, error: StorageError | None) -> None:
+        if error is not None:
+            failure = Failure(ErrorCode.STORAGE_FAILED, str(error), error.hint)
+            self._control.reply(handle, failure)
+            return
+        try:
+            size = os.path.getsize(path)
+        except OSError as gone:
+            reason = f"the backup {path} was written but cannot be found: {gone.strerror}"
+            self._control.reply(handle, Failure(ErrorCode.STORAGE_FAILED, reason, "make another"))
+            return
+        self._control.reply_document(handle, "Backup", {"path": path, "bytes": size})

@@ -1,0 +1,132 @@
+"""Serves `office` and `search`, which need both the node's memory and the store's journal.
+
+While the disk stalls, both verbs answer without the journal, so that the page keeps its buttons.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from parkingd.core.plates.normalization import normalise_plate, without_region
+from parkingd.errors import StorageError
+from parkingd.formats.documents import office
+from parkingd.formats.documents.document_values import Document, midnight_ms
+from parkingd.protocol.api.commands import SearchPlates
+from parkingd.protocol.past import values
+from parkingd.protocol.requests.queries.office import OfficeQueries
+from parkingd.protocol.settings import DAY_MS
+from parkingd.storage.current_store import CurrentStore
+from parkingd.storage.journal import ReplySink
+from parkingd.storage.past_reader import past_item
+from parkingd.system.clock import read_now, wall_ms
+from parkingd.system.request_errors import fail_request
+
+PATIENCE_MS: Final = 250
+"""How often a query of the journal that is still pending checks whether the disk has stalled."""
+
+_STALLED: Final = StorageError("the disk has stalled")
+
+
+class OfficeVerbs:
+    """Replies to each request exactly once. Without a journal it shows what the node knows."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        sink: ReplySink,
+        store: CurrentStore,
+        oldest_ms: Callable[[], int],
+        queries: OfficeQueries,
+        site: Callable[[], office.Site],
+    ) -> None:
+        self._loop = loop
+        self._sink = sink
+        self._store = store
+        self._oldest_ms = oldest_ms
+        self._queries = queries
+        self._site = site
+        self._is_overdue = False
+        """Whether the store has answered nothing since a query was given up."""
+
+    def overview(self, handle: int) -> None:
+        """Serve the verb ``office``."""
+
+        def on_found(found: values.PastAnswer | StorageError) -> None:
+            self._reply(handle, "Office", partial(self._office_body, found))
+
+        self._query(values.ReadLatest(midnight_ms(wall_ms())), on_found)
+
+    def _office_body(self, found: values.PastAnswer | StorageError) -> Document:
+        past = None
+        if isinstance(found, values.Latest):
+            past = office.office_past(found, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
+            past = office.with_record(past, self._queries)
+        return office.office_body(self._site(), self._queries.view(read_now()), past)
+
+    def search(self, handle: int, asked: SearchPlates) -> None:
+        """Serve the verb ``search``."""
+        if (key := normalise_plate(asked.text)) is None:
+            body = {"items": [], "more": False, "has_journal": True}
+            self._sink.reply_document(handle, "SearchResult", body)
+            return
+        query = values.FindPlates(without_region(key), asked.limit, self._oldest_ms())
+
+        def on_found(found: values.PastAnswer | StorageError) -> None:
+            self._reply(handle, "SearchResult", partial(self._search_body, query, found))
+
+        self._query(query, on_found)
+
+    def _search_body(
+        self, query: values.FindPlates, found: values.PastAnswer | StorageError
+    ) -> Document:
+        lines = found.lines if isinstance(found, values.PastSlice) else ()
+        last = {it.plate: past_item(it) for it in lines}
+        plates = self._queries.search(query.text, {it.plate: it.at_ms for it in lines if it.plate})
+        items = [
+            office.search_item(self._queries, plate, match, last.get(plate))
+            for plate, match in plates[: query.limit]
+        ]
+        has_journal = not isinstance(found, StorageError)
+        return {"items": items, "more": len(plates) > query.limit, "has_journal": has_journal}
+
+    def _query(
+        self, query: values.PastQuery, then: Callable[[values.PastAnswer | StorageError], None]
+    ) -> None:
+        """Call ``then`` once: with the answer, or with an error if the disk stalls."""
+        if self._is_overdue and self._queries.is_disk_stalling:
+            then(_STALLED)
+            return
+
+        timer: asyncio.TimerHandle
+
+        def check() -> None:
+            nonlocal timer
+            if self._queries.is_disk_stalling:
+                finish(_STALLED)
+            else:
+                timer = self._loop.call_later(PATIENCE_MS / 1_000, check)
+
+        def finish(found: values.PastAnswer | StorageError) -> None:
+            self._is_overdue = found is _STALLED
+            if not timer.cancelled():
+                timer.cancel()
+                then(found)
+
+        def on_done(found: values.PastAnswer | StorageError) -> None:
+            with contextlib.suppress(RuntimeError):  # The event loop has closed.
+                self._loop.call_soon_threadsafe(finish, found)
+
+        timer = self._loop.call_later(PATIENCE_MS / 1_000, check)
+        self._store.store.query_past(query, on_done)
+
+    def _reply(self, handle: int, kind: str, body_of: Callable[[], Document]) -> None:
+        try:
+            body = body_of()
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._sink.reply(handle, fail_request(kind, error))
+            return
+        self._sink.reply_document(handle, kind, body)

@@ -1,0 +1,1 @@
+"""The process around one node: start, event loop and shutdown."""

@@ -1,0 +1,59 @@
+"""Connects the tokens and accounts of the node with the servers of its daemon."""
+
+from __future__ import annotations
+
+import secrets
+import string
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Final
+
+from parkingd.core.lot.access import ID_BYTES, NO_ACCESS, Access, id_of
+from parkingd.errors import UsageError
+from parkingd.peers.secrets.token_file import parse_tokens
+from parkingd.protocol.api import access_commands as commands
+from parkingd.protocol.api.commands import Command
+from parkingd.web.api.tokens import Tokens
+
+TOKEN_LENGTH: Final = 16
+"""Letters and digits, which make 95 bits. Hikvision cameras take no longer password."""
+
+
+class AccessFeed:
+    """Runs on the event loop. Any thread may read `current`."""
+
+    def __init__(self, tokens: Tokens | None) -> None:
+        self._tokens = tokens
+        self.current = NO_ACCESS
+        self.make_link: Callable[[str], str] = lambda _: ""
+        """Returns the link that sets the password of the account with this id."""
+
+    def update(self, access: Access) -> None:
+        """Call this before the node's replies are sent."""
+        self.current = access
+        if self._tokens is not None:
+            self._tokens.access = access
+
+    def prepare(self, command: commands.AccessCommand) -> Command:
+        """The command with what only the daemon knows. Raises UsageError."""
+        in_file = () if self._tokens is None else self._tokens.in_file
+        match command:
+            case commands.ReadTokens() | commands.RemoveToken():
+                return replace(command, in_file=in_file)
+            case commands.AddToken():
+                return replace(command, token=_new_token(), in_file=in_file)
+            case commands.AddUser():
+                id_ = id_of(secrets.token_bytes(ID_BYTES))
+                return replace(command, id=id_, link=self.make_link(id_), in_file=in_file)
+            case commands.AdoptTokens():
+                tokens, error = parse_tokens(command.file, "the file")
+                if error is not None:
+                    raise UsageError(str(error), error.hint)
+                return replace(command, file="", tokens=tuple(tokens.values()))
+            case _:
+                return command
+
+
+def _new_token() -> str:
+    alphabet = string.ascii_letters + string.digits
+    return "".join(secrets.choice(alphabet) for _ in range(TOKEN_LENGTH))

@@ -1,0 +1,416 @@
+"""The daemon: opens the store, the sockets and the node in order, and closes them in reverse.
+
+The daemon makes no parking decisions. `preflight` checks the configuration. `driver` runs the node,
+with messages from `peer_frames` and requests from `submission`, and `execution` executes its
+effects. `services` has the optional ports, `machine_monitor` watches the machine, and `ending`
+handles shutdown.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import gc
+import logging
+import os
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from random import SystemRandom
+from typing import Final
+
+from parkingd.config import Config
+from parkingd.config.invited import own_files, shared_settings
+from parkingd.control.calls import NodeCalls
+from parkingd.control.daemon_verbs import DaemonVerbs
+from parkingd.control.office_verbs import OfficeVerbs
+from parkingd.daemon.access_feed import AccessFeed
+from parkingd.daemon.assembly import (
+    Endpoint,
+    Started,
+    advertised_at,
+    configured_lot_keys,
+    describe_start,
+    make_sources,
+    node_settings,
+    start_log_fields,
+)
+from parkingd.daemon.driver import NodeDriver
+from parkingd.daemon.ending import Shutdown
+from parkingd.daemon.execution import OWN_HANDLE, UNANSWERED_HANDLE, EffectExecutor, Show
+from parkingd.daemon.machine_monitor import MachineMonitor
+from parkingd.daemon.peer_frames import PeerFrames
+from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
+from parkingd.daemon.services import Services
+from parkingd.daemon.starting import run_with_retries
+from parkingd.daemon.submission import Submitter
+from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
+from parkingd.devices.barriers.service import BarrierService
+from parkingd.devices.feed import DeviceFeed
+from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.peers.discovery.search import Search
+from parkingd.peers.secrets.credential_files import CredentialFiles
+from parkingd.peers.secrets.invitation import ADDRESSES_MAX, Invitation
+from parkingd.peers.secrets.keys import Cookie, derive_keys, find_cookie, weak_cookie_warnings
+from parkingd.peers.transport.curve import KeyPair
+from parkingd.peers.transport.transport import Transport
+from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.effects import StoredState
+from parkingd.protocol.facts import Fact, LocalBarriers, OfficeOpened
+from parkingd.protocol.members import MemberState
+from parkingd.protocol.node import Node
+from parkingd.storage.current_store import CurrentStore
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.journal import JournalReader
+from parkingd.storage.past_reader import PastReader
+from parkingd.system.clock import read_now
+from parkingd.system.rundir import ControlLock
+from parkingd.system.sdnotify import ServiceManager
+from parkingd.web.ops.scrape import DaemonView
+
+COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
+"""The daemon makes few reference cycles, so the garbage collector can run 100 times less often."""
+
+FOUND_WAIT_S: Final = 0.4
+"""The time allowed for hellos after the first discovery round, before the daemon reports the nodes
+that it has found."""
+
+_log = logging.getLogger("parkingd")
+
+
+Announce = Callable[[Started], None]
+AnnounceFound = Callable[[list[str]], None]
+
+
+def run_daemon(
+    config: Config,
+    announce: Announce = lambda _: None,
+    announce_found: AnnounceFound = lambda _: None,
+    show: Show | None = None,
+) -> int:
+    """Run a daemon until it has left, and return the exit status. ``show`` receives the new journal
+    lines. Raises LocalError if the daemon can never start with this configuration."""
+    gc.set_threshold(*COLLECTOR_THRESHOLDS)
+    return asyncio.run(
+        run_with_retries(config, lambda: Daemon(config, announce, announce_found, show).run())
+    )
+
+
+@contextlib.contextmanager
+def _without_collector() -> Iterator[None]:
+    """Hide the state that is loaded within this context from the garbage collector. It has no
+    cycles, and a full collection would traverse it for 0.2 s at 600,000 cars."""
+    gc.disable()
+    try:
+        yield
+        gc.freeze()
+    finally:
+        gc.enable()
+
+
+class Daemon:
+    """One daemon, from acquiring the lock on its name until releasing it."""
+
+    def __init__(
+        self,
+        config: Config,
+        announce: Announce,
+        announce_found: AnnounceFound,
+        show: Show | None = None,
+    ) -> None:
+        self._config = config
+        self._show = show
+        self._announce = announce
+        self._announce_found = announce_found
+        self._search = Search(self._observe)
+        self._manager = ServiceManager.from_environment(os.environ)
+        self._files = CredentialFiles()
+        self._cameras = CameraRegistry(config.cameras, (it.gate for it in config.barriers))
+        self._started_s = time.time()
+
+    async def run(self) -> int:
+        """Start the daemon, and serve until it shuts down."""
+        self._loop = asyncio.get_running_loop()
+        self._shutdown = Shutdown(self._loop, self._leave, self._files.request_reload)
+        try:
+            await self._run()
+        except Exception:
+            if self._shutdown.is_serving or not self._shutdown.is_requested:
+                raise
+            await self._shutdown.wait()  # After a signal, a failed start is not retried.
+        return 0
+
+    async def _run(self) -> None:
+        async with contextlib.AsyncExitStack() as cleanup:
+            await self._serve(await self._start(cleanup))
+
+    async def _start(self, cleanup: contextlib.AsyncExitStack) -> KeyPair:
+        """Open everything. The rows that were read from the disk are freed on return."""
+        config = self._config
+        cleanup.callback(self._manager.close)
+        cleanup.enter_context(self._shutdown.watching_threads())
+        self._lock = ControlLock.acquire(config.control_path)
+        cleanup.callback(self._lock.release)
+        known = self._run_preflight()  # A node that generates its cookie has no members.
+        cookie = known or find_cookie(cookie_sources(config), None)
+        deriving = self._loop.run_in_executor(None, derive_keys, cookie.text, config.cluster)
+        is_checked = known is not None and is_first_start(config)
+        found = await refuse_outdated_members(config, await deriving) if is_checked else []
+        self._cookie = find_cookie(cookie_sources(config), config.join) if config.join else cookie
+        with _without_collector():
+            stored = self._open_store(cleanup)
+            keys = await deriving
+            self._open_transport(keys, cleanup)
+            stored = self._store.load(stored, self._make_node)
+        self._driver = NodeDriver(self._node, self._store, self._manager, self._shutdown)
+        self._frames = PeerFrames(config, self._incarnation, self._driver, self._transport)
+        self._access.update(self._node.access)
+        self._open_device_feed(keys)
+        self._open_control(cleanup)
+        self._open_direct_verbs(stored, cleanup)
+        self._start_serving(keys, cleanup)
+        for candidate in found:
+            self._observe(candidate)
+        self._announce_start(keys)
+        self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
+        return keys
+
+    async def _serve(self, keys: KeyPair) -> None:
+        """Run discovery and serve until shutdown; then stop the background tasks."""
+        tasks = {
+            self._loop.create_task(self._discover(keys), name="discover"),
+            self._loop.create_task(self._machine.watch(self._node, self._tokens), name="machine"),
+            self._loop.create_task(self._files.watch(self._observe), name="credentials"),
+        }
+        for task in tasks:
+            task.add_done_callback(self._shutdown.task_ended)
+        try:
+            await self._shutdown.wait()
+            self._manager.stopping()
+        finally:
+            for task in tasks:
+                task.cancel()
+            await asyncio.wait(tasks, timeout=1.0)
+            await self._search.stop()
+            self._driver.stop()
+
+    def _run_preflight(self) -> Cookie | None:
+        """Check the machine, and return `Preflight.cookie`."""
+        checked = check_machine(self._config, self._files)
+        self._credentials = checked.credentials
+        self._tokens = None if checked.credentials is None else checked.credentials.tokens
+        self._access = AccessFeed(self._tokens)
+        for warning in (*(f"{fault}; {fault.hint}" for fault in checked.faults), *checked.warnings):
+            extra = {"values": {"warning": warning}, "limit_key": warning}
+            _log.warning("configuration_warning", extra=extra)
+        return checked.cookie
+
+    def _open_store(self, cleanup: contextlib.AsyncExitStack) -> StoredState:
+        config = self._config
+        data_dir: DataDir | None = None
+        if config.data_dir is not None:
+            data_dir = DataDir.open(config.data_dir, cluster=config.cluster, name=config.name)
+            cleanup.callback(data_dir.close)
+        self._store = CurrentStore(self._loop, data_dir, lambda it: self._driver.observe_now(it))
+        stored = self._store.open()
+        cleanup.callback(self._store.close)
+        return stored
+
+    def _open_transport(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
+        """Bind the sockets for other nodes. The node needs their ports, so it is made later."""
+        config = self._config
+        self._transport = Transport(
+            self._loop,
+            keys=keys,
+            cluster=config.cluster,
+            on_message=lambda link, frame: self._frames.on_frame(link, frame),
+            on_link=lambda address, state: self._frames.on_link(address, state),
+            on_refused=lambda reason, peer: self._frames.count_refusal(reason, peer),
+        )
+        cleanup.callback(self._transport.close)
+        self._port, self._pub_port = self._transport.bind(config.host, config.port)
+        self._machine = MachineMonitor(
+            config, self._port, self._lock, self._cameras, self._observe, self._store.copy_to
+        )
+
+    def _open_device_feed(self, keys: KeyPair) -> None:
+        self._device_feed = DeviceFeed(
+            self._cameras,
+            has_api=self._config.api is not None,
+            cluster_secret=keys.secret,
+            data_dir=self._config.data_dir,
+            observe=self._observe,
+            submit=lambda command, ms: self._submitter.submit(UNANSWERED_HANDLE, command, ms),
+        )
+        self._device_feed.report_cameras()
+
+    def _open_control(self, cleanup: contextlib.AsyncExitStack) -> None:
+        self._submitter = Submitter(
+            self._config,
+            self._driver,
+            access=self._access,
+            devices=self._device_feed,
+            network=self._transport.counters,
+            manager=self._manager,
+            shutdown=self._shutdown,
+            on_direct=lambda handle, verb: self._direct.ask(handle, verb),
+        )
+        self._control = self._submitter.control
+        cleanup.callback(self._control.close)
+        self._services = Services(
+            self._config,
+            self._credentials,
+            self._driver,
+            NodeCalls(self._control),
+            self._cameras,
+            self._shutdown,
+            cleanup,
+        )
+
+    def _open_direct_verbs(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
+        self._journal = JournalReader(
+            self._loop,
+            lambda: self._store.store,
+            self._control,
+            stored.journal,
+            stored.journal_seq,
+        )
+        cleanup.callback(self._journal.close)
+
+        def oldest_ms() -> int:
+            return self._node.past_since_ms(read_now())
+
+        self._direct = DaemonVerbs(
+            self._loop,
+            self._control,
+            self._journal,
+            PastReader(self._loop, self._store, oldest_ms),
+            OfficeVerbs(
+                self._loop,
+                self._control,
+                self._store,
+                oldest_ms,
+                self._node.office,
+                self._services.site,
+            ),
+            self._store,
+            self._invite,
+            self._search,
+            self._cameras.readers,
+            self._observe,
+            lambda: self._machine.describe(self._view(), self._services.api),
+        )
+
+    def _start_serving(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
+        """Open the services, and connect the node's effects with all adapters."""
+        services, feed, relays = self._services, self._device_feed, self._config.barriers
+        tally = services.open_ops(self._view)
+        services.open_api()
+        services.open_office(partial(self._endpoint, keys), self._access)
+        etcd = services.open_etcd()
+        feed.subscribe(services.update_mqtt)
+        barriers = BarrierService(relays, self._driver.observe_now)
+        cleanup.callback(barriers.close)
+        executor = EffectExecutor(
+            store=self._store,
+            transport=self._transport,
+            control=self._control,
+            journal=self._journal,
+            manager=self._manager,
+            tally=tally,
+            etcd=etcd,
+            order=lambda order: barriers.submit(order, feed.devices),
+            encode=self._frames.encode,
+            show=self._show,
+        )
+        self._observe(LocalBarriers(frozenset(relay.gate for relay in relays)))
+        if (url := services.office_url()) is not None:
+            self._observe(OfficeOpened(url))
+        self._driver.start(executor, self._control, self._access, feed, tally)
+
+    def _observe(self, fact: Fact) -> None:
+        """For the adapters that are made before the node."""
+        self._driver.observe(fact)
+
+    def _view(self) -> DaemonView:
+        return DaemonView(
+            node=self._node,
+            now=read_now(),
+            ticked_ms=self._driver.ticked_ms,
+            is_discovered=self._search.is_ready,
+            started_s=self._started_s,
+            network=self._transport.counters,
+            control=self._control.counters,
+            certificate_expiries_s=self._files.expiries_s,
+            backups=self._machine.backups,
+        )
+
+    def _make_node(self, stored: StoredState) -> StoredState:
+        """Create the node from this state, and return the state."""
+        config = self._config
+        self._incarnation = stored.incarnation
+        self._node = Node(
+            node_settings(config, self._port, self._pub_port),
+            stored,
+            now=read_now(),
+            seed=SystemRandom().getrandbits(63),
+            advertised=self._machine.advertised,
+            configured=configured_lot_keys(config),
+        )
+        check_stored_admission(config, self._node.admission)
+        return stored
+
+    def _announce_start(self, keys: KeyPair) -> None:
+        own, cookie = self._endpoint(keys), self._cookie
+        started = describe_start(
+            self._config,
+            own,
+            cookie,
+            size=self._node.size,
+            ops=self._services.ops,
+            api=self._services.api,
+            office=self._services.office_url(),
+        )
+        self._announce(started)
+        _log.info("started", extra={"values": start_log_fields(self._config, own)})
+        for warning in (*cookie.warnings, *weak_cookie_warnings(cookie)):
+            _log.warning("cookie", extra={"values": {"warning": warning}})
+
+    def _endpoint(self, keys: KeyPair) -> Endpoint:
+        return Endpoint(
+            self._machine.network.addresses,
+            self._port,
+            self._pub_port,
+            self._node.replica_id,
+            self._incarnation,
+            keys,
+        )
+
+    async def _discover(self, keys: KeyPair) -> None:
+        sources = make_sources(
+            self._config,
+            self._endpoint(keys),
+            network=lambda: self._machine.network,
+            is_alone=self._is_alone,
+            needs_discovery=lambda: self._node.needs_discovery,
+        )
+        await self._search.start(sources, has_peers=self._config.has_seed_nodes)
+        await asyncio.sleep(FOUND_WAIT_S)
+        self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
+
+    def _invite(self, valid_s: int) -> Invitation:
+        """Create an invitation with which another machine can join."""
+        return Invitation(
+            self._config.cluster,
+            advertised_at(self._config, self._machine.network, self._port)[:ADDRESSES_MAX],
+            self._cookie.text,
+            int(time.time()) + valid_s,
+            shared_settings(self._config),
+            own_files(self._config),
+        )
+
+    def _is_alone(self) -> bool:
+        return not any(member.state is MemberState.ALIVE for member in self._node.members)
+
+    def _leave(self) -> None:
+        self._submitter.submit(OWN_HANDLE, Leave(), 10_000)

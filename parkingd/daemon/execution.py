@@ -1,0 +1,146 @@
+"""Executes the node's effects in order: barriers, disk, network, clients, log."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Final, assert_never
+
+from parkingd.control.server import ControlServer
+from parkingd.errors import OversizeError
+from parkingd.peers.transport.transport import Transport
+from parkingd.protocol.api.outcomes import Status
+from parkingd.protocol.effects import (
+    DeviceOrder,
+    Disconnect,
+    Effects,
+    Persist,
+    Probe,
+    Publish,
+    Reply,
+    Send,
+    Subscribe,
+)
+from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.wire.messages import Address, Message
+from parkingd.storage.current_store import CurrentStore
+from parkingd.storage.journal import JournalReader
+from parkingd.system.sdnotify import ServiceManager, status_line
+
+if TYPE_CHECKING:
+    from parkingd.peers.etcd.client import Etcd
+    from parkingd.web.ops.tally import Tally
+
+OWN_HANDLE: Final = -1
+"""The handle of the `Leave` that a signal submits. Its reply is discarded."""
+MANAGER_HANDLE: Final = -2
+"""The handle of the status request whose result goes to the service manager."""
+UNANSWERED_HANDLE: Final = -3
+"""The handle of any other request of the daemon itself."""
+
+Show = Callable[[Sequence[Occurrence]], None]
+
+_log = logging.getLogger("parkingd")
+
+
+class EffectExecutor:
+    """Dispatches each effect to its adapter."""
+
+    def __init__(
+        self,
+        *,
+        store: CurrentStore,
+        transport: Transport,
+        control: ControlServer,
+        journal: JournalReader,
+        manager: ServiceManager,
+        tally: Tally | None,
+        etcd: Etcd | None,
+        order: Callable[[DeviceOrder], None],
+        encode: Callable[[Message], bytes],
+        show: Show | None,
+    ) -> None:
+        """``order`` passes an order to its device. ``encode`` turns a message into a frame with
+        this node as the sender. ``show`` receives the new journal lines."""
+        self._store = store
+        self._transport = transport
+        self._control = control
+        self._journal = journal
+        self._manager = manager
+        self._tally = tally
+        self._etcd = etcd
+        self._order = order
+        self._encode = encode
+        self._show = show
+
+    def execute(self, effects: Effects) -> None:
+        """Execute all effects except ``end``, which the daemon handles."""
+        for order in effects.barriers:
+            self._order(order)
+        if self._tally is not None:
+            self._tally.count_effects(effects, self._control.is_own)
+        for batch in effects.persist:
+            self._persist(batch)
+        for job in effects.past:
+            self._store.run(job)
+        transport = self._transport
+        for outgoing in effects.outgoing:
+            match outgoing:
+                case Publish() | Send():
+                    self._send(outgoing)
+                case Subscribe():
+                    transport.subscribe(outgoing.host, outgoing.pub_port)
+                case Disconnect():
+                    transport.disconnect(outgoing.address, outgoing.pub_port)
+                case Probe():
+                    transport.probe(outgoing.address)
+                case _:
+                    assert_never(outgoing)
+        if effects.replies:
+            self._reply(effects.replies)
+        self._report(effects)
+        if effects.consult is not None:
+            assert self._etcd is not None, "only a node in the mode `strong` consults etcd"
+            self._etcd.submit(effects.consult)
+
+    def _send(self, outgoing: Publish | Send) -> None:
+        """Send a message. One that is too large is lost like any other, and the node continues."""
+        transport = self._transport
+        try:
+            frame = self._encode(outgoing.message)
+        except OversizeError as error:
+            transport.counters.dropped["oversize"] += 1
+            values = {"kind": type(outgoing.message).__name__, "reason": str(error)}
+            _log.error("message_too_large", extra={"values": values, "limit_key": "too_large"})
+            return
+        if isinstance(outgoing, Publish):
+            transport.publish(frame)
+        elif isinstance(outgoing.to, Address):
+            transport.send(outgoing.to, frame)
+        else:
+            transport.reply(outgoing.to, frame)
+
+    def _report(self, effects: Effects) -> None:
+        """Send notices to the log, and new journal lines to journal readers and ``show``."""
+        for notice in effects.notices:
+            extra = {"values": dict(notice.values), "limit_key": notice.limit_key}
+            _log.log(notice.level.value, notice.event, extra=extra)
+        self._journal.publish(effects.occurrences)
+        if self._show is not None and effects.occurrences:
+            self._show(effects.occurrences)
+
+    def _persist(self, batch: Persist) -> None:
+        self._store.submit(batch)
+        if batch.journal_moved:
+            self._journal.correct_times(batch.journal_moved)
+        if batch.journal_erased:
+            self._journal.erase(batch.journal_erased)
+        if batch.journal_before is not None:
+            self._journal.expire(batch.journal_before)
+
+    def _reply(self, replies: Sequence[Reply]) -> None:
+        """Route each reply to its requester. Positive handles belong to the control server."""
+        self._control.reply_all(reply for reply in replies if reply.handle > 0)
+        for reply in replies:
+            if reply.handle == MANAGER_HANDLE and isinstance(reply.outcome, Status):
+                self._manager.status(status_line(reply.outcome))

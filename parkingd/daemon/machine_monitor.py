@@ -1,0 +1,144 @@
+"""Watches the machine of a running daemon, and reports each change to the node as a fact.
+
+It checks the addresses and network adapters, the supply of descriptors and disk space, and whether
+the cameras can work. It also starts the daily backups, and restores a lock file that was removed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+from parkingd.config import Config
+from parkingd.config.camera_checks import brokerless_faults, camera_faults
+from parkingd.daemon.assembly import advertised_at
+from parkingd.errors import ConfigError
+from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.peers.discovery.addresses import own_network
+from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
+from parkingd.protocol.facts import Fact, MachineWarnings, OwnAddressChanged
+from parkingd.protocol.node import Node
+from parkingd.protocol.wire.messages import Address
+from parkingd.storage.daily_backups import DailyBackups
+from parkingd.storage.files import SPARE_BYTES
+from parkingd.system.clock import read_now
+from parkingd.system.descriptors import are_descriptors_scarce
+from parkingd.system.rundir import ControlLock
+from parkingd.web.api.tokens import Tokens
+from parkingd.web.ops.scrape import DaemonView, clock_offsets_s
+
+CHECK_S: Final = 2.0
+"""The interval of the checks. They take a millisecond."""
+
+_log = logging.getLogger("parkingd")
+
+
+class MachineMonitor:
+    """The periodic checks of this machine. ``port`` is the node's first TCP port."""
+
+    def __init__(
+        self,
+        config: Config,
+        port: int,
+        lock: ControlLock,
+        cameras: CameraRegistry,
+        observe: Callable[[Fact], None],
+        copy_database: Callable[[Path], None],
+    ) -> None:
+        self._config = config
+        self._port = port
+        self._lock = lock
+        self._cameras = cameras
+        self._observe = observe
+        self.network = own_network(config.host)
+        """The addresses and network adapters at the last check."""
+        self._reported: dict[tuple[WarningKind, ...], tuple[NodeWarning, ...]] = {}
+        self.backups = _daily_backups(config, copy_database)
+
+    @property
+    def advertised(self) -> str:
+        """This node's address, for display."""
+        return str(advertised_at(self._config, self.network, self._port)[0])
+
+    async def watch(self, node: Node, tokens: Tokens | None) -> None:
+        """Run the checks until the task is cancelled."""
+        while True:
+            self._check_cameras(node, tokens)
+            self._check_disk()
+            self._check_backups(node)
+            await asyncio.sleep(CHECK_S)
+            with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
+                self._lock.refresh()
+            self._check_descriptors()
+            self._check_network()
+
+    def describe(self, view: DaemonView, api: Address | None) -> Document:
+        """The body of the answer `Machine`."""
+        config, times_s = self._config, self.backups.times_s if self.backups else ()
+        expiries_s = view.certificate_expiries_s
+        return {
+            "data_dir": config.data_dir and str(config.data_dir),
+            "free_bytes": self._free_bytes(),
+            "certificates": {key: rfc3339(at_s * 1_000) for key, at_s in expiries_s.items()},
+            "clock_offsets_s": dict(clock_offsets_s(view)),
+            "api_port": None if api is None else api.port,
+            "backup_dir": config.backup_dir and str(config.backup_dir),
+            "backups": [rfc3339(at_s * 1_000) for at_s in times_s],
+        }
+
+    def _check_cameras(self, node: Node, tokens: Tokens | None) -> None:
+        """Warn of the cameras that cannot work with the present gates, tokens and broker."""
+        size, cameras = node.size, self._cameras.cameras
+        faults = [] if size is None else camera_faults(self._config, cameras, tokens, size[1])
+        if node.state.metadata.devices.mqtt is None:
+            faults += brokerless_faults(self._config)
+        kind = WarningKind.CAMERA_MISCONFIGURED
+        self._report((kind,), tuple(kind.of(reason=str(it), hint=it.hint) for it in faults))
+
+    def _check_descriptors(self) -> None:
+        kind = WarningKind.FEW_DESCRIPTORS
+        self._report((kind,), (kind.of(),) if are_descriptors_scarce() else ())
+
+    def _check_disk(self) -> None:
+        kind, free = WarningKind.DISK_ALMOST_FULL, self._free_bytes()
+        warning = kind.of(folder=str(self._config.data_dir), size_mb=SPARE_BYTES // 1_000_000)
+        self._report((kind,), (warning,) if free is not None and free < SPARE_BYTES else ())
+
+    def _free_bytes(self) -> int | None:
+        """The free space of the data directory; None without one that can be read."""
+        with contextlib.suppress(OSError):
+            if self._config.data_dir is not None:
+                return shutil.disk_usage(self._config.data_dir).free
+        return None
+
+    def _check_backups(self, node: Node) -> None:
+        if self.backups is not None:
+            lot = None if node.lot is None else node.lot.hex()
+            warnings = self.backups.poll(read_now(), lot, is_whole=node.has_whole_record)
+            self._report(BACKUP_WARNINGS, warnings)
+
+    def _report(self, kinds: tuple[WarningKind, ...], warnings: tuple[NodeWarning, ...]) -> None:
+        if warnings != self._reported.get(kinds, ()):
+            self._reported[kinds] = warnings
+            self._observe(MachineWarnings(kinds, warnings))
+
+    def _check_network(self) -> None:
+        before = self.network
+        self.network = own_network(self._config.host, before)
+        if self.network.addresses != before.addresses:
+            values = {"addresses": self.network.addresses, "before": before.addresses}
+            _log.warning("addresses_changed", extra={"values": values})
+            self._observe(OwnAddressChanged(self.advertised))
+
+
+def _daily_backups(config: Config, copy_database: Callable[[Path], None]) -> DailyBackups | None:
+    if config.backup_dir is None or config.data_dir is None:
+        return None
+    node = f"{config.cluster}-{config.name}"
+    return DailyBackups(config.backup_dir, config.data_dir, node, copy_database)

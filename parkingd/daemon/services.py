@@ -1,0 +1,159 @@
+"""The services that only some daemons have: the three HTTP ports, etcd and MQTT.
+
+Each is imported when it is opened. Together they would add about half to the import time of a
+daemon without them.
+"""
+
+# ruff: noqa: PLC0415 - only the configured services are loaded
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from parkingd.config import Config
+from parkingd.control.calls import NodeCalls
+from parkingd.core.lot.devices import Devices
+from parkingd.core.lot.registers import TITLE
+from parkingd.daemon.access_feed import AccessFeed
+from parkingd.daemon.assembly import (
+    Endpoint,
+    office_url,
+)
+from parkingd.daemon.credentials import Credentials
+from parkingd.daemon.driver import NodeDriver
+from parkingd.daemon.ending import Shutdown
+from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.formats.documents.office import Site
+from parkingd.protocol.wire.messages import Address
+from parkingd.web.ops.scrape import DaemonView
+from parkingd.web.ops.tally import Tally
+
+if TYPE_CHECKING:
+    from parkingd.devices.mqtt.service import MqttService
+    from parkingd.peers.etcd.client import Etcd
+    from parkingd.web.api.service import ApiService
+    from parkingd.web.ops.service import OpsService
+
+
+_log = logging.getLogger("parkingd")
+
+
+class Services:
+    """Each ``open`` method does nothing unless its service is configured. Raises ConfigError."""
+
+    def __init__(
+        self,
+        config: Config,
+        credentials: Credentials | None,
+        driver: NodeDriver,
+        calls: NodeCalls,
+        cameras: CameraRegistry,
+        shutdown: Shutdown,
+        cleanup: contextlib.AsyncExitStack,
+    ) -> None:
+        """``cleanup`` closes what was opened."""
+        self._config = config
+        self._credentials = credentials
+        self._driver = driver
+        self._calls = calls
+        self._cameras = cameras.readers
+        self._ended = shutdown.task_ended
+        self._cleanup = cleanup
+        self._mqtt: MqttService | None = None
+        self.ops: Address | None = None
+        self.api: Address | None = None
+        """The addresses on which these ports listen."""
+        self.office_url: Callable[[], str | None] = lambda: None
+
+    def open_ops(self, view: Callable[[], DaemonView]) -> Tally | None:
+        """Open the ops port. Returns the counters behind its metrics."""
+        if self._config.ops is None:
+            return None
+        from parkingd.web.ops.service import OpsService
+
+        ops = OpsService(self._calls, self._config.ops, daemon=view, ended=self._ended)
+        self.ops = self._listen(ops)
+        _log.info("ops_listening", extra={"values": {"address": str(self.ops)}})
+        return ops.tally
+
+    def open_api(self) -> None:
+        """Open the port of the HTTP API."""
+        address, credentials = self._config.api, self._credentials
+        if address is None or credentials is None or credentials.tokens is None:
+            return
+        from parkingd.web.api.service import ApiService
+
+        tokens, tls, driver = credentials.tokens, credentials.tls, self._driver
+        for warning in tokens.warnings:
+            _log.warning("api_tokens", extra={"values": {"warning": warning}})
+        api = ApiService(
+            self._calls,
+            address,
+            tokens,
+            tls,
+            self._ended,
+            self._cameras,
+            driver.observe,
+            driver.node,
+        )
+        self.api = self._listen(api)
+        values = {"address": str(self.api), "tls": tls is not None}
+        _log.info("api_listening", extra={"values": values})
+
+    def open_office(self, endpoint: Callable[[], Endpoint], access: AccessFeed) -> None:
+        """Open the port of the office, and let ``access`` make links to it."""
+        config, credentials = self._config, self._credentials
+        if config.office is None or credentials is None or credentials.tokens is None:
+            return
+        from parkingd.web.office.service import OfficeService
+
+        office = OfficeService(
+            self._calls,
+            config.office,
+            credentials.tokens,
+            credentials.tls,
+            self._ended,
+            endpoint().keys,
+            title=lambda: self.site().title,
+        )
+        address = self._listen(office)
+        self.office_url = lambda: office_url(config, address, endpoint())
+        access.make_link = lambda id_: f"{self.office_url()}#link={office.sessions.link(id_)}"
+        values = {"address": str(address), "url": self.office_url()}
+        _log.info("office_listening", extra={"values": values})
+
+    def open_etcd(self) -> Etcd | None:
+        """Create the etcd client of the admission mode `strong`."""
+        if self._credentials is None or (credentials := self._credentials.etcd) is None:
+            return None
+        from parkingd.peers.etcd.client import Etcd
+
+        etcd = Etcd(credentials, self._config.cluster, self._driver.observe_now, self._ended)
+        self._cleanup.push_async_callback(etcd.close)
+        return etcd
+
+    def update_mqtt(self, devices: Devices) -> None:
+        """Follow the table of the broker."""
+        if self._mqtt is None and devices.mqtt is not None:
+            from parkingd.devices.mqtt.service import MqttService, NodeAccess
+
+            access = NodeAccess(self._config.cluster, self._calls, self._driver.observe)
+            self._mqtt = MqttService(access)
+            self._cleanup.callback(self._mqtt.close)
+        if self._mqtt is not None:
+            self._mqtt.update(devices.mqtt, self._cameras.values())
+
+    def site(self) -> Site:
+        """The title of the lot and the URL of the API, as the office shows them."""
+        title = self._driver.node.state.metadata.rule(TITLE) or self._config.cluster
+        scheme = "http" if self._config.api_cert is None else "https"
+        return Site(str(title), None if self.api is None else f"{scheme}://{self.api}")
+
+    def _listen(self, service: OpsService | ApiService) -> Address:
+        self._cleanup.push_async_callback(service.stop)
+        service.start(asyncio.get_running_loop())
+        return service.address

@@ -1,0 +1,113 @@
+"""Refuses the first start of this version beside a running node that is too old for it.
+
+The two would not admit each other, and each would serve every gate. The check runs before the data
+directory is opened, and does not announce this node, so a refusal leaves every node as it was.
+
+Later starts on the same directory skip the check: a forgotten old machine must not keep an upgraded
+car park from starting. The node refuses that machine instead (`membership.outdated_nodes`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from typing import Final
+
+from parkingd.config import Config
+from parkingd.core.lot.levels import LEVEL_MIN
+from parkingd.daemon.assembly import Endpoint, make_sources, wire_cluster_name
+from parkingd.errors import ConfigError
+from parkingd.peers.discovery.addresses import own_network
+from parkingd.peers.discovery.search import Search
+from parkingd.peers.transport.curve import KeyPair
+from parkingd.peers.transport.version_probe import VersionProbe
+from parkingd.protocol.facts import Candidate, Fact
+from parkingd.protocol.wire.messages import Address, Hello
+from parkingd.storage.data_dir import DATABASE_FILE
+from parkingd.storage.stored_lot import is_of_this_version, stored_addresses
+
+LOOK_UP_S: Final = 1.0
+"""The longest wait for the names of ``--peer`` and ``--srv``."""
+MDNS_S: Final = 0.4
+"""The wait for a response to the first multicast query, which arrives within 0.3 s."""
+MDNS_UPGRADE_S: Final = 1.6
+"""A node with an older database also waits for the second query, because its start is final."""
+
+
+def is_first_start(config: Config) -> bool:
+    """Whether this version has yet to open the data directory."""
+    return config.data_dir is None or not is_of_this_version(config.data_dir)
+
+
+async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candidate]:
+    """Raise ConfigError if a node below `LEVEL_MIN` answers.
+
+    Returns the nodes that were found by multicast, which would delay their response to a second
+    query by a second.
+    """
+    data_dir = config.data_dir
+    is_upgrade = data_dir is not None and (data_dir / DATABASE_FILE).exists()
+    cluster = wire_cluster_name(config.cluster, config.admission)
+    with contextlib.closing(VersionProbe(keys, cluster, config.name)) as probe:
+        for address in () if data_dir is None else stored_addresses(data_dir):
+            probe.ask(address)
+        async with _searching(replace(config, mdns=False), keys, probe) as first_round:
+            await asyncio.wait({first_round}, timeout=LOOK_UP_S)
+        needs_mdns = config.mdns and not probe.hellos  # One member names all the others.
+        if needs_mdns:
+            async with _searching(replace(config, peers=(), srv=None), keys, probe):
+                with contextlib.suppress(TimeoutError):
+                    wait_s = MDNS_UPGRADE_S if is_upgrade else MDNS_S
+                    await asyncio.wait_for(probe.is_answered.wait(), wait_s)
+    _refuse_outdated(config, probe.hellos)
+    return [Candidate(at, "mdns", name) for at, (name, _) in probe.hellos.items() if needs_mdns]
+
+
+@contextlib.asynccontextmanager
+async def _searching(
+    config: Config, keys: KeyPair, probe: VersionProbe
+) -> AsyncIterator[asyncio.Task[None]]:
+    """Probe what discovery finds within this context, and wait for the answers at its end. Yields
+    the task of the first round."""
+
+    def on_fact(fact: Fact) -> None:
+        if isinstance(fact, Candidate) and fact.mismatch is None and not fact.gone:
+            probe.ask(fact.address)
+
+    network, search = own_network(config.host), Search(on_fact)
+    sources = make_sources(
+        config,
+        Endpoint(network.addresses, port=0, pub_port=0, replica=0, incarnation=0, keys=keys),
+        network=lambda: network,
+        is_alone=lambda: True,
+        needs_discovery=lambda: True,
+    )
+    first_round = asyncio.create_task(search.start(list(sources), has_peers=False))
+    logging.disable(logging.WARNING)  # The search of the running node logs the same failures.
+    try:
+        yield first_round
+        await probe.wait()
+    finally:
+        logging.disable(logging.NOTSET)
+        first_round.cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            await first_round
+        await search.stop()
+
+
+def _refuse_outdated(config: Config, hellos: dict[Address, tuple[str, Hello]]) -> None:
+    outdated = {
+        name: f"{name} at {address} runs version {hello.version}"
+        for address, (name, hello) in hellos.items()
+        if hello.level < LEVEL_MIN and name != config.name
+    }
+    if outdated:
+        raise ConfigError(
+            f"{', '.join(sorted(outdated.values()))}, but this version works only beside 0.3.0 "
+            "or later; nothing was changed",
+            "upgrade every node to 0.3.0 first, one at a time; or stop all older nodes, and then "
+            "start this version on each: see docs/upgrading.md",
+        )

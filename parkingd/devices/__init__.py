@@ -1,0 +1,1 @@
+"""The connections to relays, signs and the MQTT broker."""

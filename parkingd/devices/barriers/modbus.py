@@ -1,0 +1,55 @@
+"""The Modbus TCP requests that relays and signs need.
+
+Source: Modbus Application Protocol Specification V1.1b3, sections 6 and 7.
+"""
+
+from __future__ import annotations
+
+import struct
+from typing import Final, NamedTuple
+
+from parkingd.devices.barriers.connection import Connector
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.protocol.api.device_refusals import BarrierFault
+
+READ_COILS: Final = 1
+READ_REGISTERS: Final = 3
+WRITE_COIL: Final = 5
+WRITE_REGISTER: Final = 6
+EXCEPTION_BIT: Final = 0x80
+"""Set in the function code of a response that reports an error."""
+
+VALUE_MAX: Final = 0xFFFF
+
+HEADER: Final = struct.Struct(">HHH")
+"""The transaction, the protocol (0), and the number of bytes that follow."""
+REQUEST: Final = struct.Struct(">BBHH")
+
+_TRANSACTION: Final = 1
+"""A connection carries only one request."""
+
+
+class Request(NamedTuple):
+    """The fields of `REQUEST`."""
+
+    unit: int
+    function: int
+    address: int
+    value: int
+    """For a read, the number of coils or registers."""
+
+
+def call(connector: Connector, request: Request, not_after_ms: int) -> None:
+    """Send one request and check its response. Raises DeviceError."""
+    sent = REQUEST.pack(*request)
+    frame = HEADER.pack(_TRANSACTION, 0, len(sent)) + sent
+    with connector.request(frame, not_after_ms) as stream:
+        header = stream.read(HEADER.size)
+        if len(header) < HEADER.size or header[:4] != frame[:4]:
+            raise DeviceError(BarrierFault.NO_ANSWER, "the response is not Modbus TCP")
+        response = stream.read(HEADER.unpack(header)[2])
+    if len(response) == 3 and response[1] == request.function | EXCEPTION_BIT:
+        raise DeviceError(BarrierFault.REJECTED, f"Modbus exception {response[2]}")
+    is_write = request.function in (WRITE_COIL, WRITE_REGISTER)
+    if not (response == sent if is_write else response.startswith(sent[:2])):
+        raise DeviceError(BarrierFault.REJECTED, "the response does not match the request")

@@ -1,0 +1,107 @@
+"""Executes the node's orders for barriers and signs, and reports each result as a fact.
+
+Each device has one thread for its commands, so a device that hangs delays no other one. Its reads
+have a second thread, so that a pulse never waits for a read. Every order is tried once; only the
+node repeats.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
+from typing import Final, TypeAlias
+
+from parkingd.core.lot.devices import NO_DEVICES, Devices, Display, Relay
+from parkingd.devices.barriers.command import CommandRelay
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.presets import driver_of
+from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.effects import DeviceOrder, Pulse, SignOrder
+from parkingd.protocol.facts import BarrierAnswered, EndpointChecked, Fact
+from parkingd.system.clock import boot_ms
+
+READ_START_MS: Final = 500
+"""The time in which a read must be sent. A pulse has as much, so a read shows if it is enough."""
+
+Device: TypeAlias = Relay | Display | CommandRelay
+Result: TypeAlias = Callable[[BarrierFault | None, str], Fact]
+"""Makes the fact for an order from its fault and the detail."""
+
+
+class _Worker:
+    """The driver of one device, and its threads. They start with their first request."""
+
+    def __init__(self, device: Device) -> None:
+        self._driver = device if isinstance(device, CommandRelay) else driver_of(device)
+        self._writer = ThreadPoolExecutor(1, "device-write")
+        self._reader = ThreadPoolExecutor(1, "device-read")
+
+    def start(self, value: int | None, not_after_ms: int) -> Future[None]:
+        """Write this value; None: only read."""
+        if value is None:
+            return self._reader.submit(self._driver.read, not_after_ms)
+        return self._writer.submit(self._driver.write, value, not_after_ms)
+
+    def close(self) -> None:
+        """End the threads after their pending requests."""
+        self._writer.shutdown(wait=False)
+        self._reader.shutdown(wait=False)
+
+
+class BarrierService:
+    """The barriers and signs of one daemon. Its methods and ``observe`` run on the event loop."""
+
+    def __init__(self, commands: Iterable[CommandRelay], observe: Callable[[Fact], None]) -> None:
+        self._commands = {relay.gate: relay for relay in commands}
+        self._observe = observe
+        self._devices = NO_DEVICES
+        self._workers: dict[Device, _Worker] = {}
+        self._pending: dict[asyncio.Future[None], Result] = {}
+
+    def submit(self, order: DeviceOrder, devices: Devices) -> None:
+        """Start to execute an order. ``devices`` have their passwords unsealed."""
+        if devices is not self._devices:
+            self._devices = devices
+            for gone in self._workers.keys() - {*devices.endpoints(), *self._commands.values()}:
+                self._workers.pop(gone).close()
+        if isinstance(order, SignOrder):
+            if (sign := devices.signs.get(order.name)) is not None:
+                result = partial(EndpointChecked, sign.name)
+                self._start(sign, order.value, order.not_after_ms, result)
+            return
+        relay = self._commands.get(order.gate) or devices.barrier(order.gate)
+        answer = partial(BarrierAnswered, order.number)
+        if relay is None:
+            unknown = answer(BarrierFault.UNREACHABLE, "it is not set up")
+            asyncio.get_running_loop().call_soon(self._observe, unknown)
+        elif isinstance(order, Pulse):
+            self._start(relay, order.length_ms, order.not_after_ms, answer)
+        else:
+            self._start(relay, None, boot_ms() + READ_START_MS, answer)
+
+    def close(self) -> None:
+        """Drop the orders that have not begun. A running program may finish its pulse."""
+        for request in self._pending:
+            request.cancel()
+        for worker in self._workers.values():
+            worker.close()
+
+    def _start(self, device: Device, value: int | None, not_after_ms: int, result: Result) -> None:
+        if device not in self._workers:
+            self._workers[device] = _Worker(device)
+        request = asyncio.wrap_future(self._workers[device].start(value, not_after_ms))
+        self._pending[request] = result
+        request.add_done_callback(self._report)
+
+    def _report(self, request: asyncio.Future[None]) -> None:
+        result = self._pending.pop(request)
+        if request.cancelled():
+            return
+        try:
+            request.result()
+        except DeviceError as error:
+            self._observe(result(error.fault, str(error)))
+        else:
+            self._observe(result(None, ""))

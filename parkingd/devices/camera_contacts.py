@@ -1,0 +1,44 @@
+"""What the node learns of a camera's message, to log it and to show it in `cameras`."""
+
+from __future__ import annotations
+
+from parkingd.client.control.client import Trouble
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
+from parkingd.protocol.api.reading_warnings import WARNING_NOTHING_RECORDED
+from parkingd.protocol.facts import Content, DeviceContact
+
+
+def contact_of(
+    reader: CameraReader, sender: str, reading: Reading, answer: Document | Trouble
+) -> DeviceContact:
+    """What became of a message, by one of its readings and the node's answer to that."""
+    camera, offset_s = reader.camera, reader.clock_offset_s
+    offset_ms = None if offset_s is None else round(offset_s * 1_000)
+    contact = DeviceContact(CAMERA, camera.name, sender, clock_offset_ms=offset_ms)
+    if isinstance(answer, Trouble):
+        cause = Cause.NOT_RECORDED if isinstance(reading, Car) else Cause.NOT_UNDERSTOOD
+        return contact._replace(
+            cause=Cause.WRONG_FORMAT if answer.reason.startswith(OTHER_FORMAT) else cause,
+            detail="; ".join(filter(None, (answer.reason, answer.hint))),
+        )
+    if isinstance(reading, Car):
+        plate = answer.get("plate") or ""
+        contact = contact._replace(ignored=_ignored(answer))
+        return contact._replace(content=Content.CAR, plate=plate, detail=reading.warning)
+    if isinstance(reading, Heartbeat):
+        return contact._replace(content=Content.HEARTBEAT)
+    content = Content.FILTERED if "only" in camera.given else Content.OTHER
+    ignored = reading.cause if isinstance(reading, PassedOver) else ""
+    return contact._replace(content=content, detail=reading.reason, ignored=ignored)
+
+
+def _ignored(answer: Document) -> str:
+    """The key of `IGNORED` for the node's answer to a reading; empty if it was not ignored."""
+    codes = (*answer.get("warnings", ()), answer.get("reason"))
+    if WARNING_NOTHING_RECORDED in codes:
+        return "wrong_way"
+    late = "late" if answer.get("barrier") == "skipped" else ""
+    return next((it for it in IGNORED if it in codes), late)

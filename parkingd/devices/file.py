@@ -1,0 +1,130 @@
+"""Reads the file of `devices apply`: checks its tables, and takes the passwords out of them."""
+
+from __future__ import annotations
+
+import secrets
+import ssl
+import tomllib
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any, Final, TypeAlias
+
+from parkingd.core.lot.device_tables import (
+    CAMERAS,
+    GATES,
+    PASSWORD,
+    PASSWORDS,
+    SIGNS,
+    devices_of,
+    login_table,
+    place_of_camera,
+    text_of,
+)
+from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint
+from parkingd.errors import UsageError
+from parkingd.formats.cameras.table_checks import table_doubts, table_faults
+from parkingd.formats.cameras.tables import read_replicated_camera
+from parkingd.protocol.api.commands import DeviceTables
+
+PASSWORD_LENGTH_MAX: Final = 2_048
+MANUAL_REGISTERS: Final = range(40_001, 50_000)
+"""How many manuals number the holding registers."""
+
+Seal: TypeAlias = Callable[[str, Endpoint], tuple[str, str]]
+"""Given a password and its device, returns the name of its text, and that text if it is new."""
+
+
+def read_file(text: str, seal: Seal) -> DeviceTables:
+    """Raises UsageError or ConfigError, which never show a password."""
+    tables = dict(_tables(text))
+    found = {name: devices_of(name, table) for name, table in tables.items()}
+    devices = NO_DEVICES
+    for each in found.values():
+        devices |= each
+    warnings = (*_check_cameras(devices), *_check_topics(devices), *_check_outputs(devices))
+    passwords: dict[str, str] = {}
+    for name, each in found.items():
+        for device in each.endpoints():
+            login = login_table(tables[name])
+            if password := str(login.get(PASSWORD, "")):
+                if len(password) > PASSWORD_LENGTH_MAX or not password.isprintable():
+                    hint = f"give at most {PASSWORD_LENGTH_MAX} printable characters"
+                    raise UsageError(f"{device.name}: password is not valid", hint)
+                new = replace(device, secret=f"{PASSWORDS}.{secrets.token_hex(8)}")
+                secret, sealed = seal(password, new)
+                login[PASSWORD] = secret
+                passwords |= {secret: sealed} if sealed else {}
+    texts = {name: text_of(table) for name, table in tables.items()}
+    return DeviceTables(texts, passwords, warnings)
+
+
+def _tables(text: str) -> Iterator[tuple[str, Any]]:
+    if not text.strip():
+        hint = "to remove all devices, apply a file that has only a comment"
+        raise UsageError("the file is empty: nothing was changed", hint)
+    try:
+        document = tomllib.loads(text.removeprefix("\ufeff"))
+    except (ValueError, RecursionError) as error:
+        reason = str(error)[-200:] if isinstance(error, ValueError) else "it is nested too deeply"
+        hint = "put texts in straight quotes, and each { ... } on one line"
+        raise UsageError(f"the file is not valid TOML: {reason}", hint) from None
+    for section, content in document.items():
+        if section not in (GATES, SIGNS, CAMERAS):
+            yield section, content
+        elif isinstance(content, dict):
+            yield from ((f"{section}.{name}", table) for name, table in content.items())
+        else:
+            example = "gates.1" if section == GATES else f"{section}.NAME"
+            raise UsageError(f"{section} is not a table", f"write [{example}]")
+
+
+def _check_cameras(devices: Devices) -> Iterator[str]:
+    """Raises an error for a camera that cannot work, and yields warnings."""
+    for name, table in devices.cameras.items():
+        camera, where = read_replicated_camera(name, table), place_of_camera(name)
+        for what, hint in table_faults(camera):
+            raise UsageError(f"{where}: {what}", hint)
+        yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))
+        if camera.topic and not camera.format.id:
+            yield f"{where}: without id or time, only the owner of the gate records a message"
+        elif not camera.format.id:
+            yield f"{where}: without id or time, copies at several nodes may count twice"
+        has_barrier = isinstance(camera.gate, int) and devices.barrier(camera.gate)
+        if has_barrier and not camera.ask and (camera.is_two_way or camera.direction != OUT):
+            yield f"{where}: without ask = true, a car that comes in does not open the barrier"
+
+
+def _check_topics(devices: Devices) -> Iterator[str]:
+    """Refuses what cannot connect, and warns of cameras that take each other's messages."""
+    if devices.mqtt is not None and devices.mqtt.ca:
+        try:
+            ssl.create_default_context(cadata=devices.mqtt.ca)
+        except (ssl.SSLError, TypeError, ValueError):
+            raise UsageError("mqtt: ca is not valid", "give the whole PEM certificate") from None
+    takers: dict[str, str] = {}
+    for name, table in devices.cameras.items():
+        where = place_of_camera(name)
+        if "topic" not in table:
+            if devices.mqtt is not None and table.get("format") == "frigate":
+                yield f"{where}: without topic, it takes no messages from the broker"
+        elif devices.mqtt is None:
+            raise UsageError(f"{where}: a topic needs a broker", "add the table [mqtt]")
+        else:
+            taken = repr([table.get(it) for it in ("topic", "format", "plate", "camera", "only")])
+            if (first := takers.setdefault(taken, where)) != where:
+                yield f"{where} takes the same messages as {first}: give each its camera or only"
+
+
+def _check_outputs(devices: Devices) -> Iterator[str]:
+    """Refuses a lamp on the relay of a barrier, which it would hold open."""
+    users: dict[object, str] = {}
+    for it in devices.endpoints():
+        if isinstance(it, Display) and it.register in MANUAL_REGISTERS:
+            address = it.register - MANUAL_REGISTERS.start
+            yield f"{it.name}: register counts from 0, so a manual's {it.register} is {address}"
+        output = (it.address, getattr(it, "relay", None))
+        if (first := users.setdefault(output, it.name)) != it.name and output[1] is not None:
+            what = f"{it.name} has the same relay as {first}"
+            if it.name.startswith(SIGNS):
+                raise UsageError(what, "give the lamp a relay of its own")
+            yield what

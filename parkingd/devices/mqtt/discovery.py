@@ -1,0 +1,48 @@
+"""The message from which Home Assistant creates a device with the sensors of a lot.
+
+Every node has an availability topic of its own, and one that is online is enough. With a shared
+topic, the will of one dead node would make the sensors unavailable.
+
+Source: home-assistant.io/integrations/mqtt, "Device discovery payload".
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterable
+
+from parkingd import __version__
+from parkingd.devices.mqtt.topics import Topics
+from parkingd.formats.documents.document_values import Document
+
+
+def discovery_message(
+    discovery: str, topics: Topics, nodes: Iterable[str], gates: Iterable[int]
+) -> tuple[str, Document]:
+    """The topic and the content. ``discovery``: Home Assistant's prefix."""
+    name = topics.prefix.replace("/", " ")
+    unique = hashlib.blake2b(topics.prefix.encode(), digest_size=4).hexdigest()
+    device = f"{re.sub(r'[^A-Za-z0-9]', '_', name)}_{unique}"
+    count = {"state_class": "measurement"}
+    components = {
+        "free": _sensor("Free spaces", topics.lot, "free") | count,
+        "inside": _sensor("Cars inside", topics.lot, "inside") | count,
+        "spaces": _sensor("Spaces", topics.lot, "spaces") | count,
+        "state": _sensor("State", topics.lot, "state"),
+        **{f"gate_{n}": _sensor(f"Gate {n}", f"{topics.gates}{n}", "state") for n in gates},
+    }
+    return f"{discovery}/device/{device}/config", {
+        "device": {"identifiers": [device], "name": name},
+        "origin": {"name": "parkingd", "sw_version": __version__},
+        "availability": [{"topic": topics.nodes + node} for node in sorted(nodes)],
+        "availability_mode": "any",
+        "components": {
+            key: each | {"unique_id": f"{device}_{key}"} for key, each in components.items()
+        },
+    }
+
+
+def _sensor(name: str, topic: str, field: str) -> Document:
+    template = f"{{{{ value_json.{field} }}}}"
+    return {"platform": "sensor", "name": name, "state_topic": topic, "value_template": template}

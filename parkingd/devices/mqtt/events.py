@@ -1,0 +1,113 @@
+"""Which journal events a node publishes, so that the broker gets each of them once.
+
+Every node follows its own journal, and sees the events that reach the broker. An event that it has
+not seen there is *pending*. So the node that takes over knows what its predecessor left out.
+
+| the event is                              | it is published by                 |
+|-------------------------------------------|------------------------------------|
+| replicated, or recorded by several nodes  | the publisher, or its successor    |
+| of a type in `OWN_TYPES`                  | the node that has it               |
+| another observation, such as a warning    | the publisher, from its own view   |
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import threading
+from collections.abc import Iterable
+from typing import Final
+
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.event_types import ENTRIES, EXITS
+
+OWN_TYPES: Final = ("denied", "denials_summarized", "similar_plate")
+"""These are only in the journal of the node that dealt with the car."""
+
+REMEMBERED_MAX: Final = 4_096
+"""The most pending events, and the most ids of published ones."""
+
+_BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", "barrier_failed", "barrier_reopened")
+"""Several nodes may record such an event for one reading."""
+
+_WITHOUT_PLATES: Final = frozenset(
+    {"type", "time", "member", "dot", "matched", "what", "access", "owner", "key", "code"}
+)
+"""The fields, besides numbers, that cannot contain a plate. Any free text can."""
+_CODED_REASONS: Final = ("denied", "barrier_failed", "member_suspect", "member_dead")
+
+
+class PendingEvents:
+    """Thread-safe."""
+
+    def __init__(self, *, has_plates: bool) -> None:
+        self._has_plates = has_plates
+        self._lock = threading.Lock()
+        self._pending: dict[str, Document] = {}
+        self._published: dict[str, None] = {}
+
+    def add(self, events: Iterable[Document]) -> None:
+        """Take new events of the journal. Imported cars are left out: they passed no gate."""
+        with self._lock:
+            for event in events:
+                if event.get("by") != "import" and (id_ := _id(event)) not in self._published:
+                    self._pending.setdefault(id_, self._message(id_, event))
+            _trim(self._pending)
+
+    def take(self, *, is_publisher: bool) -> list[Document]:
+        """The messages that this node has to publish. They stay pending until `confirm`."""
+        with self._lock:
+            return [it for it in self._pending.values() if is_publisher or it["type"] in OWN_TYPES]
+
+    def leave_to_publisher(self, before: str) -> None:
+        """Forget what another node publishes from its own view, and the shared events with a
+        time before this one."""
+        with self._lock:
+            self._pending = {
+                id_: it
+                for id_, it in self._pending.items()
+                if it["type"] in OWN_TYPES or (_is_shared(it) and it["time"] >= before)
+            }
+
+    def confirm(self, id_: str) -> None:
+        """The broker has the event with this id."""
+        with self._lock:
+            self._pending.pop(id_, None)
+            self._published[id_] = None
+            _trim(self._published)
+
+    def on_message(self, payload: bytes) -> None:
+        """Take a message under the topic of the events, which any client may have sent."""
+        try:
+            self.confirm(str(json.loads(payload)["id"])[:32])
+        except (ValueError, LookupError, TypeError, RecursionError):
+            return
+
+    def _message(self, id_: str, event: Document) -> Document:
+        return {"id": id_} | {
+            key: value
+            for key, value in event.items()
+            if key != "seq" and (self._has_plates or _is_without_plate(event, key))
+        }
+
+
+def _is_shared(event: Document) -> bool:
+    return "dot" in event or event["type"] in _BY_REQUEST
+
+
+def _is_without_plate(event: Document, key: str) -> bool:
+    is_code = key == "reason" and event["type"] in _CODED_REASONS
+    is_code |= key == "by" and event["type"] == "entered"  # Otherwise it names a person.
+    return is_code or key in _WITHOUT_PLATES or isinstance(event[key], int)
+
+
+def _id(event: Document) -> str:
+    """Equal at every node for one event."""
+    request = event.get("request") if event["type"] in _BY_REQUEST else None
+    cause = request or event.get("dot") or (event["time"], event["seq"])
+    return hashlib.blake2b(json.dumps((event["type"], cause)).encode(), digest_size=16).hexdigest()
+
+
+def _trim(by_id: dict[str, Document] | dict[str, None]) -> None:
+    while len(by_id) > REMEMBERED_MAX:
+        del by_id[next(iter(by_id))]

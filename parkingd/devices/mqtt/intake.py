@@ -1,0 +1,96 @@
+"""Records the cars in the MQTT messages of one camera, as the camera endpoint does for a POST.
+
+Every node gets every message and records it. The passage and the request id come from the message,
+so the copies count once. A message without an id could not be recognised at another node, so only
+the owner of its gate records it.
+
+A retained message is passed over. Any other message that has waited is a late request
+(`protocol.late_requests`): it admits no car, and is recorded as of its arrival.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from queue import SimpleQueue
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.devices.camera_contacts import contact_of
+from parkingd.devices.mqtt.link import Received
+from parkingd.devices.mqtt.topics import matches
+from parkingd.formats.cameras.bodies import VALUE_BYTES_MAX, BodyReducer
+from parkingd.formats.cameras.excerpt import message_excerpt
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Reading
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.device_refusals import CAMERA, Cause
+from parkingd.protocol.facts import Content, DeviceContact, Fact
+from parkingd.system.clock import boot_ms, wall_ms
+
+SENDER: Final = "mqtt"
+"""Stands for the address of the camera, which the broker does not tell."""
+
+WAITING_MAX: Final = 256
+"""The most messages of one camera that wait for the node. Further ones are refused."""
+
+
+class CameraIntake:
+    """Has a thread of its own, so a car that waits for its decision delays no other camera."""
+
+    def __init__(
+        self, reader: CameraReader, calls: NodeCalls, observe: Callable[[Fact], None]
+    ) -> None:
+        self._reader = reader
+        self._call = calls.call_from_thread
+        self._node = calls.node
+        self._observe = observe
+        self._waiting: SimpleQueue[tuple[Received, BodyReducer] | None] = SimpleQueue()
+        threading.Thread(target=self._run, name="mqtt-camera", daemon=True).start()
+
+    def close(self) -> None:
+        """End the thread after the waiting messages."""
+        self._waiting.put(None)
+
+    def receive(self, message: Received) -> None:
+        """Queue the message if it has the camera's topic. An empty one only clears a topic."""
+        camera = self._reader.camera
+        if not (message.payload and matches(camera.topic, message.topic)):
+            return
+        contact = DeviceContact(CAMERA, camera.name, SENDER)
+        if message.is_retained:
+            detail = "the message is retained, so it may be of any age"
+            self._observe(contact._replace(content=Content.OTHER, detail=detail))
+        elif self._waiting.qsize() >= WAITING_MAX:
+            detail = f"{WAITING_MAX} messages are waiting"
+            self._observe(contact._replace(cause=Cause.NOT_RECORDED, detail=detail))
+        else:
+            body = BodyReducer("")  # It drops the pictures.
+            body.feed(message.payload)
+            self._waiting.put((message._replace(payload=message.payload[:VALUE_BYTES_MAX]), body))
+
+    def _run(self) -> None:
+        for message, body in iter(self._waiting.get, None):
+            arrived_s = (wall_ms() - (boot_ms() - message.at_ms)) / 1_000
+            fields = {"topic": message.topic, "payload": message.payload.decode(errors="replace")}
+            readings = self._reader.read("", body, arrived_s, fields)
+            cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
+            for reading in cars or readings[:1]:
+                contact = contact_of(self._reader, SENDER, *self._record(reading, message.at_ms))
+                shown = message_excerpt(body.shown, lambda _: False)
+                self._observe(contact._replace(message=shown))
+
+    def _record(self, reading: Reading, at_ms: int) -> tuple[Reading, Document | Trouble]:
+        if isinstance(reading, NotUnderstood):
+            return reading, Trouble("usage", reading.reason, reading.hint)
+        if not isinstance(reading, Car):
+            return reading, {}
+        if "request" not in reading.args and self._is_for_another_node(reading):
+            return PassedOver("the message has no id, so the owner of the gate records it"), {}
+        return reading, self._call(reading.verb, reading.args, Arrival(at_ms))
+
+    def _is_for_another_node(self, car: Car) -> bool:
+        gates = self._call("gates", {})
+        rows = () if isinstance(gates, Trouble) else gates["items"]
+        return any(it["gate"] == car.args["gate"] and it["owner"] != self._node for it in rows)

@@ -1,0 +1,164 @@
+"""Publishes the count, the gates and the events of a lot.
+
+One node is the *publisher*, and a retained topic names it. A node is *able* if the broker has it
+online and the cluster does not take it for dead. When the publisher is not able, the able node with
+the lowest name writes its own. So a node that cannot reach the broker is never chosen, and one that
+returns does not take the role back.
+
+Each round waits for the broker twice (`Link.flush`): first to learn what other nodes have
+published, and then for its own events. A slow broker therefore slows only this thread, and the
+journal is the queue.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import NodeCalls
+from parkingd.core.lot.devices import Broker
+from parkingd.devices.mqtt.discovery import discovery_message
+from parkingd.devices.mqtt.events import PendingEvents
+from parkingd.devices.mqtt.link import Link, Received
+from parkingd.devices.mqtt.topics import OFFLINE, ONLINE, Topics
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.system.clock import wall_ms
+
+PAGE_LINES: Final = 500
+PAUSE_S: Final = 0.1
+"""Between two rounds, so that a busy lot is published in batches."""
+TAKEOVER_MS: Final = 60_000
+"""An able publisher is assumed to have published every event that is older."""
+
+_LOT_FIELDS: Final = ("spaces", "inside", "free", "free_for_all", "overbooked", "state", "groups")
+_GATE_FIELDS: Final = ("gate", "name", "state", "mode", "owner")
+
+
+class _Unanswered(Exception):
+    """The node cannot answer now. The next round asks again."""
+
+
+class Publisher:
+    """This node's part in publishing. It outlives a link, and so resumes in the journal."""
+
+    def __init__(self, broker: Broker, topics: Topics, calls: NodeCalls) -> None:
+        self._discovery = broker.discovery
+        self._topics = topics
+        self._call = calls.call_from_thread
+        self._node = calls.node
+        self.will = (topics.nodes + calls.node, OFFLINE)
+        self.filters = (topics.publisher, f"{topics.nodes}+", f"{topics.events}+")
+        self._events = PendingEvents(has_plates=broker.plates)
+        self._position: dict[str, object] = {}
+        """The argument of `journal` that continues after the last event."""
+        self.reset()
+
+    def reset(self) -> None:
+        """Forget what the last link has learned."""
+        self._connected_ms = wall_ms()
+        self._publisher = ""
+        self._online: frozenset[str] = frozenset()
+        self._declared_offline: set[str] = set()
+        self._retained: dict[str, str] = {}
+        """What this node has published since it became the publisher."""
+
+    @property
+    def is_online(self) -> bool:
+        """Whether the broker has passed on this node's own message that it is online."""
+        return self._node in self._online
+
+    def receive(self, message: Received) -> None:
+        """Take a message of a published topic, on the thread of the link."""
+        topics, topic = self._topics, message.topic
+        if topic.startswith(topics.events):
+            self._events.on_message(message.payload)
+        elif topic == topics.publisher:
+            self._publisher = message.payload.decode(errors="replace")
+        elif topic.startswith(topics.nodes):
+            name = {topic.removeprefix(topics.nodes)}
+            is_online = message.payload == ONLINE.encode()
+            self._online = self._online | name if is_online else self._online - name
+
+    def run(self, link: Link) -> None:
+        """Publish until the link is closed."""
+        while link.is_open:
+            try:
+                self._round(link)
+            except _Unanswered:
+                time.sleep(1)
+            time.sleep(PAUSE_S)
+
+    def _round(self, link: Link) -> None:
+        if not self.is_online:
+            link.publish(self._topics.nodes + self._node, ONLINE, retain=True)
+        self._read_journal()
+        members = {it["name"]: it["state"] for it in self._ask("members")["items"]}
+        living = {name for name, state in members.items() if state in ("alive", "suspect")}
+        if not (link.flush() and self.is_online):
+            return
+        able = self._online & living
+        if self._publisher in able - {self._node}:
+            self._retained = {}
+            since_ms = max(self._connected_ms, wall_ms() - TAKEOVER_MS)
+            self._events.leave_to_publisher(rfc3339(since_ms))
+        elif self._publisher != self._node == min(able, default="") and self._is_ready():
+            link.publish(self._topics.publisher, self._node, retain=True)
+            link.flush()
+        is_publisher = self._publisher == self._node
+        events = self._events.take(is_publisher=is_publisher)
+        for event in events:
+            link.publish(self._topics.events + event["type"], _text(event))
+        if events and link.flush():
+            for event in events:
+                self._events.confirm(event["id"])
+        if is_publisher:
+            self._declare_offline(link, living)
+            self._retain(link, self._state(list(members)))
+
+    def _is_ready(self) -> bool:
+        return bool(self._ask("status")["ready"])
+
+    def _read_journal(self) -> None:
+        """Wait a second for new events, unless that would hold back the first round."""
+        wait_s = 1 if self._position else 0
+        page = self._ask("journal", {**self._position, "limit": PAGE_LINES, "wait": wait_s})
+        self._position = {"after": page["next"]}
+        self._events.add(page["items"])
+
+    def _declare_offline(self, link: Link, living: set[str]) -> None:
+        """A broker that was down when a node died has not published its will. This is done once
+        for each death, because a node behind a partition contradicts."""
+        dead = self._online - living
+        for name in dead - self._declared_offline:
+            link.publish(self._topics.nodes + name, OFFLINE, retain=True)
+        self._declared_offline = (self._declared_offline | dead) - living
+
+    def _state(self, nodes: list[str]) -> dict[str, str]:
+        """The text of each retained topic."""
+        topics, lot, gates = self._topics, self._ask("lot"), self._ask("gates")["items"]
+        state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
+        state |= {f"{topics.gates}{it['gate']}": _text(it, _GATE_FIELDS) for it in gates}
+        if self._discovery:
+            numbers = [it["gate"] for it in gates]
+            topic, content = discovery_message(self._discovery, topics, nodes, numbers)
+            state[topic] = _text(content)
+        return state
+
+    def _retain(self, link: Link, state: dict[str, str]) -> None:
+        """Publish what has changed. An empty message removes the topic of a former gate."""
+        for topic, text in (dict.fromkeys(self._retained, "") | state).items():
+            if text != self._retained.get(topic):
+                link.publish(topic, text, retain=True)
+        self._retained = state
+
+    def _ask(self, verb: str, args: dict[str, object] | None = None) -> Document:
+        answer = self._call(verb, args or {})
+        if isinstance(answer, Trouble):
+            raise _Unanswered
+        return answer
+
+
+def _text(document: Document, fields: tuple[str, ...] | None = None) -> str:
+    return json.dumps({key: document.get(key) for key in fields or document}, sort_keys=True)

@@ -1,0 +1,145 @@
+"""Keeps this node connected to the lot's broker, and reports the state of that connection.
+
+All work is on threads of its own, so a broker that is away, slow or refusing delays nothing else.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import threading
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack, suppress
+from typing import Final, NamedTuple
+
+from parkingd.control.calls import NodeCalls
+from parkingd.core.lot.devices import STILL_SEALED, Broker
+from parkingd.devices.mqtt.intake import CameraIntake
+from parkingd.devices.mqtt.link import Link, LinkError, Received
+from parkingd.devices.mqtt.publisher import Publisher
+from parkingd.devices.mqtt.topics import Topics
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.protocol.api.device_refusals import BarrierFault as Fault
+from parkingd.protocol.facts import EndpointChecked, Fact
+from parkingd.system.clock import boot_ms
+
+RETRY_S: Final = 1.0
+"""Readings are lost while no node is connected, so the delay does not grow."""
+ECHO_MS: Final = 10_000
+"""A broker drops a forbidden message silently. After this time a missing one is reported."""
+
+
+class NodeAccess(NamedTuple):
+    """The cluster of this node, and how to reach the node."""
+
+    cluster: str
+    calls: NodeCalls
+    observe: Callable[[Fact], None]
+    """Called on the event loop."""
+
+
+class MqttService:
+    """Follows the device settings. Its methods run on the event loop."""
+
+    def __init__(self, node: NodeAccess) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._node = node
+        self._session: _Session | None = None
+
+    def update(self, broker: Broker | None, readers: Iterable[CameraReader]) -> None:
+        """Reconnect if the broker or a camera with a topic has changed."""
+        wanted = (broker, [it for it in readers if it.camera.topic])
+        if self._session is None or wanted != (self._session.broker, self._session.readers):
+            self.close()
+            if broker is not None:
+                self._session = _Session(broker, wanted[1], self._node, self._observe)
+                self._session.start()
+
+    def close(self) -> None:
+        """Disconnect, without waiting for it."""
+        if self._session is not None:
+            self._session.ending.set()
+            self._session = None
+
+    def _observe(self, fact: Fact) -> None:
+        with suppress(RuntimeError):  # The loop has been closed.
+            self._loop.call_soon_threadsafe(self._node.observe, fact)
+
+
+class _Session(threading.Thread):
+    """Connects again and again with one set of settings."""
+
+    def __init__(
+        self,
+        broker: Broker,
+        readers: list[CameraReader],
+        node: NodeAccess,
+        observe: Callable[[Fact], None],
+    ) -> None:
+        super().__init__(name="mqtt", daemon=True)
+        self.broker, self.readers = broker, readers
+        self.ending = threading.Event()
+        self._observe = observe
+        self._reported: EndpointChecked | None = None
+        self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
+        unique = hashlib.blake2b(f"{topics.prefix} {node.calls.node}".encode(), digest_size=7)
+        self._client_id = f"parkingd{unique.hexdigest()}"  # Some brokers allow 23 characters.
+        self._intakes = [CameraIntake(it, node.calls, observe) for it in readers]
+        self._publisher = Publisher(broker, topics, node.calls) if broker.publish else None
+
+    def run(self) -> None:
+        if self.broker.password is None:
+            self._report(Fault.UNAUTHORIZED, STILL_SEALED)
+        else:
+            self._stay_connected()
+        for intake in self._intakes:
+            intake.close()
+
+    def _stay_connected(self) -> None:
+        while not self.ending.is_set():
+            link = Link(self.broker, self._client_id, self._receive)
+            with ExitStack() as cleanup:
+                try:
+                    self._serve(link, cleanup)
+                except LinkError as error:
+                    self._report(error.fault, str(error))
+                link.close()
+                self.ending.wait(RETRY_S)
+
+    def _serve(self, link: Link, cleanup: ExitStack) -> None:
+        """Connect, and serve until the session ends. Raises LinkError."""
+        publisher = self._publisher
+        filters = sorted({it.camera.topic for it in self.readers})
+        if publisher is None:
+            link.open(None, filters)
+        else:
+            publisher.reset()
+            link.open(publisher.will, (*filters, *publisher.filters))
+            thread = threading.Thread(target=publisher.run, args=(link,), daemon=True)
+            thread.start()
+            cleanup.callback(thread.join)
+        online_ms = boot_ms()
+        while not self.ending.is_set():
+            link.poll()
+            if link.refused:
+                self._report(Fault.UNAUTHORIZED, f"it may not subscribe to {link.refused[0]}")
+            elif publisher is None or publisher.is_online:
+                online_ms = boot_ms()
+                self._report(None)
+            elif boot_ms() - online_ms > ECHO_MS:
+                self._report(Fault.UNAUTHORIZED, f"it may not write and read {publisher.will[0]}")
+
+    def _receive(self, message: Received) -> None:
+        """No camera gets what the nodes publish, or each event would be another car."""
+        topic, discovery = message.topic, self.broker.discovery
+        if self._publisher is not None and self._topics.is_published(topic):
+            self._publisher.receive(message)
+        elif not (discovery and topic.startswith(f"{discovery}/device/")):
+            for intake in self._intakes:
+                intake.receive(message)
+
+    def _report(self, fault: Fault | None, detail: str = "") -> None:
+        fact = EndpointChecked(self.broker.name, fault, detail)
+        if fact != self._reported and not self.ending.is_set():
+            self._reported = fact
+            self._observe(fact)

@@ -1,0 +1,1 @@
+"""Translation between external formats and values."""

@@ -1,0 +1,38 @@
+"""What a client sees that may not read the plates of the record: a lane, or the ops port.
+
+Such a client gets no plate but the one of its own request. The verb table keeps it from the lists;
+`without_other_plates` covers the fields of the responses that it does get.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.other_plates import near_match_in, withhold
+
+PLATE_LISTS: Final = ("conflict_plates",)
+SENTENCES: Final = ("hint", "warnings")
+
+
+def without_other_plates(document: Document, *, keeps_keys: bool = True) -> Document:
+    """The document without other plates. ``keeps_keys``: a list of plates is empty, not absent."""
+    found: Document = {}
+    for key, value in document.items():
+        if key in PLATE_LISTS:
+            found |= {key: []} if keeps_keys else {}
+        elif key in SENTENCES:
+            found[key] = _sentences(value)
+        elif isinstance(value, dict):
+            found[key] = without_other_plates(value, keeps_keys=keeps_keys)
+        else:
+            found[key] = value
+    if near_match := near_match_in(document.get("warnings", ())):
+        reading, listed = near_match
+        for key in found.keys() & {"plate", "hint"}:
+            found[key] = found[key].replace(listed, reading)
+    return found
+
+
+def _sentences(value: Any) -> Any:
+    return withhold(value) if isinstance(value, str) else list(map(withhold, value))

@@ -1,0 +1,131 @@
+"""Converts outcomes to JSON documents, by the types of their fields.
+
+A document has the fields of its outcome, in the same order; `json_forms` lists the rules. The kind
+of a document is the name of the class. No outcome has code of its own here.
+
+`to_document` returns what scripts see. `to_wire` returns what the control socket sends. The two
+differ only for paged answers, which are sent as bare rows: that takes a tenth of the time in the
+node's event loop, and the client converts the rows with the same function.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import is_dataclass
+from functools import cache
+from types import UnionType
+from typing import Annotated, Any, Final, TypeAlias, Union, get_args, get_origin, get_type_hints
+
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.time.ids import replica_hex
+from parkingd.formats.documents.document_values import (
+    SPARSE_COLUMNS,
+    Document,
+    dot_document,
+    fence_document,
+    page_items,
+    rfc3339,
+)
+from parkingd.protocol.api.json_forms import Form, Key
+from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
+
+_Writer: TypeAlias = Callable[[Any], Any]
+
+_KINDS: Final = {LogPage: "EventList", Failure: "Error"}
+"""The kinds that differ from the name of their class."""
+
+_WRITERS: Final[dict[object, _Writer | None]] = {
+    Form.TIME: rfc3339,
+    Form.REPLICA: replica_hex,
+    Form.DOT: dot_document,
+    Form.OBJECT: lambda pairs: {str(key): value for key, value in pairs},
+    Form.ROWS: None,
+    FencingToken: fence_document,
+    bytes: bytes.hex,
+    **dict.fromkeys((str, int, float, bool, type(None))),
+}
+"""The converter for each form and each simple type; None: JSON has the value as it is."""
+
+
+def to_wire(outcome: Outcome) -> tuple[str, Document]:
+    """The kind and the body of a reply. A paged answer has ``rows`` instead of ``items``."""
+    record: type = type(outcome)
+    kind, write = _kind_and_writer(record)
+    body = write(outcome)
+    return kind, _with_items(kind, body) if record is Vehicle else body  # A Vehicle is not paged.
+
+
+def to_document(outcome: Outcome) -> tuple[str, Document]:
+    """The kind and the body of a document, without the envelope."""
+    kind, body = to_wire(outcome)
+    return kind, _with_items(kind, body) if "rows" in body else body
+
+
+def json_fields(record: type) -> Iterator[tuple[str, Any, Key]]:
+    """For each JSON key of a dataclass or named tuple: the field's name, its type, and the key."""
+    for name, hint in get_type_hints(record, include_extras=True).items():
+        keys = [note for note in getattr(hint, "__metadata__", ()) if isinstance(note, Key)]
+        for key in keys or [Key(name)]:
+            yield name, hint, key._replace(name=key.name or name)
+
+
+def form_or_type(hint: Any) -> Any:
+    """The `Form` of an annotated type if it has one, otherwise the type without annotations."""
+    if get_origin(hint) is not Annotated:
+        return hint
+    bare, *notes = get_args(hint)
+    return next((note for note in notes if isinstance(note, Form)), bare)
+
+
+@cache
+def _kind_and_writer(outcome: type) -> tuple[str, _Writer]:
+    return _KINDS.get(outcome, outcome.__name__), _record_writer(outcome)
+
+
+def _writer(hint: Any) -> _Writer | None:
+    """The converter for values of this type. Raises TypeError if the type has no JSON form."""
+    hint = form_or_type(hint)
+    if hint in _WRITERS:
+        return _WRITERS[hint]
+    if is_dataclass(hint) or hasattr(hint, "_fields"):
+        return _record_writer(hint)
+    origin, arguments = get_origin(hint), get_args(hint)
+    if origin in (Union, UnionType):
+        write = next(filter(None, map(_writer, arguments)), None)
+        return write and (lambda value: None if value is None else write(value))
+    if origin is tuple and arguments[1:] == (...,):
+        write_item = _writer(arguments[0])
+        return list if write_item is None else lambda items: list(map(write_item, items))
+    raise TypeError(f"the type {hint} has no JSON form")
+
+
+def _record_writer(record: Any) -> _Writer:
+    fields = list(json_fields(record))
+    plan = [(key.name, name, len if key.is_count else _writer(hint)) for name, hint, key in fields]
+    omitted = {key.name for _, _, key in fields if key.omit_empty}
+
+    def write(value: object) -> Document:
+        body = {}
+        for key, name, convert in plan:
+            body[key] = convert(getattr(value, name)) if convert else getattr(value, name)
+        for key in omitted:
+            if not body[key]:
+                del body[key]
+        return body
+
+    def write_nested(value: object) -> Document:
+        body: Document = {}
+        for key, field in write(value).items():
+            outer, _, inner = key.rpartition(".")
+            (body.setdefault(outer, {}) if outer else body)[inner] = field
+        return body
+
+    return write_nested if any("." in key for key, _, _ in plan) else write
+
+
+def _with_items(kind: str, body: Document) -> Document:
+    """The body with ``items`` in the place of its rows."""
+    body = body | {"rows": page_items(kind, body)}
+    return {
+        "items" if key == "rows" else key: body[key] for key in body if key not in SPARSE_COLUMNS
+    }

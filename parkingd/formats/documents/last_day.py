@@ -1,0 +1,154 @@
+"""Entries and exits by gate during the last 24 hours.
+
+The day is divided into slots of equal length that hold only sums. Events may therefore arrive in
+any order, and memory does not grow with traffic. The sums are changes, so past occupancy is
+computed backwards from the current one.
+
+The shared counts, which every node has alike, decide the sums of each quarter of an hour. The
+node's own journal only distributes them over shorter slots; what it lacks goes into the first slot
+of the quarter.
+
+A node without counts (``--ephemeral``, version 0.1.0) has only its journal. Its occupancy is
+unknown before the first line or car, and before its last snapshot transfer (``snapshot_joined``).
+
+Invariant: no plate is stored.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from itertools import starmap
+from typing import Any, Final
+
+from parkingd.formats.documents.car_events import DAY_MS, MOVES, count_change
+from parkingd.formats.documents.quarters import GateCount, LotCount
+from parkingd.formats.documents.time_corrections import corrected_events, wall_ms_of
+from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS
+
+JOINED: Final = "snapshot_joined"
+
+COUNTED: Final = (*MOVES, JOINED)
+"""The event types that are counted, for use as a filter of the journal."""
+
+
+@dataclass(slots=True)
+class Slot:
+    """The traffic of one time slot."""
+
+    entries: Counter[int] = field(default_factory=Counter)
+    """Gate -> cars that came in."""
+    exits: Counter[int] = field(default_factory=Counter)
+    more: int = 0
+    """The net change in occupancy."""
+
+
+class LastDay:
+    """The traffic of the last 24 hours."""
+
+    def __init__(self, slot_ms: int) -> None:
+        """``slot_ms``: the length of a slot. A quarter of an hour is a whole number of slots."""
+        self.slot_ms = slot_ms
+        self.position = 0
+        """The number of the last line that was read."""
+        self._begun_ms: int | None = None
+        """The time of the first line or car of the journal; None: nothing was read yet."""
+        self._joined_ms = 0
+        """The time of the node's last snapshot transfer."""
+        self._slots: dict[int, Slot] = {}
+        """Number of the slot since 1970 -> its cars in the journal."""
+        self._corrected: dict[int, Slot] = {}
+        """The first slot of each quarter, with the difference to the shared counts."""
+        self._counted_ms: int | None = None
+        """The start of the shared counts; None: there are none."""
+        self.peak: tuple[int, int] | None = None
+        """By how many cars the peak of the shared counts exceeds the current occupancy, and the
+        start of its first quarter; None: they have no change."""
+
+    @property
+    def has_begun(self) -> bool:
+        """Whether the start time of the journal is known."""
+        return self._begun_ms is not None
+
+    def begin(self, oldest: Mapping[str, Any], now_ms: int) -> None:
+        """Set the start of the journal from the page with its oldest line."""
+        found = corrected_events(oldest)
+        self._begun_ms = wall_ms_of(found[0]) if found else now_ms
+
+    def since_ms(self, now_ms: int) -> int:
+        """The start of the oldest slot of the day. Older slots are discarded."""
+        first = self.numbers(now_ms)[0]
+        for old in [number for number in self._slots if number < first]:
+            del self._slots[old]
+        return first * self.slot_ms
+
+    def take(self, page: Mapping[str, Any]) -> bool:
+        """Count the events of the next journal page. Returns False if more pages remain."""
+        for event in corrected_events(page):
+            self._count(event)
+        self.position = page["next"]
+        return bool(self.position >= page["last"])
+
+    def _count(self, event: Mapping[str, Any]) -> None:
+        at_ms = wall_ms_of(event)
+        if event["type"] == JOINED:
+            self._joined_ms = max(self._joined_ms, at_ms)
+            return
+        self._begun_ms = min(self._begun_ms or at_ms, at_ms)
+        slot = self._slots.setdefault(at_ms // self.slot_ms, Slot())
+        slot.more += count_change(event)
+        if event["type"] in ENTRIES:
+            slot.entries[event["gate"]] += ENTRIES[event["type"]]
+        elif event["type"] in EXITS:
+            slot.exits[event["gate"]] += EXITS[event["type"]]
+
+    def take_counts(self, counts: Mapping[str, Any], now_ms: int) -> None:
+        """Adopt a response of the verb ``counts``, which must be newer than the journal pages."""
+        size = QUARTER_MS // self.slot_ms
+        corrected: defaultdict[int, Slot] = defaultdict(Slot)
+        for count in starmap(GateCount, counts["gates"]):
+            corrected[count.quarter * size].entries[count.gate] += count.entries
+            corrected[count.quarter * size].exits[count.gate] += count.exits
+        self.peak, grown = None, 0
+        for change in starmap(LotCount, reversed(counts["lot"])):
+            corrected[change.quarter * size].more += change.more
+            if (at_ms := change.quarter * QUARTER_MS) <= now_ms:
+                grown += change.more
+                if self.peak is None or change.rise - grown >= self.peak[0]:
+                    self.peak = change.rise - grown, at_ms
+        begins_ms = (number * self.slot_ms for number in corrected)
+        self._counted_ms = min([counts["known_ms"] or now_ms, *begins_ms])
+        for number, own in self._slots.items():
+            first = corrected[number - number % size]
+            if number % size:
+                first.entries.subtract(own.entries)
+                first.exits.subtract(own.exits)
+                first.more -= own.more
+        self._corrected = corrected
+
+    def numbers(self, now_ms: int) -> range:
+        """The numbers of the slots of the day, the oldest first."""
+        newest = now_ms // self.slot_ms
+        return range(newest - DAY_MS // self.slot_ms + 1, newest + 1)
+
+    def slot(self, number: int) -> Slot:
+        """The cars of this slot."""
+        return self._corrected.get(number) or self._slots.get(number) or Slot()
+
+    def known_ms(self, now_ms: int) -> int:
+        """The time from which the occupancy is known."""
+        if self._counted_ms is not None:
+            return self._counted_ms
+        return max(self._joined_ms, now_ms if self._begun_ms is None else self._begun_ms)
+
+    def grown(self, now_ms: int) -> list[int | None]:
+        """The growth in occupancy since the end of each slot, oldest slot first; None: not
+        known."""
+        known_ms = self.known_ms(now_ms)
+        found: list[int | None] = []
+        grown = 0
+        for number in reversed(self.numbers(now_ms)):
+            found.append(grown if (number + 1) * self.slot_ms > known_ms else None)
+            grown += self.slot(number).more
+        return found[::-1]

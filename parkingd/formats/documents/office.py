@@ -1,0 +1,120 @@
+"""The documents `Office` and `SearchResult`: the node's state, joined with journal lines."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.denials import Denial
+from parkingd.protocol.api.event_types import AT_GATE
+from parkingd.protocol.api.node_warnings import NodeWarning
+from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.past.values import Latest
+from parkingd.protocol.requests.queries.office import OfficeQueries, OfficeView
+
+CARS_SHOWN: Final = 4
+CHANGES_SHOWN: Final = 8
+
+
+class Site(NamedTuple):
+    """What the daemon adds to the office: see `document_shapes.Office`."""
+
+    title: str
+    api_url: str | None
+
+
+class OfficePast(NamedTuple):
+    """What the journal adds to the office."""
+
+    cars: Mapping[int, list[Document]] = {}
+    changes: Sequence[Document] = ()
+    entries: Mapping[int, int] = {}
+    exits: Mapping[int, int] = {}
+
+
+def office_past(
+    latest: Latest, shown: Callable[[Occurrence], Document], oldest_ms: int, changes_since_ms: int
+) -> OfficePast:
+    """``shown`` converts a line. ``oldest_ms``: older lines have expired."""
+    cars: defaultdict[int, list[Document]] = defaultdict(list)
+    changes: list[Document] = []
+    for line in (it for it in latest.lines if it.at_ms >= oldest_ms):
+        if line.type not in AT_GATE:
+            if line.at_ms >= changes_since_ms and len(changes) < CHANGES_SHOWN:
+                changes.append(shown(line))
+        elif line.gate and len(cars[line.gate]) < CARS_SHOWN:
+            has_failed = line.request is not None and line.request.hex() in latest.failed
+            cars[line.gate].append(shown(line) | ({"barrier": "failed"} if has_failed else {}))
+    entries, exits = Counter[int](), Counter[int]()
+    for _, gate, came, left, *_ in latest.counts:
+        entries[gate] += came
+        exits[gate] += left
+    return OfficePast(cars, changes, entries, exits)
+
+
+def with_record(past: OfficePast, queries: OfficeQueries) -> OfficePast:
+    """Add to each car what the record has about its plate."""
+
+    def completed(event: Document) -> Document:
+        facts, more = queries.plate(event.get("plate", "")), {}
+        if facts.since_ms is not None and event.get("reason") == Denial.ALREADY_INSIDE:
+            more["inside_since"] = rfc3339(facts.since_ms)
+        for entry in to_document(facts.listed)[1]["items"]:
+            more |= {"group": entry["group"]} if entry["group"] else {}
+        return more | event
+
+    return past._replace(cars={gate: list(map(completed, it)) for gate, it in past.cars.items()})
+
+
+def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
+    """``past``: None if the journal cannot be read."""
+    cars, changes, entries, exits = past or OfficePast()
+    gates = [
+        row
+        | {
+            "direction": lane.direction,
+            "has_barrier": lane.has_barrier,
+            "mode_by": lane.mode_by,
+            "mode_since": _time(lane.mode_since_ms),
+            "entries_today": entries.get(row["gate"], 0),
+            "exits_today": exits.get(row["gate"], 0),
+            "cars": cars.get(row["gate"], []),
+        }
+        for row, lane in zip(to_document(view.gates)[1]["items"], view.lanes, strict=True)
+    ]
+    return {
+        **site._asdict(),
+        "lot": view.lot and to_document(view.lot)[1],
+        "gates": gates,
+        "devices": to_document(view.devices)[1]["items"],
+        "warnings": list(map(_warning, view.warnings)),
+        "changes": changes,
+        "members": [
+            {"name": it.name, "state": it.state, "office": url} for it, url in view.members
+        ],
+        "has_journal": past is not None,
+    }
+
+
+def _warning(it: NodeWarning) -> Document:
+    return {"code": it.kind.code, "text": it.text, "remedy": it.remedy, "values": it.shown_values}
+
+
+def search_item(queries: OfficeQueries, plate: str, match: str, last: Document | None) -> Document:
+    """``last``: the plate's latest event at a gate."""
+    facts = queries.plate(plate)
+    return {
+        "plate": plate,
+        "text": facts.text or (last or {}).get("text"),
+        "match": match,
+        "inside_since": _time(facts.since_ms),
+        "listed": next(iter(to_document(facts.listed)[1]["items"]), None),
+        "last": last,
+    } | ({"probably_gone": True} if facts.is_gone else {})
+
+
+def _time(wall_ms: int | None) -> str | None:
+    return None if wall_ms is None else rfc3339(wall_ms)

@@ -1,0 +1,147 @@
+"""Aggregates quarter-hour counts into hourly or daily traffic.
+
+A period begins at a full hour or at midnight, in this machine's local time. A day on which the
+clocks change has 23 or 25 hours, and the repeated hour is two periods.
+
+The counts hold only changes, not the occupancy before the first quarter. Occupancy is therefore
+computed backwards from the number of cars inside now.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any, Final
+
+from parkingd.formats.documents.car_events import MOVES
+from parkingd.formats.documents.quarters import GateCount, Quarters
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
+
+HOUR: Final = "hour"
+DAY: Final = "day"
+PERIODS: Final = (HOUR, DAY)
+
+COUNTED: Final = (*MOVES, DENIED)
+"""The types of events that a report needs."""
+
+
+@dataclass(slots=True)
+class Period:
+    """One hour or one day, of all gates or of one."""
+
+    begins: datetime
+    gate: int | None = None
+    entries: int = 0
+    exits: int = 0
+    denied: int = 0
+    peak: int = 0
+    """The highest occupancy in the period."""
+    stays: int = 0
+    """The number of cars that left in the period and whose length of stay is known."""
+    stays_s: int = 0
+    """The total length of those stays."""
+
+    def add(self, count: GateCount | Period) -> None:
+        """Add the counts of one gate in one quarter of an hour, or of a shorter period."""
+        self.entries += count.entries
+        self.exits += count.exits
+        self.denied += count.denied
+        self.stays += count.stays
+        self.stays_s += count.stays_s
+
+    def row(self) -> dict[str, Any]:
+        """The period as an output row. A gate's row has no peak, which belongs to the whole lot."""
+        mean_s = round(self.stays_s / self.stays) if self.stays else None
+        shown: dict[str, Any] = {"begins": self.begins.isoformat(timespec="minutes")}
+        if self.gate is not None:
+            shown["gate"] = self.gate
+        shown |= {"entries": self.entries, "exits": self.exits, "denied": self.denied}
+        if self.gate is None:
+            shown["peak"] = self.peak
+        return shown | {"mean_stay_s": mean_s}
+
+
+def total_row(periods: Sequence[Period]) -> dict[str, Any]:
+    """The sums of these periods, their highest peak, and the mean of all their stays."""
+    total = Period(datetime.min.replace(tzinfo=UTC))
+    for period in periods:
+        total.add(period)
+    row = total.row() | {"peak": max((it.peak for it in periods if it.gate is None), default=None)}
+    del row["begins"]
+    return row
+
+
+def counted(
+    quarters: Quarters,
+    by: str,
+    *,
+    inside: int,
+    since: datetime,
+    until: datetime,
+    each_gate: bool = False,
+) -> list[Period]:
+    """The periods from ``since`` to ``until``, including empty ones. The quarters of an hour that
+    contain the two bounds count in full.
+
+    ``inside``: the current occupancy. ``quarters`` must cover ``since`` until now, in any order.
+    """
+    periods: dict[datetime, Period] = {}
+    begins = _begin(since, by)
+    while begins < until:
+        periods[begins] = Period(begins)
+        begins = _next(begins, by)
+    gates: dict[tuple[datetime, int], Period] = {}
+    first = round(since.timestamp() * 1_000) // QUARTER_MS
+    for count in quarters.gates:
+        begins = _time(count.quarter)
+        if count.quarter >= first and begins < until:
+            own = periods[_begin(begins, by)]
+            own.add(count)
+            if each_gate:
+                key = own.begins, count.gate
+                gates.setdefault(key, Period(*key)).add(count)
+    if each_gate:
+        return [gates[key] for key in sorted(gates)]
+    level, newer = inside, until
+    for quarter, more, rise in sorted(quarters.lot, reverse=True):
+        if quarter < first:
+            break
+        before = level - more  # If a partition has made it negative, an earlier anchor undoes that.
+        begins, ends = _time(quarter), _time(quarter + 1)
+        if begins < until:
+            _fill(periods, by, ends, newer, level)
+            own = periods[_begin(begins, by)]
+            own.peak = max(own.peak, max(0, before) + rise)
+            newer = begins
+        level = before
+    _fill(periods, by, since, newer, level)
+    return list(periods.values())
+
+
+def _fill(
+    periods: Mapping[datetime, Period], by: str, first: datetime, last: datetime, level: int
+) -> None:
+    """Raise the peak of every period from ``first`` to ``last`` to at least ``level``."""
+    begins = _begin(first, by)
+    while begins < last:
+        periods[begins].peak = max(periods[begins].peak, level)
+        begins = _next(begins, by)
+
+
+def _time(quarter: int) -> datetime:
+    """When this quarter of an hour began."""
+    return datetime.fromtimestamp(quarter * QUARTER_MS // 1_000, UTC).astimezone()
+
+
+def _begin(time: datetime, by: str) -> datetime:
+    """The start of the period that contains ``time``."""
+    local = time.astimezone()
+    if by == DAY:
+        return datetime(local.year, local.month, local.day).astimezone()
+    return local.replace(minute=0, second=0, microsecond=0)
+
+
+def _next(begins: datetime, by: str) -> datetime:
+    """When the next period begins. A day has at least 20 hours and at most 28."""
+    return _begin(begins + timedelta(hours=1 if by == HOUR else 28), by)

@@ -1,0 +1,389 @@
+"""A list of known plates as people keep it: season tickets, staff, plates that may not come in.
+
+The file formats are those of a list of cars (see `car_list`), and `known_columns` interprets the
+columns. A list without a header has one plate in each line. An expiry date without a time of day
+means the end of that day.
+
+Invariant: if the file may deny a plate in a way that is not understood, it is refused as a whole.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from itertools import islice, repeat, zip_longest
+from typing import IO, Final, NamedTuple
+
+from parkingd.core.events.terms import NO_TERMS, PERMIT_LENGTH_MAX, Terms, parse_days, parse_hours
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.errors import UsageError
+from parkingd.formats.documents.spreadsheet import unescape_formula
+from parkingd.formats.lists.access_words import Access, denial_in
+from parkingd.formats.lists.choices import (
+    KNOWN_PLATES,
+    NO_CHOICES,
+    Answer,
+    Choices,
+    UnclearList,
+    folded,
+    unclear_header,
+    unclear_words,
+    word_flag,
+)
+from parkingd.formats.lists.column_names import Columns, is_total, names_of, plain
+from parkingd.formats.lists.column_values import is_empty
+from parkingd.formats.lists.json_objects import ObjectArray
+from parkingd.formats.lists.known_columns import Column, Layout
+from parkingd.formats.lists.moments import (
+    DAY_FIRST,
+    MONTH_FIRST,
+    DateOrders,
+    end_ms,
+    is_placeholder,
+    wall_ms,
+)
+from parkingd.formats.lists.opening import open_records
+from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
+from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
+from parkingd.formats.lists.workbook import Workbook
+from parkingd.protocol.limits import TEXT_LENGTH_MAX
+
+_NO_LIMIT: Final = names_of(
+    "unlimited permanent forever never always indefinite no_expiry no_limit open",
+    "unbefristet unbegrenzt dauerhaft nie illimité jamais permanente indefinido nunca illimitato",
+    "onbeperkt bezterminowo бессрочно 無期限 永久 长期 무기한",
+)
+"""Words in a column of dates that mean: no limit."""
+_DATE_FORMATS: Final = {DAY_FIRST: r"\bdd\Wmm\Wyy", MONTH_FIRST: r"\bmm\Wdd\Wyy"}
+_NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
+_PLATE_AND_NAME: Final = re.compile(r"(?:\S*\d.*|[A-Z][a-z]+) [A-Z][a-z]{2}")
+_DIGIT: Final = re.compile(r"\d")
+_LENGTHS_MAX: Final = {
+    "group": GROUP_LENGTH_MAX,
+    "reason": TEXT_LENGTH_MAX,
+    "permit": PERMIT_LENGTH_MAX,
+}
+
+
+class PlateRow(NamedTuple):
+    """A plate of the file. A missing field is None."""
+
+    line: int
+    plate: str
+    is_denied: bool | None
+    until_ms: int | None
+    group: str | None
+    reason: str | None
+    terms: Terms = NO_TERMS
+
+
+FileRow = PlateRow | BadRow | SkippedRow
+
+
+class ReadOptions(NamedTuple):
+    """The part of the command line that affects how a file is read."""
+
+    name: str = "-"
+    encoding: str | None = None
+    dates: str | None = None
+    choices: Choices = NO_CHOICES
+    is_denied: bool = False
+    """``--deny``: every plate is denied."""
+    defaults: PlateRow = PlateRow(0, "", None, None, None, None)
+    """The values for empty cells."""
+
+
+class KnownList:
+    """One list of known plates."""
+
+    def __init__(self, source: IO[bytes], options: ReadOptions, now_ms: int) -> None:
+        """Raises UsageError if the list as a whole is unreadable or unclear."""
+        self._options, self._now_ms = options, now_ms
+        self._records, self._text = open_records(source, options.encoding, options.choices)
+        self.form = self._records.form
+        self.columns: dict[str, str] = {}
+        """The column names for each field that is read."""
+        self.unused: dict[str, None] = {}
+        self.rows: list[FileRow] = []
+        self.remarks: dict[int, str] = {}
+        """The comments, headings and totals, by line."""
+        self.warnings: list[str] = []
+        self._matched: set[str] = set()
+        """The cells to which ``--word`` can apply."""
+        self._zero_dates: dict[str, None] = {}
+        tables = self._tables()
+        layouts = self._layouts(tables)
+        self._order = self._date_order(layouts)
+        for records, layout in layouts:
+            self._read(records, layout)
+        self.rows.sort(key=lambda row: row.line)
+        self._check_titles()
+        self._add_warnings()
+        if options.is_denied:
+            self._deny_all()
+
+    # --- columns -------------------------------------------------------------------------
+
+    def _tables(self) -> dict[tuple[str, ...] | None, list[Record]]:
+        """The records by their column names. JSON objects may differ in their keys."""
+        tables: dict[tuple[str, ...] | None, list[Record]] = {}
+        for record in self._records:
+            if isinstance(record, BadRow):
+                self.rows.append(record)
+                continue
+            cells = list(map(tidy, record.cells))
+            if _is_remark(record.names, cells):
+                self.remarks[record.line] = " ".join(filter(None, cells))
+            else:
+                tables.setdefault(record.names, []).append(record._replace(cells=cells))
+        if None in tables:
+            self._drop_title(tables[None])
+        return tables
+
+    def _drop_title(self, records: list[Record]) -> None:
+        """Remove the title above a list that has no known header. Raises UsageError if it has
+        several cells, because it is then a header."""
+        first, *below = records
+        title = " ".join(filter(None, first.cells))
+        with_digits = [_DIGIT.search("".join(record.cells)) for record in below]
+        if (
+            _DIGIT.search(title)
+            or not any(with_digits)
+            or (title.isupper() and not all(with_digits))
+        ):
+            return
+        if title not in first.cells and not self._options.choices.columns:
+            likely = max(_columns(first.cells, below), key=lambda column: column.plate_count)
+            raise unclear_header(first.cells, likely.label)
+        self.remarks[records.pop(0).line] = title
+
+    def _layouts(
+        self, tables: dict[tuple[str, ...] | None, list[Record]]
+    ) -> list[tuple[list[Record], Layout]]:
+        choices = self._options.choices
+        columns = {names: _columns(names or (), records) for names, records in tables.items()}
+        if columns:
+            choices.require_columns([it.label for table in columns.values() for it in table])
+        with_plate = [names for names in tables if names and Columns.of(names, choices)]
+        layouts = []
+        for names, records in tables.items():
+            if with_plate and names not in with_plate:
+                self.rows += [BadRow(it.line, "no plate: it has no such key") for it in records]
+                continue
+            layout = Layout(columns[names], choices, self._now_ms)
+            layouts.append((records, layout))
+            read = {field: [column] for field, column in layout.fields.items()}
+            read |= {"plate": layout.plates, "access": list(layout.access)}
+            for field in filter(read.get, KNOWN_PLATES.fields):
+                self.columns[field] = ", ".join(column.label for column in read[field])
+            self.unused |= dict.fromkeys(column.label for column in layout.unused)
+        return layouts
+
+    def _date_order(self, layouts: list[tuple[list[Record], Layout]]) -> str | None:
+        """Whether the day or the month comes first. Raises UsageError if that matters and neither
+        the header nor the dates show it."""
+        given = self._options.dates
+        found = (layout.fields.get(field) for _, layout in layouts for field in ("from", "until"))
+        columns = list(filter(None, found))
+        for order, form in _DATE_FORMATS.items():
+            if given is None and any(re.search(form, it.name.lower()) for it in columns):
+                given = order
+        dates = DateOrders(given)
+        for column in columns:
+            for word in column.words:
+                dates.observe(word)
+        if dates.is_ambiguous and dates.order is None:
+            raise UsageError(
+                f"{dates.ambiguous} is ambiguous: no other date shows whether the day or"
+                " the month comes first",
+                "add --dates day-first or --dates month-first",
+            )
+        return dates.order
+
+    # --- rows ----------------------------------------------------------------------------
+
+    def _read(self, records: list[Record], layout: Layout) -> None:
+        """Add the rows of one table. Raises UsageError if the access of any is unclear."""
+        unclear: dict[str, dict[str, int]] = {}
+        self._matched.update(folded(word) for words in layout.access.values() for word in words)
+        for record in records:
+            said = {column: words[_cell(record, column)] for column, words in layout.access.items()}
+            meanings = set(said.values())
+            if Access.IGNORE in meanings:
+                self.rows.append(SkippedRow(record.line, "--word ignores it"))
+                continue
+            is_denied = (
+                True if Access.DENY in meanings else False if Access.ALLOW in meanings else None
+            )
+            cells = [cell for column in layout.plates if (cell := _cell(record, column))]
+            for cell in cells or [""]:
+                self.rows.append(self._row(record, layout, cell, is_denied))
+            for column, meaning in said.items():
+                if (
+                    meaning is Access.UNCLEAR
+                    and cells
+                    and not (is_denied or self._options.is_denied)
+                ):
+                    lines = unclear.setdefault(column.label, {})
+                    lines.setdefault(_cell(record, column), record.line)
+        for label, lines in unclear.items():
+            raise unclear_words(label, lines, KNOWN_PLATES)
+
+    def _row(
+        self, record: Record, layout: Layout, cell: str, is_denied: bool | None
+    ) -> PlateRow | BadRow:
+        texts = dict.fromkeys(KNOWN_PLATES.fields, "")
+        texts |= {field: unescape_formula(_cell(record, it)) for field, it in layout.fields.items()}
+        group, reason = texts["group"], texts["reason"]
+        permit = texts["permit"] if layout.is_export else _value(texts["permit"])
+        try:
+            plate = self._plate(cell, texts["region"], group + reason + permit)
+            for field, length_max in _LENGTHS_MAX.items():
+                if len(texts[field]) > length_max:
+                    raise ValueError(f"the {field} has more than {length_max} characters")
+            from_ms, until_ms = self._limit(texts["from"], False), self._limit(texts["until"], True)
+            if from_ms is not None and until_ms is not None and until_ms <= from_ms:
+                raise ValueError(f"it ends ({texts['until']}) before it begins ({texts['from']})")
+            days = parse_days(_value(texts["days"].strip("[]")))
+            hours = parse_hours(_value(texts["hours"].strip("[]")))
+        except ValueError as error:
+            return BadRow(record.line, str(error))
+        flags = self._options.defaults
+        terms = Terms(
+            flags.terms.from_ms if is_empty(texts["from"]) else from_ms,
+            flags.terms.days if is_empty(texts["days"]) else days,
+            flags.terms.hours if is_empty(texts["hours"]) else hours,
+            texts["zone"] or flags.terms.zone,
+            permit or flags.terms.permit,
+        )
+        until_ms = flags.until_ms if is_empty(texts["until"]) else until_ms
+        return PlateRow(
+            record.line,
+            plate,
+            is_denied,
+            until_ms,
+            group or flags.group,
+            reason or flags.reason,
+            terms,
+        )
+
+    def _plate(self, cell: str, region: str, others: str) -> str:
+        """Raises ValueError."""
+        plate = read_plate(cell, region, others, self._text)
+        if isinstance(plate, BadPlate):
+            raise ValueError(plate.reason)
+        if _NOT_ONE_PLATE.search(cell) or _has_text(cell):
+            raise ValueError(f"{cell!r} is not one plate: give each plate in full, in its own cell")
+        if normalise_plate(cell) in UNREAD_WORDS:
+            raise ValueError(f"{cell!r} is a placeholder, not a plate")
+        return plate
+
+    def _limit(self, text: str, is_end: bool) -> int | None:
+        """The start or the end of an entry; None if it has none. Raises ValueError."""
+        if not _value(text):
+            return None
+        start_ms = wall_ms(text, self._order)
+        if is_placeholder(start_ms) and (isinstance(start_ms, str) or start_ms < self._now_ms):
+            self._zero_dates |= {text: None} if is_end else {}
+            return None
+        at_ms = end_ms(text, self._order) if is_end else start_ms
+        if isinstance(at_ms, str):
+            raise ValueError(f"the time {text!r} {at_ms}")
+        return at_ms
+
+    # --- the file as a whole -------------------------------------------------------------
+
+    def _titles(self) -> Iterator[str]:
+        """The texts that may say what kind of list this is."""
+        yield os.path.basename(self._options.name)
+        yield self.columns.get("plate", "")
+        if isinstance(self._records, Workbook):
+            yield from self._records.titles()
+        elif isinstance(self._records, ObjectArray):
+            yield self._records.title
+        elif self._text is not None:
+            above = islice(self._text.lines(), max(0, self._records.header - 1))
+            yield from (line or "" for _, line in above)
+
+    def _check_titles(self) -> None:
+        """Raises UsageError if a title announces denied plates, and no row below it is denied."""
+        rows = [row for row in self.rows if isinstance(row, PlateRow)]
+        for line, title in (*zip(repeat(0), self._titles()), *self.remarks.items()):
+            if (word := denial_in(title)) is None:
+                continue
+            said = {row.is_denied for row in rows if row.line > line}
+            self._matched.add(folded(word))
+            is_chosen = self._options.is_denied or self._options.choices.meaning(word) == "allow"
+            if None in said and True not in said and not is_chosen:
+                raise UnclearList(
+                    f"{title.strip()[:60]!r} suggests denied plates, but no row is denied",
+                    f"add --deny to deny every plate, or {word_flag(word, 'allow')} to allow them",
+                    [Answer(None, word, "allow")],
+                )
+
+    def _deny_all(self) -> None:
+        """Apply ``--deny``. Raises UsageError for a file that has both kinds of rows."""
+        rows = [row for row in self.rows if isinstance(row, PlateRow)]
+        allowed = shortened(
+            [f"{row.plate} (line {row.line})" for row in rows if row.is_denied is False]
+        )
+        if allowed and any(row.is_denied for row in rows):
+            raise UsageError(
+                f"--deny contradicts the file, which denies some plates and allows {allowed}",
+                "leave --deny out, or deny those rows too with --word WORD=deny",
+            )
+        if allowed:
+            self.warnings.append(f"--deny overrides the file, which allows {allowed}")
+        self.rows = [
+            row._replace(is_denied=True) if isinstance(row, PlateRow) else row for row in self.rows
+        ]
+
+    def _add_warnings(self) -> None:
+        if self.unused:
+            self.warnings.append(f"unused columns: {', '.join(self.unused)}")
+        if self._zero_dates:
+            self.warnings.append(f"read as no expiry: {shortened(list(self._zero_dates))}")
+        if self.remarks:
+            lines = (f"line {line} ({text[:40]!r})" for line, text in sorted(self.remarks.items()))
+            self.warnings.append(f"not read as a plate: {shortened(list(lines))}")
+        if isinstance(self._records, Workbook) and (others := self._records.sheets[1:]):
+            self.warnings.append(
+                f"sheets that were not read: {shortened(others)}; save each as a file"
+            )
+        for word, meaning in self._options.choices.words:
+            if word not in self._matched:
+                self.warnings.append(f"{word_flag(word, meaning)} matches no cell")
+
+
+def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
+    """Whether a row is a comment, a heading, a total or a repeated header."""
+    first, *others = list(filter(None, cells)) or [""]
+    is_sum = is_total(first) and all(map(str.isdecimal, others)) and not looks_like_plate(first)
+    is_heading = not others and denial_in(first) and not _DIGIT.search(first)
+    is_comment = first.startswith("#") and not any(map(looks_like_plate, others))
+    return bool(is_comment or is_heading or is_sum or names == tuple(cells))
+
+
+def _has_text(cell: str) -> bool:
+    """Whether words follow or precede the plate in this cell."""
+    return " " in cell and bool(denial_in(cell) or _PLATE_AND_NAME.match(cell))
+
+
+def _columns(names: Sequence[str], records: Sequence[Record]) -> list[Column]:
+    """The columns of a table, including those beyond the end of its header."""
+    columns = zip_longest(names, *(record.cells for record in records), fillvalue="")
+    return [
+        Column(index, tidy(name).strip(), tuple(filter(None, dict.fromkeys(cells))))
+        for index, (name, *cells) in enumerate(columns)
+    ]
+
+
+def _cell(record: Record, column: Column) -> str:
+    return record.cells[column.position] if column.position < len(record.cells) else ""
+
+
+def _value(text: str) -> str:
+    """The text, or an empty one if it is a placeholder."""
+    return "" if is_empty(text) or plain(text) in _NO_LIMIT else text

@@ -1,0 +1,100 @@
+"""The column names of a list of known plates, in the languages of `column_names`."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from parkingd.formats.lists.column_names import names_of, plain
+
+_UNTIL: Final = names_of(
+    "until valid_until valid_to valid_thru valid_through expires expires_on expiry expiry_date",
+    "expiration expiration_date end end_date end_time to_date",
+    "to effective_end_date effective_to cancel_time valid_till date_to expires_at expire_date",
+    "gültig_bis bis Ablauf Ablaufdatum Enddatum Ende läuft_ab_am",
+    "valable_jusqu'au jusqu'au date_de_fin fin expire_le válido_hasta hasta fecha_fin fecha_de_fin",
+    "caducidad vencimiento valido_fino_al fino_al scadenza data_fine válido_até até validade",
+    "geldig_tot tot einddatum ważny_do data_końca platnost_do platí_do giltig_till gyldig_til",
+    "voimassa_asti érvényes valabil_până_la geçerlilik действителен_до до срок дійсний_до",
+    "有効期限 结束时间 截止日期 有效期 有效期至 만료일 유효기간",
+)
+_FROM: Final = names_of(
+    "from valid_from start start_date start_time begin begin_date begin_time from_date date_from",
+    "effective_date effective_from effective_start_date starts starts_on starts_at",
+    "gültig_ab gültig_von ab von Beginn Startdatum valable_à_partir_du date_de_début début",
+    "válido_desde desde fecha_inicio fecha_de_inicio valido_dal data_inizio início geldig_vanaf",
+    "vanaf begindatum ważny_od platnost_od platí_od giltig_från gyldig_fra действителен_с",
+    "開始日 开始时间 生效日期 시작일",
+)
+_GROUPS: Final = names_of(
+    "group group_name category type permit_type tariff list list_name customer_group",
+    "Gruppe Kategorie Typ Tarif Liste Kundengruppe groupe catégorie liste grupo categoría lista",
+    "gruppo categoria groep categorie grupa kategoria skupina kategorie ryhmä csoport grup",
+    "группа категория група グループ 区分 组 组别 類別 그룹 분류",
+)
+_ACCESS: Final = names_of(
+    "access status state list_type permission action allow_deny black_white",
+    "access_type permit_status authorization authorisation",
+    "Zugang Zutritt Berechtigung accès statut acceso estado accesso stato acesso toegang dostęp",
+    "přístup åtkomst adgang доступ статус stan stav tila állapot stare durum 名单类型",
+    "状態 状态 상태",
+)
+_REASONS: Final = names_of(
+    "reason note notes comment comments remark remarks description",
+    "Grund Notiz Bemerkung Kommentar Anmerkung raison remarque commentaire motivo nota observación",
+    "commento osservazioni reden opmerking powód uwagi důvod poznámka",
+    "причина примечание комментарий",
+    "理由 備考 备注 備註 비고 사유",
+)
+_DAYS: Final = names_of(
+    "days weekdays days_of_week valid_days Tage Wochentage jours días giorni dagen dni дни 曜日"
+)
+_HOURS: Final = names_of(
+    "hours valid_hours time_window Zeiten Zeitfenster heures horaires horas horario orario uren"
+)
+_PERMITS: Final = names_of(
+    "permit permit_id permit_no permit_number shared_permit Ausweisnummer Parkausweis",
+    "numéro_de_permis número_de_permiso numero_permesso vergunningsnummer",
+)
+_FIELDS: Final = {
+    **dict.fromkeys(_UNTIL, "until"),
+    **dict.fromkeys(_FROM, "from"),
+    **dict.fromkeys(_GROUPS, "group"),
+    **dict.fromkeys(_ACCESS, "access"),
+    **dict.fromkeys(_REASONS, "reason"),
+    **dict.fromkeys(_DAYS, "days"),
+    **dict.fromkeys(_HOURS, "hours"),
+    **dict.fromkeys(names_of("zone time_zone Zeitzone fuseau_horaire zona_horaria"), "zone"),
+    **dict.fromkeys(_PERMITS, "permit"),
+}
+_STEMS: Final = {
+    "until": names_of(
+        "expir valid until end_date Ablauf gültig valable échéance vencim caduc scaden geldig",
+        "verval ważn platnost giltig gyldig voimassa érvényes valabil geçerli срок действ",
+        "有効 有效 到期 过期 만료 유효",
+    ),
+    "access": names_of(
+        "status статус revoked suspended disabled deleted cancel inactive deactiv terminated",
+        "gekündigt storniert",
+    ),
+    "hours": names_of("schedule Zeitplan"),
+}
+"""Parts of a name that suggest a decisive field."""
+_REMARK: Final = re.compile(r"[(\[\N{FULLWIDTH LEFT PARENTHESIS}]")
+
+
+def split_name(name: str) -> tuple[str, str]:
+    """A column name, and the remark in brackets after it."""
+    bare, remark, *_ = (*_REMARK.split(name, maxsplit=1), "")
+    return bare, remark
+
+
+def field_of(name: str) -> str | None:
+    """The field that a column with this name holds; None if the name is unknown."""
+    return _FIELDS.get(plain(split_name(name)[0]))
+
+
+def suggested_field(name: str) -> str | None:
+    """The decisive field that a column with this unknown name may hold."""
+    letters = plain(name)
+    return next((it for it, stems in _STEMS.items() if any(s in letters for s in stems)), None)

@@ -1,0 +1,116 @@
+"""Reads the plate in a cell, and detects damage by spreadsheets and other programs."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from typing import Final, NamedTuple
+
+from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
+from parkingd.formats.lists.column_names import plain
+from parkingd.formats.lists.text_source import TextSource
+from parkingd.protocol.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
+
+_ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
+"""A spreadsheet took a plate such as 12E4567 for a number."""
+_POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
+"""A program took a plate of digits for a number."""
+_USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
+"""The form of nearly all plates, and of no date. A match is valid unless it is too long."""
+_CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+"""Control characters, as in ANSI colour codes, whose letters and digits would become part of the
+plate."""
+_MARKUP: Final = re.compile(r"</?[A-Za-z][^<>]*>|&(?:[A-Za-z]+|#x?[0-9A-Fa-f]+);")
+"""A tag or an entity of HTML: its letters would become part of the plate, too."""
+_OTHER_VALUES: Final = {
+    "a date": r"(?:\d{4}([-/.])\d\d?\1\d\d?|\d\d?([-/.])\d\d?\2(?:19|20|99)\d\d)(?:[ T].*)?",
+    "a time of day": r"[012]?\d:[0-5]\d(?::[0-5]\d)?(?: ?[ap]m)?",
+    "an e-mail address": r"\S+@\S+\.\w+",
+    "a telephone number": r"\+\d[\d ()/-]{7,}",
+    "a link or a file name": r"\w+://.*|.+\.(?:jpe?g|png|mp4|csv|pdf)",
+    "an amount": r"0[.,]\d+|[$€£] ?[\d.,]+|[\d.,]+ ?[$€£%]",
+    "a spreadsheet's error or formula": r"#(?:ref|value|div/0|num|name|null)[!?]|=\w+\(.*",
+    "a list or an object": r"\{.*:.*\}|\[(?:.*[,:].*|[\d.]+)\]",
+}
+"""Values of other columns whose letters and digits would pass for a plate."""
+_OTHER_VALUE: Final = {
+    what: re.compile(form, re.IGNORECASE) for what, form in _OTHER_VALUES.items()
+}
+_REGION_CODE: Final = re.compile(r"""\{.*?["']code["']: *["']([^"']*)["'].*\}""")
+"""Plate Recognizer writes a region as ``{'code': 'gb', 'score': 0.4}``."""
+NO_VALUES: Final = ("nan", "na", "nat", "null", "nil", "none", "undefined", "inf", "infinity")
+"""Placeholders that programs and spreadsheets write for a missing value."""
+
+
+class BadPlate(NamedTuple):
+    """Why a cell has no plate that can be used."""
+
+    reason: str
+
+
+def tidy(text: str) -> str:
+    """The text with normalised white space, in Unicode NFC, so that equal texts compare equal."""
+    if text.isascii() and text.isprintable():
+        return text
+    return " ".join(unicodedata.normalize("NFC", text.replace("\0", "")).split())
+
+
+def is_usual(cell: str) -> bool:
+    """Whether this cell, and every other of its shape, is a plate as it stands."""
+    return len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell) is not None
+
+
+def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> str | BadPlate:
+    """The plate in this cell, with its region. ``others``: further cells of the row that must be
+    decoded reliably; ``text``: the file, if it is a text file."""
+    if not region and others.isascii() and is_usual(cell):
+        return cell
+    cell = tidy(cell)
+    if region.startswith(("{", "[")):
+        if (code := _REGION_CODE.fullmatch(region)) is None:
+            return BadPlate(f"{region[:RAW_LENGTH_MAX]!r} is not a region such as D or CA")
+        region = code[1]
+    plate = _POINT_ZERO.sub(r"\1", cell) if cell.endswith(".0") else cell
+    has_region = region and plain(region) and plain(region) not in (*NO_VALUES, "unknown")
+    whole = f"{plate}{REGION_MARK}{region}" if has_region else plate
+    is_ascii = (plate + others + region).isascii()
+    if not plate:
+        return BadPlate("the plate is missing")
+    if len(whole) > RAW_LENGTH_MAX or not (is_ascii or _is_unicode(plate)):
+        return _no_plate(plate)
+    if _CONTROL.search(plate):
+        return BadPlate(f"{plate!r} contains control characters: type the plate again")
+    if "+" in plate and _ROUNDED.fullmatch(plate):
+        return BadPlate(f"{plate} is a plate that a spreadsheet has converted to a number")
+    if not (is_ascii or text is None or text.is_known(plate + others + region)):
+        return BadPlate(
+            f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251"
+        )
+    if _MARKUP.search(whole):
+        return BadPlate(f"{whole!r} contains HTML: save the list as plain text")
+    for what, form in _OTHER_VALUE.items():
+        if form.fullmatch(plate):
+            return BadPlate(f"{plate!r} is {what}, not a plate")
+    return whole if normalise_plate(whole) else _no_plate(plate)
+
+
+def looks_like_plate(cell: str) -> bool:
+    """Whether this cell has the letters and digits of a typical plate. It serves to compare
+    columns: a plate may also have only letters or only digits."""
+    key = normalise_plate(cell) or ""
+    is_mixed = 4 <= len(key) <= 10 and not key.isalpha() and not key.isdecimal()
+    return is_mixed and isinstance(read_plate(cell, "", "", None), str)
+
+
+def _no_plate(text: str) -> BadPlate:
+    shown = text if len(text) <= RAW_LENGTH_MAX else f"{text[:RAW_LENGTH_MAX]}..."
+    return BadPlate(f"{shown!r} is not a valid plate: a plate has 1 to 16 letters or digits")
+
+
+def _is_unicode(text: str) -> bool:
+    """JSON can name half a surrogate pair, which no encoding can carry."""
+    try:
+        text.encode()
+    except UnicodeEncodeError:
+        return False
+    return True

@@ -1,0 +1,187 @@
+"""Delimited text: fields separated by commas, semicolons, tabs or bars.
+
+A header names the columns, in any order; lines above it are a title. Without a header the columns
+are plate, gate and perhaps a time. A field in quotes may go on over several lines.
+"""
+
+from __future__ import annotations
+
+import csv
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice, repeat
+from typing import Final, cast
+
+from parkingd.formats.lists.choices import NO_CHOICES, Choices
+from parkingd.formats.lists.column_names import header_rank
+from parkingd.formats.lists.records import BadRow, Block, Record, Records, Table, block_of
+from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
+
+TITLE_LINES_MAX: Final = 30
+"""The header must be among this many first lines."""
+QUOTED_LINES_MAX: Final = 50
+"""A quoted field with more lines than this counts as unterminated."""
+
+SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"}
+_SEPARATOR_LINE: Final = "sep="
+"""The prefix of a first line in which Excel declares the separator."""
+_FENCE: Final = "```"
+"""The Markdown code fence around a table that was copied from a chat."""
+
+
+def named_columns(text: str) -> int:
+    """How many columns of a list of cars the first lines of this text name."""
+    found = _header(enumerate(text.splitlines()[:TITLE_LINES_MAX], 1), NO_CHOICES)
+    return header_rank(found[2]) if found is not None else 0
+
+
+class SeparatedText(Records):
+    """A table with one separator."""
+
+    def __init__(self, source: TextSource, choices: Choices = NO_CHOICES) -> None:
+        self._source = source
+        beginning = [(n, line) for n, line in islice(source.lines(), TITLE_LINES_MAX) if line]
+        found = _header(beginning, choices)
+        if found is not None:
+            self.header, self._separator, names = found
+            self._names: tuple[str, ...] | None = names
+        else:
+            self.header, self._names = 0, None
+            first = beginning[0][1] if beginning else ""
+            declared = (
+                first.removeprefix(_SEPARATOR_LINE) if first.startswith(_SEPARATOR_LINE) else ""
+            )
+            if declared in SEPARATORS:
+                self.header, self._separator = 1, declared
+            else:
+                texts = [line for _, line in beginning]
+                self._separator = max(SEPARATORS, key=lambda each: _rows_with(each, texts))
+        self.form = f"text with {SEPARATORS[self._separator]}"
+
+    def blocks(self) -> Iterator[Block]:
+        """The rows below the header."""
+        blocks = self._source.blocks()
+        ahead: deque[str | None] = deque()
+        line = 1  # The first line that is not used yet.
+        for block in blocks:
+            above = min(len(block), max(0, self.header + 1 - line))
+            line, block = line + above, block[above:]
+            if (table := self._table(line, block)) is not None:
+                line += len(block)
+                yield [table] if table.lines else []
+                continue
+            ahead += block
+            records = []
+            while ahead:
+                record, taken = self._next(line, ahead, blocks)
+                line += taken
+                records.append(record)
+            yield block_of(filter(None, records))
+
+    def _table(self, first: int, block: list[str | None]) -> Table | None:
+        """The rows of these lines; None unless each line is one valid row, or empty."""
+        if not block or block[0] is None:
+            return None
+        lines = cast("list[str]", block)
+        text = "".join(lines)
+        numbers = range(first, first + len(lines))
+        if _FENCE in text:
+            return None
+        if '"' not in text:
+            table = _split(self._names, numbers, lines, self._separator)
+        elif (rows := _quoted_rows(lines, text, self._separator)) is not None:
+            table = Table.of(self._names, numbers, rows)
+        else:
+            return None
+        if text.split(maxsplit=1) != [text]:
+            table = table._replace(columns=[list(map(str.strip, it)) for it in table.columns])
+        columns = table.columns
+        if columns and all(columns[0]):
+            return table
+        return table.where(list(map(any, zip(*columns, strict=True))))
+
+    def _next(
+        self, line: int, ahead: deque[str | None], blocks: Iterator[list[str | None]]
+    ) -> tuple[Record | BadRow | None, int]:
+        """Remove the next row from the lines ``ahead``. Returns its record, if it is not empty, and
+        the number of its lines."""
+        text = ahead.popleft()
+        if text is None:
+            return BadRow(line, f"longer than {LINE_LENGTH_MAX} characters"), 1
+        cells, taken = fields_of(text, self._separator), 0
+        while cells is None and taken < QUOTED_LINES_MAX:  # A field goes on in the next line.
+            if taken == len(ahead):
+                ahead += next(blocks, [])
+            more = ahead[taken] if taken < len(ahead) else None
+            if more is None:
+                break
+            taken += 1
+            text = f"{text}\n{more}"
+            cells = fields_of(text, self._separator) if '"' in more else None
+        if cells is None:
+            return BadRow(line, "broken quotes"), 1
+        for _ in range(taken):
+            ahead.popleft()
+        is_row = any(cells) and not cells[0].startswith(_FENCE)
+        return Record(line, self._names, cells) if is_row else None, 1 + taken
+
+
+def fields_of(text: str, separator: str) -> list[str] | None:
+    """The fields without spaces around them; None for quotes that are not closed."""
+    if '"' not in text:
+        return list(map(str.strip, text.split(separator)))
+    try:
+        rows = csv.reader(
+            text.splitlines(keepends=True), strict=True, delimiter=separator, skipinitialspace=True
+        )
+        return [" ".join(field.split()) for field in next(rows, [])]
+    except csv.Error:
+        return None
+
+
+def _split(
+    names: tuple[str, ...] | None, numbers: range, lines: Sequence[str], separator: str
+) -> Table:
+    """The table of lines without quotes. Lines of equal width are split all at once."""
+    counts = set(map(str.count, lines, repeat(separator)))
+    if len(counts) != 1:
+        return Table.of(names, numbers, [line.split(separator) for line in lines])
+    width, cells = counts.pop() + 1, separator.join(lines).split(separator)
+    return Table(names, numbers, [width] * len(lines), [cells[at::width] for at in range(width)])
+
+
+def _quoted_rows(lines: Sequence[str], text: str, separator: str) -> list[list[str]] | None:
+    """The fields of each line, as `fields_of` returns them but for the spaces around them; None if
+    the lines must be read one by one. ``text`` is their concatenation."""
+    if "  " in text or not text.isprintable():
+        return None
+    try:
+        rows = list(csv.reader(lines, strict=True, delimiter=separator, skipinitialspace=True))
+    except csv.Error:
+        return None
+    return rows if len(rows) == len(lines) else None
+
+
+def _header(
+    lines: Iterable[tuple[int, str]], choices: Choices
+) -> tuple[int, str, tuple[str, ...]] | None:
+    """(line, separator, names) of the line that names most columns."""
+    best, best_rank = None, 0
+    for line, text in lines:
+        for separator in SEPARATORS:
+            cells = fields_of(text, separator) or []
+            if len(cells) > 1 and cells[1].isdecimal():
+                continue  # A row with a plate such as REG, and its gate.
+            if (rank := header_rank(cells, choices)) > best_rank:
+                best, best_rank = (line, separator, tuple(cells)), rank
+    return best
+
+
+def _rows_with(separator: str, lines: Sequence[str]) -> int:
+    """How many of these lines may be plate,gate with this separator."""
+    return sum(_is_plain_row(fields_of(line, separator) or []) for line in lines)
+
+
+def _is_plain_row(cells: Sequence[str]) -> bool:
+    """Whether a row without a header may be plate,gate: no plate has another separator in it."""
+    return len(cells) > 1 and all(cells[:2]) and not any(mark in cells[0] for mark in SEPARATORS)

@@ -1,0 +1,77 @@
+"""Runs all discovery sources of one daemon and merges their results."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable
+from typing import Final, Protocol
+
+from parkingd.peers.discovery.proposals import Proposals
+from parkingd.peers.discovery.static import FIRST_ROUND_S, StaticSource
+from parkingd.protocol.facts import Candidate, DiscoveryReady, Fact, Finding
+from parkingd.protocol.wire.messages import Address
+
+JOINED_MAX: Final = 64
+"""The maximum number of addresses added at run time. Each has a task of its own."""
+
+
+class Source(Protocol):
+    """A source of candidate addresses."""
+
+    async def start(self, found: Callable[[Finding], None]) -> None:
+        """Propose the initial candidates within 6 s, and continue in the background."""
+
+    async def stop(self) -> None:
+        """Stop the source, within 1 s."""
+
+
+class Search:
+    """The discovery sources of one daemon, and the candidates that they have found since its
+    start."""
+
+    def __init__(self, on_fact: Callable[[Fact], None]) -> None:
+        """``on_fact`` passes a fact to the node."""
+        self._on_fact = on_fact
+        self._proposals = Proposals()
+        self._sources: list[Source] = []
+        self._joined: dict[Address, asyncio.Task[None]] = {}
+        """The addresses that were added at run time."""
+        self._ready: DiscoveryReady | None = None
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether every source has finished its first round."""
+        return self._ready is not None
+
+    async def start(self, sources: Iterable[Source], *, has_peers: bool) -> None:
+        """Start the sources, and wait until all have finished their first round. For
+        ``has_peers`` see `DiscoveryReady`."""
+        first = list(sources)
+        self._sources += first
+        await asyncio.gather(*(source.start(self._found) for source in first))
+        self._ready = DiscoveryReady(has_peers=has_peers)
+        self._on_fact(self._ready)
+
+    def add_peer(self, address: Address) -> bool:
+        """Add a peer address, which is used until the daemon stops. Return False if too many
+        addresses have been added."""
+        if address in self._joined:
+            return True
+        if len(self._joined) >= JOINED_MAX:
+            return False
+        source = StaticSource([address])
+        self._joined[address] = asyncio.get_running_loop().create_task(source.start(self._found))
+        self._sources.append(source)
+        return True
+
+    async def stop(self) -> None:
+        """Stop all sources that were started."""
+        if self._joined:
+            await asyncio.wait(self._joined.values(), timeout=FIRST_ROUND_S)
+        if self._sources:
+            await asyncio.gather(*(source.stop() for source in self._sources))
+
+    def _found(self, finding: Finding) -> None:
+        if isinstance(finding, Candidate):
+            finding = self._proposals.update(finding)
+        self._on_fact(finding)

@@ -1,0 +1,106 @@
+"""Asks running nodes of any release for their hello, without becoming their member.
+
+An ordinary hello would make the receiver admit its sender, and store that. But every release
+answers two frames without changing its state:
+
+1. A frame of another cluster gets a refusal, whose envelope has the receiver's replica id.
+2. A hello under that replica id gets the receiver's hello. The receiver keeps its id, because the
+   probe claims the later incarnation.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from typing import Final
+
+from parkingd import __version__
+from parkingd.core.lot.levels import LEVEL
+from parkingd.errors import WireError
+from parkingd.peers.transport.curve import KeyPair
+from parkingd.peers.transport.monitor import LinkState
+from parkingd.peers.transport.sockets import canonical_address
+from parkingd.peers.transport.transport import Transport
+from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
+from parkingd.protocol.wire.messages import Address, Hello, Route
+from parkingd.system.clock import read_now
+
+PROBE_CLUSTER: Final = "/version"
+"""The cluster name in the first frame. No real name contains a slash."""
+
+CONNECT_S: Final = 1.0
+"""The longest wait for a machine that is switched off."""
+REPLY_S: Final = 2.0
+"""The longest wait for each reply of a node that has accepted the connection."""
+
+
+class VersionProbe:
+    """Asks the given addresses, and the live members that their nodes name. It opens no port."""
+
+    def __init__(self, keys: KeyPair, cluster: str, name: str) -> None:
+        """``cluster`` is the cluster name on the wire, and ``name`` is that of this node."""
+        self.hellos: dict[Address, tuple[str, Hello]] = {}
+        """The name and the hello of each node that has answered."""
+        self.is_answered = asyncio.Event()
+        self._cluster = cluster
+        self._name = name
+        self._inboxes: dict[Address | Route | None, asyncio.Queue[bytes | LinkState]] = {}
+        self._tasks: list[asyncio.Task[None]] = []
+        self._transport = Transport(
+            asyncio.get_running_loop(),
+            keys=keys,
+            cluster=cluster,
+            on_message=lambda link, frame: self._inboxes[link].put_nowait(frame),
+            on_link=lambda link, state: self._inboxes[link].put_nowait(state),
+            on_refused=lambda *_: None,
+        )
+
+    def ask(self, address: Address) -> None:
+        """Begin to ask this address, unless it has been asked."""
+        link = canonical_address(address)
+        if link is not None and link not in self._inboxes and len(self._inboxes) < CANDIDATES_MAX:
+            self._inboxes[link] = asyncio.Queue()
+            self._tasks.append(asyncio.create_task(self._exchange(link)))
+
+    async def wait(self) -> None:
+        """Wait until every address has answered or failed."""
+        while self._tasks:
+            await self._tasks.pop()
+
+    def close(self) -> None:
+        """Close all connections."""
+        for task in self._tasks:
+            task.cancel()
+        self._transport.close()
+
+    async def _exchange(self, link: Address) -> None:
+        hello = Hello(
+            False, None, 1, 2, read_now().wall_ms, (), True, __version__, False, (), LEVEL
+        )
+        with contextlib.suppress(TimeoutError, ConnectionError, WireError):
+            frame = encode(hello, cluster=PROBE_CLUSTER, name=self._name, replica=1, incarnation=0)
+            node = await self._request(link, frame, CONNECT_S)
+            frame = encode(
+                hello,
+                cluster=self._cluster,
+                # `parkingd install` also asks the daemon that it is about to replace.
+                name=self._name if self._name != node.name else "version-probe",
+                replica=node.replica,
+                incarnation=node.incarnation + 1,
+            )
+            answer = (await self._request(link, frame, REPLY_S)).message
+            if isinstance(answer, Hello):
+                self.hellos[link] = node.name, answer
+                self.is_answered.set()
+                for peer in answer.peers:
+                    self.ask(peer)
+
+    async def _request(self, link: Address, frame: bytes, wait_s: float) -> Decoded:
+        self._transport.send(link, frame)
+        inbox = self._inboxes[link]
+        while (reply := await asyncio.wait_for(inbox.get(), wait_s)) is LinkState.CONNECTED:
+            wait_s = REPLY_S
+        if isinstance(reply, LinkState):
+            raise ConnectionError(reply.value)
+        return decode_untrusted(reply, cluster=self._cluster)

@@ -1,0 +1,67 @@
+"""The store of a node with ``--ephemeral``. It has the methods of `SqliteStore`, and no disk."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from parkingd.errors import StorageError
+from parkingd.protocol.effects import Persist, StoredState
+from parkingd.protocol.facts import Persisted
+from parkingd.protocol.past.values import PastQuery
+from parkingd.storage.backup import OnBackup
+from parkingd.storage.data_dir import new_journal_name, new_replica_id
+from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.store import OnCounts, OnFact, OnLines, OnPast
+
+
+class EphemeralStore:
+    """The store of a node that keeps nothing: every batch is done as soon as it is submitted."""
+
+    def __init__(self, on_fact: OnFact) -> None:
+        self._on_fact = on_fact
+        self.queued = 0
+
+    @classmethod
+    def open(
+        cls,
+        *,
+        wall_ms: int,
+        on_fact: OnFact,
+    ) -> tuple[EphemeralStore, StoredState]:
+        """A new replica each time; ``on_fact`` is called within `submit`."""
+        state = StoredState(
+            replica=new_replica_id(wall_ms),
+            incarnation=wall_ms,
+            fresh=True,
+            journal=new_journal_name(),
+        )
+        return cls(on_fact), state
+
+    def submit(self, batch: Persist) -> None:
+        """Report the batch as kept, unless it is the open part of a transaction."""
+        if not batch.open_ended:
+            self._on_fact(Persisted(batch.token, batch.own_seq))
+
+    def watch(self) -> None:
+        """There is no disk."""
+
+    def backup(self, path: Path, on_done: OnBackup) -> None:
+        """There is nothing to copy."""
+        on_done(StorageError("an ephemeral node keeps nothing on disk", hint="drop --ephemeral"))
+
+    def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
+        """The journal is in memory only, so there are no lines to read here. ``on_done`` is called
+        before this method returns."""
+        on_done(LineSlice((), query.upto, None))
+
+    def read_counts(self, since_ms: int, on_done: OnCounts) -> None:
+        """This store keeps no counts; the caller counts the lines in memory."""
+        on_done(StorageError("an ephemeral node keeps no counts", hint="drop --ephemeral"))
+
+    def query_past(self, query: PastQuery, on_done: OnPast) -> None:
+        """This store keeps no shared past."""
+        on_done(StorageError("an ephemeral node keeps no shared past", hint="ask another node"))
+
+    def close(self, timeout_s: float) -> bool:
+        """True, because this store never promised to keep anything."""
+        return True

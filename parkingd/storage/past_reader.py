@@ -1,0 +1,81 @@
+"""Serves reads of the shared past from the store. Nothing waits, and nothing is kept in memory."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from typing import TypeVar
+
+from parkingd.errors import StorageError
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.arguments import past_cursor
+from parkingd.protocol.api.commands import ReadCounts
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.past.values import PastAnswer, PastSlice, ReadPast
+from parkingd.storage.counts_table import Counts
+from parkingd.storage.current_store import CurrentStore
+from parkingd.storage.journal import ReplySink, line_document
+from parkingd.system.request_errors import fail_request
+
+_T = TypeVar("_T")
+
+
+class PastReader:
+    """Replies to each request exactly once, when the store's thread has read the disk."""
+
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, store: CurrentStore, oldest_ms: Callable[[], int]
+    ) -> None:
+        """``oldest_ms``: older lines are not shown. Deletion waits for a confirmed clock, so nodes
+        differ in how many of those they still have."""
+        self._oldest_ms = oldest_ms
+        self._loop = loop
+        self._store = store
+
+    def counts(self, handle: int, asked: ReadCounts, sink: ReplySink) -> None:
+        """Serve the verb ``counts``."""
+        on_done = self._replier(handle, sink, "Counts", Counts._asdict)
+        self._store.store.read_counts(asked.since_ms, on_done)
+
+    def lines(self, handle: int, asked: ReadPast, sink: ReplySink) -> None:
+        """Serve the verb ``past``."""
+        since_ms = max(asked.filter.since_ms or 0, self._oldest_ms())
+        query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
+        self._store.store.query_past(query, self._replier(handle, sink, "PastList", _page))
+
+    def _replier(
+        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[_T], Document]
+    ) -> Callable[[_T | StorageError], None]:
+        def reply(found: _T | StorageError) -> None:
+            if isinstance(found, StorageError):
+                sink.reply(handle, Failure(ErrorCode.STORAGE_FAILED, str(found), found.hint))
+                return
+            try:
+                body = body_of(found)
+            except Exception as error:  # noqa: BLE001 - see `request_errors`
+                sink.reply(handle, fail_request(kind, error))
+                return
+            sink.reply_document(handle, kind, body)
+
+        def on_done(found: _T | StorageError) -> None:
+            with contextlib.suppress(RuntimeError):  # The event loop has closed.
+                self._loop.call_soon_threadsafe(reply, found)
+
+        return on_done
+
+
+def _page(found: PastAnswer) -> Document:
+    assert isinstance(found, PastSlice)
+    return {
+        "items": list(map(past_item, found.lines)),
+        "next": found.next and past_cursor(found.next),
+    }
+
+
+def past_item(line: Occurrence) -> Document:
+    """A shared line has no seq, and the number of a denial is not a dot."""
+    item = line_document(line if (line.event or 0) > 0 else line._replace(event=None))
+    del item["seq"]
+    return item

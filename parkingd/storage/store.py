@@ -1,0 +1,583 @@
+"""The store of a node: one writer thread with group commit, first in, first out.
+
+The node's batches (`Persist`) are queued by the event loop and written by the thread that owns the
+only connection. While one commit waits for the disk further batches queue up, and the thread
+commits them together: one fsync covers up to `GROUP_MAX` batches. A batch that is ``open_ended``
+keeps its transaction open until the first later batch that is not; complete batches before it are
+committed first and never wait for it.
+
+The queue order is part of the correctness of replication (an own event must not be durable before
+the remote events that it covers), so batches are never reordered: a failed commit is rolled back in
+SQLite, its batches stay at the head of the queue, and the same batches are retried every second
+until they are committed or the store is closed. A commit into a file that was removed counts as
+failed; a retry is safe because batches are idempotent.
+
+Damage, whether a commit, a read, a backup or the periodic check finds it, is reported to the node.
+Nothing commits until the node has answered with its whole state. A new database then replaces the
+damaged one (see `rebuild`).
+
+`SqliteStore.watch`, which the event loop calls, detects a disk that hangs and reports it as a
+failed commit. The disk counts as recovered only after a commit within `QUICK_S`. Otherwise a disk
+that stalls for some seconds on every write would make the node release and reclaim its gates each
+time.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from queue import Empty, SimpleQueue
+from typing import Any, Final, Generic, TypeAlias, TypeVar, assert_never
+
+from parkingd.errors import StorageError
+from parkingd.protocol.effects import Persist, StoredState
+from parkingd.protocol.facts import (
+    Fact,
+    Persisted,
+    StorageDamaged,
+    StorageFailed,
+    StorageRebuilt,
+    StorageRecovered,
+    StorageSlow,
+)
+from parkingd.protocol.node_context import STALL_MS
+from parkingd.protocol.past.values import (
+    FindPlates,
+    PastAnswer,
+    PastQuery,
+    ReadLatest,
+    ReadPast,
+    TakePage,
+)
+from parkingd.storage.background_pace import BackgroundPace, is_long
+from parkingd.storage.backup import Backups, OnBackup, damaged
+from parkingd.storage.counter import Steps
+from parkingd.storage.counts_table import Counts
+from parkingd.storage.damage import PROGRAMMING_ERRORS, is_damage
+from parkingd.storage.data_dir import DataDir
+from parkingd.storage.database import Database
+from parkingd.storage.files import replace_damaged
+from parkingd.storage.history import History
+from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.maintenance import Maintenance
+from parkingd.storage.pace import HANG_S, DiskLatency
+from parkingd.storage.rebuild import build_from_memory
+from parkingd.storage.succession import open_latest, renew, unusable
+from parkingd.system.request_errors import fail_request
+
+GROUP_MAX: Final = 64
+"""Batches in one commit. During an import that is some 3 MiB, and 50 ms on a slow disk. With more,
+each batch only waits longer."""
+
+RETRY_S: Final = 1.0
+"""The delay between retries of a failed commit."""
+
+QUICK_S: Final = 1.0
+"""A disk that hung has recovered when a commit takes no longer than this."""
+
+WORK_S_MAX: Final = 0.025
+"""Work on the history commits after this time, and as soon as a batch waits."""
+
+_T = TypeVar("_T")
+
+OnFact: TypeAlias = Callable[[Fact], None]
+OnCounts: TypeAlias = Callable[[Counts | StorageError], None]
+OnPast: TypeAlias = Callable[[PastAnswer | StorageError], None]
+OnLines: TypeAlias = Callable[[LineSlice | StorageError], None]
+
+
+@dataclass(frozen=True, slots=True)
+class _Backup:
+    path: Path
+    on_done: OnBackup
+
+
+@dataclass(frozen=True, slots=True)
+class _Read:
+    query: LineQuery
+    on_done: OnLines
+
+
+@dataclass(slots=True)
+class _Work(Generic[_T]):
+    """Work on the history, which may take many transactions."""
+
+    what: str
+    start: Callable[[History], Steps[_T]]
+    on_done: Callable[[_T | StorageError], None]
+    is_background: bool = False
+    """No client waits for it."""
+    adds_copies: bool = False
+    begun: tuple[History, Steps[_T]] | None = None
+    cpu_s: float = 0.0
+    """The processor time that it has taken in the background."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Damage:
+    """The copy of a backup has shown that this database is damaged."""
+
+    database: Database
+    reason: str
+
+
+_Job: TypeAlias = _Backup | _Read | _Work[Any] | _Damage
+"""Work that the writer thread does between two commits."""
+
+
+class SqliteStore:
+    """The store of a node with a data directory. Made by `open`."""
+
+    def __init__(self, database: Database, data_dir: DataDir, on_fact: OnFact) -> None:
+        self._database = database
+        self._data_dir = data_dir
+        self._on_fact = on_fact
+        self._queue: SimpleQueue[Persist | _Job | None] = SimpleQueue()
+        self._closing = threading.Event()
+        self._submitted = 0
+        # Only the writer thread uses the following fields; others may read `_committed`.
+        self._committed = 0
+        self._taken: list[Persist] = []
+        self._applied = 0
+        self._jobs: deque[_Job] = deque()
+        self._ended = False
+        self._is_expiring = False
+        self._pace = BackgroundPace()
+        self._maintenance = Maintenance(on_fact)
+        self._backups = Backups(lambda source, reason: self._queue.put(_Damage(source, reason)))
+        self._damage: str | None = None
+        """What is wrong with the database, until it is replaced."""
+        # Both threads use the following fields, and hold the lock while they report.
+        self._reporting = threading.Lock()
+        self._failing = False
+        self._latency = DiskLatency()
+        self._reported_slow_ms = 0
+        self._thread = threading.Thread(target=self._write, name="store", daemon=True)
+
+    @classmethod
+    def open(
+        cls, data_dir: DataDir, *, wall_ms: int, on_fact: OnFact, damage: str | None = None
+    ) -> tuple[SqliteStore, StoredState]:
+        """Load what is stored and commit a new incarnation: see `succession.open_latest`.
+
+        ``on_fact`` is called from the writer thread, not before this returns: `Persisted` with
+        the newest token after each commit, `StorageFailed` once when commits begin to fail,
+        `StorageRecovered` when one succeeds again. `watch` calls it as well.
+
+        Raises StorageError when the disk cannot be used, ConfigError when the database is of a
+        newer format or belongs to another node.
+        """
+        database, state = open_latest(data_dir, wall_ms=wall_ms, damage=damage)
+        store = cls(database, data_dir, on_fact)
+        store._thread.start()
+        return store, state
+
+    @property
+    def queued(self) -> int:
+        """Batches submitted and not yet committed."""
+        return self._submitted - self._committed
+
+    def submit(self, batch: Persist) -> None:
+        """Queue a batch. Never waits; call it from one thread only."""
+        self._submitted += 1
+        self._queue.put(batch)
+
+    def watch(self) -> None:
+        """Report a disk that hangs, and any change of its latency class.
+
+        Never waits for the disk; call it a few times a second from the thread of `submit`.
+        """
+        now_s = time.monotonic()
+        with self._reporting:
+            self._latency.poll(now_s)
+            if self._latency.waited_s >= HANG_S and not self._failing:
+                self._failing = True
+                self._on_fact(StorageFailed(f"the disk has not answered for {HANG_S:.0f} s"))
+            slow_ms = self._latency.slow_ms(now_s)
+            if _latency_class(slow_ms) != _latency_class(self._reported_slow_ms):
+                self._reported_slow_ms = slow_ms
+                self._on_fact(StorageSlow(slow_ms))
+
+    def backup(self, path: Path, on_done: OnBackup) -> None:
+        """Copy the database, with all that was submitted before, to a new file of mode 0600.
+
+        Commits go on meanwhile. ``on_done`` is called from another thread, with None or the
+        error. A database that is restored from the copy takes a new replica id.
+        """
+        self._queue.put(_Backup(path, on_done))
+
+    def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
+        """Read lines of the journal, with those that were submitted before.
+
+        ``on_done`` is called from the writer thread, with the lines or the error; not at all after
+        `close`.
+        """
+        self._queue.put(_Read(query, on_done))
+
+    def read_counts(self, since_ms: int, on_done: OnCounts) -> None:
+        """Read how many cars came and went since this wall time, as `read_journal`."""
+        self._queue.put(_Work("count the cars", lambda it: it.counts(since_ms), on_done))
+
+    def query_past(self, query: PastQuery, on_done: OnPast) -> None:
+        """Answer a query of the shared past, as `read_journal`."""
+        is_take = isinstance(query, TakePage)
+        what = "store copies" if is_take else "read the past"
+        is_background = not isinstance(query, ReadPast | FindPlates | ReadLatest)
+        self._queue.put(_Work(what, lambda it: it.answer(query), on_done, is_background, is_take))
+
+    def close(self, timeout_s: float) -> bool:
+        """Commit the queued batches, unless commits fail, and close the file.
+
+        True: everything submitted is on the disk. False: something is not, or the disk did not
+        answer within ``timeout_s``. The method is idempotent.
+        """
+        self._closing.set()
+        self._queue.put(None)
+        self._thread.join(timeout_s)
+        return not self._thread.is_alive() and self.queued == 0
+
+    def _write(self) -> None:
+        """The writer thread."""
+        try:
+            while not self._ended:
+                self._take(wait=self._due_job() is None)
+                self._commit_taken()
+                if (place := self._due_job()) is not None:
+                    job = self._jobs[place]
+                    del self._jobs[place]
+                    self._run_job(job)
+                    # A backup that filled the disk has ended: retry the commits that failed.
+                    self._commit_taken()
+                if self._ended or self._is_mid_write:
+                    continue
+                if self._failing:
+                    self._test_disk()
+                else:
+                    self._maintain()
+            self._database.roll_back()
+            if self._damage is None:
+                self._maintenance.finish(self._database)
+        finally:
+            self._backups.wait()
+            self._database.close()
+            for job in self._jobs:
+                if isinstance(job, _Backup):
+                    job.on_done(StorageError("the daemon stopped before the backup was made"))
+
+    def _take(self, *, wait: bool) -> None:
+        """Dequeue up to `GROUP_MAX` batches and jobs."""
+        for _ in range(GROUP_MAX):
+            if not wait and self._queue.empty():
+                return
+            try:
+                item = self._queue.get(wait, self._wait_s() if wait else None)
+            except Empty:
+                return
+            wait = False
+            match item:
+                case Persist():
+                    self._taken.append(item)
+                case None:
+                    self._ended = True
+                    return
+                case _:
+                    self._jobs.append(item)
+
+    @property
+    def _is_mid_write(self) -> bool:
+        """Whether jobs must wait for the rest of a transaction, or for the node's whole state."""
+        return self._database.in_transaction or self._damage is not None
+
+    def _pause_s(self, job: _Job) -> float:
+        """How long this job must still wait."""
+        if isinstance(job, _Work) and job.is_background:
+            return self._pace.wait_s(job.cpu_s, time.monotonic())
+        return 0.0
+
+    def _due_job(self) -> int | None:
+        """The place of the first job that may run now."""
+        for place, job in enumerate(self._jobs):
+            if not self._pause_s(job):
+                return None if self._is_mid_write else place
+        return None
+
+    def _wait_s(self) -> float:
+        """How long the thread may wait for the queue."""
+        if self._is_mid_write:
+            return RETRY_S
+        wait_s = RETRY_S if self._failing else self._maintenance.wait_s
+        return min([wait_s, *map(self._pause_s, self._jobs)])
+
+    def _maintain(self) -> None:
+        if self._maintenance.wait_s == 0:
+            self._latency.begin()
+            try:
+                self._database.discard_draft()
+                self._maintenance.step(self._database)
+            except sqlite3.Error as error:
+                self._on_error(error)
+            self._latency.end()
+
+    def _commit_taken(self) -> None:
+        """Commit the dequeued batches, and retry until that succeeds or the store is closed.
+
+        Backups and reads that are requested meanwhile run between two retries.
+        """
+        while not self._try_commit():
+            if self._closing.wait(RETRY_S):
+                self._ended = True
+                return
+            self._take(wait=False)
+            while self._jobs:
+                self._run_job(self._jobs.popleft())
+
+    def _try_commit(self) -> bool:
+        """Apply the dequeued batches and commit them, except for an open-ended tail. False on a
+        disk error."""
+        if self._damage is not None and not self._try_rebuild():
+            return False
+        if self._damage is not None:
+            return True  # The batches wait for the node's whole state.
+        self._latency.begin()
+        try:
+            while self._applied < len(self._taken):
+                batch = self._taken[self._applied]
+                if batch.open_ended and self._is_complete():
+                    self._commit()
+                    continue
+                if not self._database.in_transaction:
+                    self._database.begin()
+                self._apply(self._database, batch)
+                self._applied += 1
+            if self._is_complete():
+                self._commit()
+        except PROGRAMMING_ERRORS:
+            raise
+        except (sqlite3.Error, StorageError) as error:
+            if self._on_error(error):
+                return True
+            self._report_failure(error)
+            return False
+        finally:
+            self._latency.end()
+        return True
+
+    def _apply(self, database: Database, batch: Persist) -> None:
+        if batch.replica is not None:
+            renew(database, self._data_dir, batch.replica)
+        database.apply(batch)
+
+    def _report_failure(self, error: Exception) -> None:
+        with self._reporting:
+            if not self._failing:
+                self._failing = True
+                self._on_fact(StorageFailed(str(error)))
+
+    def _on_error(self, error: Exception) -> bool:
+        """Roll back after an error of the database. True if it is damage, which is reported."""
+        self._applied = 0
+        self._database.roll_back()
+        if is_damage(error):
+            self._report_damage(str(error))
+        return is_damage(error)
+
+    def _report_damage(self, reason: str) -> None:
+        if self._damage is None:
+            self._damage = reason
+            self._on_fact(StorageDamaged(reason))
+
+    def _try_rebuild(self) -> bool:
+        """Replace the damaged database if the node's whole state has arrived. False on a disk
+        error. Raises StorageError if the new file cannot be put in place: a new start does that."""
+        count = next((at for at, each in enumerate(self._taken, 1) if each.is_whole_state), 0)
+        if not count:
+            return True
+
+        def write(database: Database) -> None:
+            for batch in self._taken[:count]:
+                self._apply(database, batch)
+
+        path = self._database.path
+        self._latency.begin()
+        try:
+            replacement, aside = build_from_memory(self._database, write)
+        except PROGRAMMING_ERRORS:
+            raise
+        except (sqlite3.Error, OSError, StorageError) as error:
+            self._report_failure(StorageError(f"the damaged database cannot be rebuilt: {error}"))
+            return False
+        finally:
+            self._latency.end()
+        try:
+            self._database.close()
+            replace_damaged(path, aside)
+            self._database = Database.open(path)
+            self._database.resume(replacement)
+        except (sqlite3.Error, OSError) as error:
+            raise unusable(path, error) from error
+        self._on_fact(StorageRebuilt(self._damage or "", str(aside)))
+        self._damage, self._applied = None, count
+        self._maintenance.restart()
+        self._report_persisted()
+        return True
+
+    def _is_complete(self) -> bool:
+        """Whether the applied batches may be committed."""
+        return self._applied > 0 and not self._taken[self._applied - 1].open_ended
+
+    def _commit(self) -> None:
+        self._database.commit()
+        self._database.require_in_place()  # Afterwards: the file may have gone at any moment.
+        if self._database.changed_rows:
+            self._report_commit()
+        self._report_persisted()
+
+    def _report_persisted(self) -> None:
+        """The applied batches are on the disk."""
+        for batch in self._taken[: self._applied]:
+            self._pace.on_lines(len(batch.journal), time.monotonic())
+            if batch.journal_erased or batch.needs_scrub:
+                self._maintenance.request_scrub(is_new_erasure=bool(batch.journal_erased))
+        newest = self._taken[self._applied - 1]
+        self._maintenance.on_commit(may_lack_cars=newest.may_lack_cars)
+        del self._taken[: self._applied]
+        self._committed += self._applied
+        self._applied = 0
+        self._schedule_expiry()
+        # Last: the event loop wakes up now, and needs the GIL.
+        self._on_fact(Persisted(newest.token, newest.own_seq))
+
+    def _report_commit(self) -> None:
+        took_s = self._latency.end()
+        self._latency.committed(took_s)
+        with self._reporting:
+            if self._failing and took_s <= QUICK_S:
+                self._failing = False
+                self._on_fact(StorageRecovered())
+        self._latency.begin()
+
+    def _test_disk(self) -> None:
+        """After a hang, test whether the disk commits in time again."""
+        self._latency.begin()
+        try:
+            self._database.test_write()
+            self._database.require_in_place()
+        except PROGRAMMING_ERRORS:
+            raise
+        except (sqlite3.Error, StorageError) as error:
+            self._on_error(error)
+        else:
+            self._report_commit()
+        finally:
+            self._latency.end()
+
+    def _schedule_expiry(self) -> None:
+        """Delete the expired lines that the last commit has left. After a disk error, the next
+        commit causes a retry."""
+
+        def on_done(_: StorageError | None) -> None:
+            self._is_expiring = False
+
+        if self._database.history.overdue_ms is not None and not self._is_expiring:
+            self._is_expiring = True
+            what = "delete expired lines"
+            self._jobs.append(_Work(what, History.finish_expiry, on_done, is_background=True))
+
+    def _run_job(self, job: _Job) -> None:
+        self._latency.begin()
+        match job:
+            case _Backup():
+                self._back_up(job)
+            case _Read(query=query, on_done=on_done):
+                on_done(self._read(query))
+            case _Work():
+                self._work(job)
+            case _Damage(database=database, reason=reason):
+                if database is self._database:
+                    self._report_damage(reason)
+            case _:
+                assert_never(job)
+        self._latency.end()
+
+    def _read(self, query: LineQuery) -> LineSlice | StorageError:
+        try:
+            return self._database.read_lines(query)
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._on_error(error)
+            return _failed_query("read the journal", error)
+
+    def _work(self, job: _Work[_T]) -> None:
+        """Run steps of this job in one transaction, and requeue it if it has more."""
+        if self._taken and job.adds_copies:  # A copy must not overtake the own line of its event.
+            job.on_done(StorageError(f"cannot {job.what}: the disk of this node is failing"))
+            return
+        database, now_s, began_cpu_s = self._database, time.monotonic(), time.thread_time()
+        until_s = now_s if job.is_background and self._pace.is_burst(now_s) else now_s + WORK_S_MAX
+        found: list[_T | StorageError] = []
+        try:
+            if job.begun is None or job.begun[0] is not database.history:
+                job.begun = database.history, job.start(database.history)
+            database.begin_work()
+            try:
+                next(job.begun[1])
+                while self._queue.empty() and time.monotonic() < until_s:
+                    next(job.begun[1])
+            except StopIteration as end:
+                found.append(end.value)
+                database.end_work()
+            else:
+                database.commit()  # The next step relies on these.
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._on_error(error)
+            found = [_failed_query(job.what, error)]
+        if found:
+            job.on_done(found[0])
+        elif is_long(job.cpu_s):  # Long jobs that took turns would each count the same lines.
+            self._jobs.appendleft(job)
+        else:
+            self._jobs.append(job)
+        if job.is_background:
+            cpu_s = time.thread_time() - began_cpu_s
+            self._pace.on_work(cpu_s, job.cpu_s, time.monotonic())
+            job.cpu_s += cpu_s
+
+    def _back_up(self, backup: _Backup) -> None:
+        if self._damage is None:
+            self._backups.make(self._database, backup.path, self._between_steps, backup.on_done)
+        else:
+            backup.on_done(damaged(self._damage))
+
+    def _between_steps(self) -> None:
+        """Commit queued batches during a backup. A disk error or a stop aborts the backup."""
+        self._take(wait=False)
+        if not self._try_commit():
+            raise StorageError(
+                "the disk of this node is failing or full: no backup was made",
+                hint="free some space there, or ask another node",
+            )
+        if self._damage is not None:
+            raise damaged(self._damage)
+        if self._ended:
+            raise StorageError("the daemon stopped before the backup was made")
+        self._latency.begin()
+
+
+def _failed_query(what: str, error: Exception) -> StorageError:
+    """The error for a client whose query of the database has raised this exception."""
+    if is_damage(error):
+        hint = "the node rebuilds its database now; try again in a moment"
+        return StorageError(f"cannot {what}: the database is damaged ({error})", hint)
+    if isinstance(error, sqlite3.Error) and not isinstance(error, PROGRAMMING_ERRORS):
+        return StorageError(f"cannot {what}: {error}")
+    failure = fail_request("database", error)
+    return StorageError(failure.reason, failure.hint)
+
+
+def _latency_class(commit_ms: int) -> int:
+    """0: quick, 1: slow, 2: a reader should not wait for it."""
+    return 0 if commit_ms == 0 else 1 if commit_ms < STALL_MS else 2

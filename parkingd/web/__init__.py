@@ -1,0 +1,1 @@
+"""The HTTP ports: the API, the office, and health with metrics."""

@@ -1,0 +1,93 @@
+"""HTTP API responses: the node's JSON documents, and errors with their HTTP status."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Mapping
+from typing import Any
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.formats.documents.disclosure import without_other_plates
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.web.api.openapi import STATUS_OF_CODE
+from parkingd.web.http.messages import CLOSE, JSON, TRY_AGAIN, Response
+
+
+class Answers:
+    """Builds the responses of one node."""
+
+    def __init__(self, calls: NodeCalls, *, is_for_lanes: bool = False) -> None:
+        """``is_for_lanes``: responses have no plate but that of their request."""
+        self.calls = calls
+        self._is_for_lanes = is_for_lanes
+
+    def acting_as(self, name: str) -> Answers:
+        """The same for the token or account with this name."""
+        return Answers(self.calls.acting_as(name), is_for_lanes=self._is_for_lanes)
+
+    async def call(
+        self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
+    ) -> Document | Trouble:
+        """What the client may see of the node's reply."""
+        found = await self.calls.call(verb, args, arrival)
+        if self._is_for_lanes and not isinstance(found, Trouble):
+            return without_other_plates(found)
+        return found
+
+    async def ask(
+        self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
+    ) -> Response:
+        """Call the node, and convert its reply to an HTTP response."""
+        found = await self.call(verb, args, arrival)
+        if not isinstance(found, Trouble):
+            return document(found, (CLOSE,) if verb == "leave" else ())
+        if found.code == ErrorCode.REQUEST_REUSED:
+            found = found._replace(hint="use a new Idempotency-Key for each request")
+        return self.refusal(found)
+
+    def error(self, why: Trouble) -> Document:
+        """An object of kind Error."""
+        return self.wrap("Error", {"code": why.code, "reason": why.reason, "hint": why.hint})
+
+    def refusal(
+        self,
+        why: Trouble,
+        headers: tuple[tuple[str, str], ...] = (),
+        more: Mapping[str, object] | None = None,
+    ) -> Response:
+        """A response with an object of kind Error. ``more``: additional fields."""
+        status = status_of(why)
+        headers += (TRY_AGAIN,) if status == 503 else ()
+        return Response(status, _text({**self.error(why), **(more or {})}), JSON, headers)
+
+    def note(self, code: str, reason: str, more: Mapping[str, object]) -> Response:
+        """A response of kind Note: no action and no error. ``more``: additional fields."""
+        body = {"code": code, "reason": reason, "hint": "", **more}
+        return document(self.wrap("Note", body))
+
+    def wrap(self, kind: str, body: Mapping[str, object]) -> Document:
+        """An object of this kind."""
+        return envelope(kind, self.calls.node, int(time.time() * 1_000), body)
+
+
+def document(found: Mapping[str, object], headers: tuple[tuple[str, str], ...] = ()) -> Response:
+    """A 200 response with this document."""
+    return Response(200, _text(found), JSON, headers)
+
+
+def status_of(why: Trouble) -> int:
+    """The HTTP status for this error."""
+    return STATUS_OF_CODE.get(why.code, 500)
+
+
+def _text(found: Mapping[str, object]) -> bytes:
+    return json.dumps(found, sort_keys=True).encode() + b"\n"
+
+
+def wrong_role(role: str, roles: tuple[str, ...]) -> Trouble:
+    """The error for a token that lacks the required role."""
+    reason = f"the role {role} is not allowed to do this"
+    return Trouble("forbidden", reason, f"use a token with the role {' or '.join(roles)}")

@@ -1,0 +1,135 @@
+"""The camera webhook: parses each message as its camera is configured, and forwards it to the node.
+
+Each message also yields a `DeviceContact`, from which the node logs and shows its faults.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from http import HTTPStatus
+from typing import Final
+from urllib.parse import parse_qsl
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import Arrival
+from parkingd.core.lot.device_tables import gate_of_camera
+from parkingd.devices.camera_contacts import contact_of
+from parkingd.formats.cameras.bodies import BodyReducer
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.readings import (
+    Car,
+    Heartbeat,
+    NotUnderstood,
+    PassedOver,
+    Reading,
+)
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.device_refusals import Cause
+from parkingd.protocol.facts import DeviceContact
+from parkingd.system.clock import boot_ms, wall_ms
+from parkingd.web.api.answers import Answers, document, status_of
+from parkingd.web.api.camera_paths import GATES_PATH
+from parkingd.web.http.messages import CLOSE, Request, Response
+
+SLOW_PARSING_S: Final = 0.002
+"""A message that takes more processor time to parse is followed by a pause of the same length, so
+that a flood of them leaves half of the event loop to the node."""
+
+
+class CameraEndpoint:
+    """The cameras of one node."""
+
+    def __init__(self, answers: Answers, readers: Mapping[str, CameraReader]) -> None:
+        self._answers = answers
+        self._readers = readers
+        self._parsing = asyncio.Lock()
+
+    def find(self, name: str, path: str) -> Sequence[CameraReader] | Trouble:
+        """The camera with this name; for the path of a gate, all cameras of that gate."""
+        readers = self._readers
+        if path.startswith(GATES_PATH):
+            if name not in readers:
+                hint = "post to /v1/gates/N/plates; `parkingd-ctl devices apply` sets the cameras"
+                return Trouble("unknown_path", "no gate takes plates at this path", hint)
+            gate = gate_of_camera(name)
+            return [readers[it] for it in sorted(readers) if gate_of_camera(it) == gate]
+        if name in readers:
+            return [readers[name]]
+        hint = f"configured cameras: {', '.join(readers) or 'none'}"
+        return Trouble("unknown_path", "unknown camera", hint)
+
+    def too_large(self, reader: CameraReader, reason: str) -> Response:
+        """The refusal of a large message, with the fields that prevent its repetition."""
+        trouble = Trouble("usage", reason, Cause.TOO_LARGE.hint)
+        response = self._answers.refusal(trouble, (CLOSE,), reader.answer)
+        return replace(response, status=HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
+
+    async def take(
+        self, readers: Sequence[CameraReader], request: Request, body: BodyReducer, by: str
+    ) -> tuple[Response, DeviceContact]:
+        """Record each car of a message for the token ``by``.
+
+        With one car, the response is the node's reply. With several, it is the first reply, or an
+        error if a car could not be recorded; a transient error takes precedence, because it makes
+        the camera retry. ``cars`` then lists every reply.
+        """
+        content_type = request.headers.get("content-type", "")
+        arrived_s = (wall_ms() - (boot_ms() - request.arrival.at_ms)) / 1_000
+        message = (content_type, body, arrived_s, _address_fields(request))
+        async with self._parsing:
+            began_s = time.thread_time()
+            reader = readers[0]
+            if len(readers) > 1:
+                reader = max(readers, key=lambda it: max(map(_fit, it.for_trial().read(*message))))
+            readings = reader.read(*message)
+            if (took_s := time.thread_time() - began_s) > SLOW_PARSING_S:
+                await asyncio.sleep(took_s)
+        began_ms = boot_ms()
+        cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
+        if not cars:
+            why = readings[0].reason if isinstance(readings[0], PassedOver) else "it is a heartbeat"
+            reason = f"the message reports no car: {why}"
+            note = self._answers.note("passed_over", reason, reader.answer)
+            return note, contact_of(reader, request.host, readings[0], {})
+        answers = [
+            await self._outcome(each, request.arrival, boot_ms() - began_ms, by) for each in cars
+        ]
+        more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
+        car, chosen = max(zip(cars, answers, strict=True), key=lambda it: _severity(it[1]))
+        contact = contact_of(reader, request.host, car, chosen)
+        if isinstance(chosen, Trouble):
+            final = reader.answer if status_of(chosen) < 500 else {}
+            return self._answers.refusal(chosen, more={**final, **more}), contact
+        return document({**chosen, **reader.answer, **more}), contact
+
+    async def _outcome(
+        self, car: Car | NotUnderstood, arrival: Arrival, turn_ms: int, by: str
+    ) -> Document | Trouble:
+        """The reply for one car. ``turn_ms``: how long the earlier cars of the message took, which
+        does not make an `enter` late."""
+        if isinstance(car, NotUnderstood):
+            return Trouble("usage", car.reason, car.hint)
+        if car.verb == "enter":
+            arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
+        return await self._answers.acting_as(by).call(car.verb, car.args, arrival)
+
+    def _as_document(self, answer: Document | Trouble) -> Document:
+        return self._answers.error(answer) if isinstance(answer, Trouble) else answer
+
+
+def _address_fields(request: Request) -> dict[str, str]:
+    """The fields in the query, where the simplest cameras put the plate."""
+    return {name: value for name, value in parse_qsl(request.query) if name != "token"}
+
+
+def _fit(reading: Reading) -> tuple[int, bool]:
+    """Of several cameras of a gate, the one whose table fits a message best has sent it."""
+    is_own = isinstance(reading, PassedOver) and bool(reading.cause)
+    return (NotUnderstood, PassedOver, Heartbeat, Car).index(type(reading)), is_own
+
+
+def _severity(answer: Document | Trouble) -> int:
+    return status_of(answer) if isinstance(answer, Trouble) else 200

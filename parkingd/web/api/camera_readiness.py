@@ -1,0 +1,52 @@
+"""Whether this node should hold an address that cameras share.
+
+``/readyz`` of the ops port tells a rollout whether to go on, and stays 200 while the disk fails.
+This check is on the port that cameras post to, so a response also shows that this port answers. A
+node that can still record something gives the address up only for one that can do more.
+"""
+
+from __future__ import annotations
+
+from http import HTTPStatus
+from typing import Final, Protocol
+
+from parkingd.peers.discovery.addresses import is_loopback
+from parkingd.web.api.tokens import Tokens
+from parkingd.web.http.messages import Response
+
+READY_PATH: Final = "/readyz/cameras"
+"""It needs no token."""
+
+
+class NodeHealth(Protocol):
+    """The part of `Node` that the check reads."""
+
+    @property
+    def is_leaving(self) -> bool:
+        """Whether a graceful leave has started."""
+
+    @property
+    def can_record(self) -> bool:
+        """Whether the disk works, or a member can take the requests."""
+
+    @property
+    def lacks_quorum_of_others(self) -> bool:
+        """Whether this node has lost the etcd quorum, while a member still reaches it."""
+
+    def is_ready(self) -> bool:
+        """Whether the node has its lot and has caught up."""
+
+
+def camera_readiness(node: NodeHealth, host: str, tokens: Tokens) -> Response:
+    """``ok``, or status 503 with the first problem. ``host``: where the API listens."""
+    checks = (
+        (not is_loopback(host), f"the API listens only on {host}"),
+        (tokens.may_cameras_post, "there is no token of the role lane"),
+        (not node.is_leaving, "the node is leaving"),
+        (node.is_ready(), "the node has no lot, or has not caught up"),
+        (node.can_record, "the disk is failing, and no other node can take its requests"),
+        (not node.lacks_quorum_of_others, "the node reaches no etcd quorum, and another node does"),
+    )
+    problem = next((text for is_met, text in checks if not is_met), None)
+    status = HTTPStatus.OK if problem is None else HTTPStatus.SERVICE_UNAVAILABLE
+    return Response(status, f"{problem or 'ok'}\n".encode())

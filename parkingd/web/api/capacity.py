@@ -1,0 +1,42 @@
+"""The three classes of API clients: lanes, streams, and the rest.
+
+No class can use the connections of another. Only lanes are served as fast as they come; the others
+take turns, so a flood of them leaves the event loop and the disk to the lanes. The table in
+docs/howto-api.md states the limits for users.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+from parkingd.web.http.messages import Response
+from parkingd.web.http.shares import Share, Turns
+
+
+class Capacity:
+    """The limits of one API port."""
+
+    def __init__(self) -> None:
+        self.lanes = Share("lanes", 256)
+        """A car is never refused for its wait: the node judges it by its time of arrival."""
+        self.streams = Share("streams and long polls", 128, per_s=500)
+        self.others = Share("other clients", 256, per_s=5_000)
+        self.reads = Turns("readers", 4, wait_s=3)
+        """A read may need the thread that also commits."""
+        self._removals = Turns("bulk removals", 1, wait_s=1)
+        # A thread that computes takes the interpreter from the event loop, so lists have only one.
+        self._lists = ThreadPoolExecutor(1, "api lists")
+
+    async def run(self, procedure: Callable[[], Response], *, is_removal: bool) -> Response:
+        """Run a procedure in a thread. A removal may take minutes, so lists do not wait for it.
+        Raises Busy."""
+        if not is_removal:
+            return await asyncio.wrap_future(self._lists.submit(procedure))
+        async with self._removals:
+            return await asyncio.to_thread(procedure)
+
+    def close(self) -> None:
+        """Drop the lists that have not begun. A running procedure ends with the control server."""
+        self._lists.shutdown(wait=False, cancel_futures=True)

@@ -1,0 +1,66 @@
+"""Waits for journal events on behalf of all long polls and event streams.
+
+A client that waits holds no place in the journal, so nothing remains when it has gone. One shared
+request waits for the next event of any kind. Then each client reads the journal with its own
+filter, without waiting.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from functools import partial
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import NodeCalls
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.commands import JOURNAL_WAIT_S_MAX
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.web.http.shares import Busy, Pacer, Turns
+
+
+class LongPolls:
+    """The long polls of one API port."""
+
+    def __init__(self, calls: NodeCalls, pacer: Pacer) -> None:
+        self._read = partial(calls.call, "journal")
+        self._pacer = pacer
+        self._turns = Turns("streams and long polls", 4, wait_s=20)
+        self._shared: asyncio.Future[Document | Trouble] | None = None
+        self._shared_after = 0
+
+    async def poll(self, args: dict[str, object]) -> Document | Trouble:
+        """The reply that the control socket gives to `journal` with these arguments."""
+        wait_s = args.get("wait")
+        if not isinstance(wait_s, int) or not 0 < wait_s <= JOURNAL_WAIT_S_MAX:
+            return await self._page(args)  # The daemon refuses a time that is out of range.
+        loop = asyncio.get_running_loop()
+        until_s, missed = loop.time() + wait_s, 0
+        while not isinstance(page := await self._page(args | {"wait": 0}), Trouble):
+            page["missed"] = missed = missed + page["missed"]
+            if page["items"] or page["next"] != page["last"] or loop.time() >= until_s:
+                break
+            if isinstance(after := args.get("after"), int) and after > page["last"]:
+                break  # The position belongs to a journal that was lost.
+            args = args | {"after": page["next"]}
+            with suppress(TimeoutError):
+                async with asyncio.timeout_at(until_s):
+                    await self._wait_beyond(page["next"])
+        return page
+
+    async def _page(self, args: dict[str, object]) -> Document | Trouble:
+        await self._pacer.wait()
+        try:
+            async with self._turns:
+                return await self._read(args)
+        except Busy as error:
+            return Trouble(ErrorCode.OVERLOADED, str(error), "try again in a moment")
+
+    async def _wait_beyond(self, seq: int) -> None:
+        """Return when the journal has an event after this one, or earlier."""
+        if self._shared is None or self._shared.done():
+            args: dict[str, object] = {"after": seq, "limit": 1, "wait": JOURNAL_WAIT_S_MAX}
+            self._shared = asyncio.create_task(self._read(args))
+            self._shared_after = seq
+        if seq >= self._shared_after:
+            await asyncio.shield(self._shared)

@@ -1,0 +1,322 @@
+"""The HTTP API server: authenticates each request and passes it to the node.
+
+A request is authorized by its head, gets a place in its class (see `capacity`), and is served on
+the daemon's event loop with one call into the node. Only `procedures` run in a thread, so that a
+list of a hundred thousand cars does not block the loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
+from typing import Any, Final
+from urllib.parse import parse_qs
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import NodeCalls
+from parkingd.core.lot.access import Grant
+from parkingd.errors import UsageError
+from parkingd.formats.cameras.bodies import BodyReducer
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.documents.document_values import Document
+from parkingd.peers.discovery.addresses import is_loopback
+from parkingd.protocol.api.commands import LANE, Verb
+from parkingd.protocol.api.device_refusals import Cause
+from parkingd.protocol.facts import Fact
+from parkingd.protocol.wire.messages import Address
+from parkingd.web.api.answers import Answers, document, wrong_role
+from parkingd.web.api.camera_contacts import CameraContacts
+from parkingd.web.api.camera_endpoint import CameraEndpoint
+from parkingd.web.api.camera_paths import camera_in
+from parkingd.web.api.camera_readiness import READY_PATH, NodeHealth, camera_readiness
+from parkingd.web.api.capacity import Capacity
+from parkingd.web.api.long_poll import LongPolls
+from parkingd.web.api.openapi import PATH, openapi
+from parkingd.web.api.procedures import checked_arguments, needs_thread, perform
+from parkingd.web.api.request_arguments import read_arguments
+from parkingd.web.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
+from parkingd.web.api.tokens import CAMERA_ROLES, Tokens
+from parkingd.web.api.verbs import EVENTS, FILE_LENGTH_MAX, PATH_VERBS
+from parkingd.web.http.channel import Tls
+from parkingd.web.http.messages import (
+    CLOSE,
+    JSON,
+    READ_METHODS,
+    Headers,
+    Request,
+    Response,
+    allow,
+    options,
+)
+from parkingd.web.http.server import HttpServer, Route
+
+BODY_BYTES_MAX: Final = 16 * 1024
+"""The largest ordinary request is one that carries an operator's reason."""
+
+ROWS_BYTES_MAX: Final = 64 * 1024
+"""The body limit of `import_rows`, `list_rows` and `try_camera`: one control socket request."""
+
+CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
+"""The largest camera message: three images of 2 MB, each a third larger in base64."""
+
+LEAVE_RESPONSE_S: Final = 2.0
+"""How long shutdown waits for the response to `leave` to be sent."""
+
+NO_TOKEN: Final = Trouble(
+    "unauthorized", "no valid token", "send the header Authorization: Bearer TOKEN"
+)
+
+_log = logging.getLogger("parkingd")
+
+POST: Final = ("POST",)
+PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*PATH_VERBS.values(), EVENTS)}
+
+_Serve = Callable[[Answers, Verb, dict[str, object], Request], Awaitable[Response]]
+
+
+class ApiService:
+    """Binds its address on construction. Raises ConfigError if that fails."""
+
+    _flag = "--api"
+    _headers: Headers = ()
+    """The headers of every response."""
+
+    def __init__(
+        self,
+        calls: NodeCalls,
+        address: Address,
+        tokens: Tokens,
+        tls: Tls,
+        ended: Callable[[asyncio.Task[None]], None],
+        cameras: Mapping[str, CameraReader],
+        observe: Callable[[Fact], None] = lambda _: None,
+        health: NodeHealth | None = None,
+    ) -> None:
+        """``ended``: see `HttpServer`. ``cameras`` may change. ``observe`` passes a fact about
+        cameras to the node."""
+        self._is_private = tls is not None or is_loopback(address.host)
+        self._leaving: set[asyncio.Task[Any]] = set()
+        """The client tasks with a pending `leave` request."""
+        self._answers = Answers(calls)
+        self._lane_answers = Answers(calls, is_for_lanes=True)
+        self._cameras = CameraEndpoint(self._lane_answers, cameras)
+        self._contacts = CameraContacts(cameras, tokens, observe)
+        self._tokens = tokens
+        self._health = health
+        self._server = HttpServer(
+            address,
+            self._route,
+            ended,
+            flag=self._flag,
+            tls=tls,
+            headers=self._headers,
+            failed=lambda why: self._answers.refusal(
+                Trouble(why.code, why.reason, why.hint), (CLOSE,)
+            ),
+            rejected=self._contacts.on_rejection,
+        )
+        self._capacity = Capacity()
+        self._polls = LongPolls(calls, self._capacity.streams.pacer)
+        self._description = json.dumps(self._openapi(), indent=1).encode() + b"\n"
+        self.address = Address(address.host, self._server.port)
+        """The address where this service listens. The port is never 0."""
+
+    def start(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Start serving requests."""
+        self._server.start(loop)
+
+    async def stop(self) -> None:
+        """Send pending `leave` responses, then disconnect all clients."""
+        if self._leaving:
+            await asyncio.wait(self._leaving, timeout=LEAVE_RESPONSE_S)
+        await self._server.stop()
+        self._capacity.close()
+
+    def _openapi(self) -> dict[str, Any]:
+        return openapi()
+
+    # --- the head of a request -----------------------------------------------------------
+
+    def _route(self, request: Request) -> Route | Response:
+        path = request.path
+        if request.method == "OPTIONS" and (methods := self._methods(path)):
+            return options(methods)
+        if (name := camera_in(path)) is not None:
+            return self._route_camera(request, name)
+        if path == PATH:
+            return self._wrong_method(request) or Response(200, self._description, JSON)
+        if path == READY_PATH and self._health is not None:
+            host = self.address.host
+            return self._wrong_method(request) or camera_readiness(self._health, host, self._tokens)
+        if path not in PATHS:
+            self._contacts.on_unknown_path(request)
+        if isinstance(caller := self._caller(request), Trouble):
+            is_bearer = request.headers.get("authorization", "").lower().startswith("bearer ")
+            error = ', error="invalid_token"' if is_bearer else ""
+            return self._unauthorized(request, caller, f'Bearer realm="parkingd"{error}')
+        if (verb := PATHS.get(path)) is None:
+            hint = f"{PATH} lists all paths"
+            return self._answers.refusal(Trouble("unknown_path", "no such path", hint))
+        return self._wrong_method(request) or self._route_verb(request, verb, caller)
+
+    def _caller(self, request: Request) -> Grant | Trouble:
+        """The caller of this request."""
+        return self._tokens.bearer(request.headers.get("authorization", "")) or NO_TOKEN
+
+    def _route_verb(self, request: Request, verb: Verb, caller: Grant) -> Route | Response:
+        role = caller.role
+        answers = (self._lane_answers if role == LANE else self._answers).acting_as(caller.name)
+        if role not in verb.roles:
+            _log_refusal(request, "forbidden", by=caller.name, verb=verb.name)
+            return self._answers.refusal(wrong_role(role, verb.roles))
+        if verb.is_secret and not self._is_private:
+            hint = "give --api-cert, or bind --api to loopback and send the request locally"
+            trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
+            return self._answers.refusal(trouble)
+        capacity, query = self._capacity, parse_qs(request.query)
+        answer = partial(self._answer, answers, verb)
+        bytes_max = ROWS_BYTES_MAX if verb.name.endswith(("_rows", "_camera")) else BODY_BYTES_MAX
+        if needs_thread(verb, query):
+            return Route(
+                capacity.others,
+                partial(answer, self._perform),
+                bytes_max + (FILE_LENGTH_MAX if verb.name == "list_preview" else 0),
+                may_wait=not verb.changes,
+                is_large=True,
+            )
+        if verb.name in ("events", "wait") or (verb.name == "journal" and "wait" in query):
+            return Route(capacity.streams, partial(answer, self._wait), bytes_max, may_wait=True)
+        is_lane = LANE in verb.roles if verb.changes else role == LANE
+        serve = self._change if verb.changes else self._read_for_lane if is_lane else self._read
+        share = capacity.lanes if is_lane else capacity.others
+        return Route(share, partial(answer, serve), bytes_max)
+
+    def _route_camera(self, request: Request, name: str) -> Route | Response:
+        token = self._tokens.camera(request.headers.get("authorization", ""), request.query)
+        if token is None:
+            self._contacts.on_unauthorized(request)
+            hint = "give the token as the password, or as ?token=TOKEN if it has the role lane"
+            return self._unauthorized(
+                request, NO_TOKEN._replace(hint=hint), 'Basic realm="parkingd"'
+            )
+        self._contacts.on_token(request)
+        if token.role not in CAMERA_ROLES:
+            self._contacts.refuse(request, Cause.WRONG_ROLE)
+            return self._answers.refusal(wrong_role(token.role, CAMERA_ROLES))
+        if isinstance(readers := self._cameras.find(name, request.path), Trouble):
+            self._contacts.refuse(request, Cause.UNKNOWN_NAME)
+            return self._answers.refusal(readers)
+        first = readers[0]
+        if (refusal := self._wrong_method(request, first.answer)) is not None:
+            self._contacts.refuse(request, Cause.WRONG_METHOD)
+            return refusal
+        body = BodyReducer(request.headers.get("content-type", ""))
+        answer = partial(self._answer_camera, token.name, readers, body)
+        large = partial(self._cameras.too_large, first) if first.answer else None
+        return Route(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
+
+    def _unauthorized(self, request: Request, trouble: Trouble, challenge: str) -> Response:
+        if request.headers.get("authorization"):
+            _log_refusal(request, trouble.code)
+        return self._answers.refusal(trouble, (("WWW-Authenticate", challenge),))
+
+    def _wrong_method(
+        self, request: Request, more: Mapping[str, object] | None = None
+    ) -> Response | None:
+        if request.method in (methods := self._methods(request.path)):
+            return None
+        reason = f"{request.path} does not allow {request.method}"
+        trouble = Trouble("wrong_method", reason, f"send it as {methods[0]}")
+        return self._answers.refusal(trouble, (allow(methods),), more)
+
+    def _methods(self, path: str) -> tuple[str, ...]:
+        """The methods of this path, which the OpenAPI document tells everybody; none if it is
+        unknown. ``*`` stands for the whole port."""
+        if path == "*":
+            return (*READ_METHODS, *POST)
+        if camera_in(path) is not None:
+            return POST
+        if (verb := PATHS.get(path)) is not None:
+            return POST if verb.changes else READ_METHODS
+        return READ_METHODS if path in (PATH, READY_PATH) else ()
+
+    # --- a complete request --------------------------------------------------------------
+
+    async def _answer(
+        self, answers: Answers, verb: Verb, serve: _Serve, request: Request
+    ) -> Response:
+        try:
+            args = read_arguments(verb, request, answers.calls.node)
+            return await serve(answers, verb, args, request)
+        except UsageError as error:
+            return answers.refusal(Trouble("usage", str(error), error.hint))
+
+    async def _change(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        if verb.name == "leave" and (client := asyncio.current_task()) is not None:
+            self._leaving.add(client)
+            client.add_done_callback(self._leaving.discard)
+        return await answers.ask(verb.name, args, request.arrival)
+
+    async def _read(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        """A late read does no harm, so its time begins with its turn."""
+        async with self._capacity.reads:
+            return await answers.ask(verb.name, args)
+
+    async def _read_for_lane(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        """Such a read never needs the disk, so it waits only for the event loop."""
+        await self._capacity.others.pacer.wait()
+        return await answers.ask(verb.name, args)
+
+    async def _perform(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        procedure = partial(perform, answers, verb.name, args, request.arrival)
+        return await self._capacity.run(procedure, is_removal=verb.name == "remove_all")
+
+    async def _wait(
+        self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
+    ) -> Response:
+        if verb is EVENTS:
+            last_id = request.headers.get("last-event-id")
+            stream = EventStream(partial(self._poll, request), args, last_id)
+            if trouble := await stream.open():
+                return answers.refusal(trouble)
+            return Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks, padding=COMMENT)
+        if verb.name == "journal":
+            found = await self._poll(request, args)
+        else:
+            timeout_s = checked_arguments("wait", args)["timeout"]
+            conditions = {"conditions": args["conditions"]}
+            found = await answers.calls.call("wait", conditions, request.arrival, timeout_s)
+        return answers.refusal(found) if isinstance(found, Trouble) else document(found)
+
+    async def _answer_camera(
+        self, by: str, readers: Sequence[CameraReader], body: BodyReducer, request: Request
+    ) -> Response:
+        response, contact = await self._cameras.take(readers, request, body, by)
+        text = body.shown or request.query.encode()
+        # The camera gets its response first.
+        asyncio.get_running_loop().call_soon(self._contacts.on_message, contact, text)
+        return response
+
+    async def _poll(self, request: Request, args: dict[str, object]) -> Document | Trouble:
+        """One long poll of the journal. The client's token may be revoked while it waits."""
+        page = await self._polls.poll(args)
+        if isinstance(caller := self._caller(request), Trouble) or caller.role not in EVENTS.roles:
+            return Trouble("unauthorized", "the token was revoked", "use a valid token")
+        return page
+
+
+def _log_refusal(request: Request, code: str, **more: str) -> None:
+    """Rate-limited for each code. It omits the path, which may contain a token."""
+    values = {"reason": code, "from": request.host, **more}
+    _log.warning("access_refused", extra={"values": values, "limit_key": f"access_{code}"})

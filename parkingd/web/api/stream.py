@@ -1,0 +1,120 @@
+"""Streams the journal as server-sent events.
+
+The stream long-polls the journal, each time from the end of the previous page, and writes each
+event as one block. A block's id is the journal id and the event's sequence number. A reconnecting
+client sends its last id (``Last-Event-ID``), so it misses nothing and the node keeps no state for
+it. An id that is not of this journal comes from another node or a lost disk. That client gets the
+event ``begun_anew`` and then only what happens from now on, because it may act on each admission.
+
+While there are no events, a block with an id and no data serves as a keepalive. It also advances
+the client's position past the events that its filter excludes.
+
+Source: HTML Standard, section "Server-sent events".
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import AsyncGenerator, Awaitable, Callable
+from typing import Any, Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.client.operations.journal_pages import BEGUN_ANEW, Page, missed_event
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import API, Document
+from parkingd.formats.documents.time_corrections import wall_ms_of
+from parkingd.web.api.openapi import EVENT_ID_PATTERN
+
+CONTENT_TYPE: Final = "text/event-stream"
+
+WAIT_S: Final = 10
+"""The long-poll time, and so the interval of keepalives. Proxies close a stream after 60 s."""
+
+PAGE_LINES: Final = 100
+"""A page stays in memory until its client has read it."""
+
+UNBUFFERED: Final = ("X-Accel-Buffering", "no")
+"""Without this header, nginx holds events back until its buffer is full."""
+
+COMMENT: Final = b":\n"
+
+RETRY: Final = b"retry: 1000\n\n"
+"""Sets the client's reconnection delay, in milliseconds."""
+
+Ask = Callable[[dict[str, object]], Awaitable[Document | Trouble]]
+"""Sends a `journal` request."""
+
+
+class EventStream:
+    """The events that one client follows."""
+
+    def __init__(self, ask: Ask, args: dict[str, object], last_id: str | None) -> None:
+        """``args``: the filters and the start position ``after`` (absent: only new events).
+        ``last_id``: the client's Last-Event-ID. Raises UsageError."""
+        self._ask = ask
+        self._args = args
+        self._journal = ""
+        self._text = b""
+        """The blocks of the latest page, which take far less memory than its events."""
+        if last_id:
+            if re.fullmatch(EVENT_ID_PATTERN, last_id) is None:
+                raise UsageError("Last-Event-ID is not a valid event id", "leave it out")
+            self._journal, _, after = last_id.partition("-")
+            args["after"] = int(after)
+
+    async def open(self) -> Trouble | None:
+        """Fetch the first page. Returns the error, if any."""
+        page = await self._page(0)
+        self._take(page)
+        return page if isinstance(page, Trouble) else None
+
+    async def blocks(self) -> AsyncGenerator[bytes, None]:
+        """The body of the stream. Ends at the first error from the node."""
+        yield RETRY
+        while self._text:
+            yield self._text
+            self._take(await self._page(WAIT_S))
+
+    def _take(self, page: Page | Trouble) -> None:
+        self._text = b""
+        if isinstance(page, Trouble):
+            return
+        events, after = page.events, page.next_after
+        if self._journal not in ("", page.journal) or page.last < page.after:
+            events, after = [reset := _reset_event(page)], page.last
+            self._args["since_ms"] = wall_ms_of(reset)  # This node may still be catching up.
+        elif page.missed and page.after:  # From 0 nothing is missed: older events have expired.
+            events = [missed_event(page), *events]
+        if isinstance(since_ms := self._args.get("since_ms"), int):  # The clock may be set back.
+            self._args["since_ms"] = min(since_ms, wall_ms_of({"time": page.at}))
+        blocks = [_block(page.journal, each) for each in events]
+        self._text = "".join((*blocks, f"id: {page.journal}-{after}\n\n")).encode()
+        self._journal, self._args["after"] = page.journal, after
+
+    async def _page(self, wait_s: int) -> Page | Trouble:
+        found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})
+        if isinstance(found, Trouble):
+            return found
+        shared = {"kind": "Event", **{name: found[name] for name in ("api", "node", "at")}}
+        after = self._args.get("after")
+        return Page(
+            [shared | event for event in found["items"]],
+            after if isinstance(after, int) else found["next"],
+            found["next"],
+            found["missed"],
+            found["last"],
+            found["journal"],
+            found["node"],
+            found["at"],
+        )
+
+
+def _reset_event(page: Page) -> Document:
+    """Its ``seq`` is the end of the journal, where the stream continues."""
+    reset = {"type": BEGUN_ANEW, "seq": page.last, "time": page.at, "journal": page.journal}
+    return {"api": API, "kind": "Event", "node": page.node, "at": page.at} | reset
+
+
+def _block(journal: str, event: dict[str, Any]) -> str:
+    return f"id: {journal}-{event['seq']}\ndata: {json.dumps(event, sort_keys=True)}\n\n"

@@ -1,0 +1,62 @@
+"""What the server rejects by itself, for an owner that wants to tell an operator."""
+
+from __future__ import annotations
+
+import re
+import ssl
+from enum import Enum, auto
+from http import HTTPStatus
+from typing import Final, NamedTuple
+
+from parkingd.web.http.channel import TLS_HANDSHAKE
+from parkingd.web.http.messages import BadRequest, Request
+
+_REQUEST_LINE: Final = re.compile(rb"([A-Z]{3,16}) (?:https?://[^/ ]*)?(/[!-~]*)")
+
+
+class Fault(Enum):
+    """Why a connection or a request was rejected."""
+
+    PLAIN_HTTP = auto()
+    UNEXPECTED_TLS = auto()
+    HANDSHAKE = auto()
+    MALFORMED = auto()
+    TOO_LARGE = auto()
+    OVERLOADED = auto()
+
+
+class Rejection(NamedTuple):
+    """One rejected connection or request."""
+
+    host: str
+    fault: Fault
+    request: Request | None = None
+    """As much of the head as is known."""
+    reason: str = ""
+    """Quotes nothing that the client has sent."""
+
+
+def failed_handshake(host: str, opening: bytes, error: OSError) -> Rejection | None:
+    """None if the client spoke neither HTTP nor TLS, as a probe of the port does. ``opening``: the
+    first bytes of the connection."""
+    if (request := _request_of(host, opening)) is not None:
+        return Rejection(host, Fault.PLAIN_HTTP, request)
+    if not opening.startswith(TLS_HANDSHAKE):
+        return None
+    code = error.reason if isinstance(error, ssl.SSLError) else None
+    reason = code.lower().replace("_", " ") if code else "the client gave up the TLS handshake"
+    return Rejection(host, Fault.HANDSHAKE, reason=reason)
+
+
+def bad_request(host: str, opening: bytes, request: Request | None, error: BadRequest) -> Rejection:
+    """``opening``: the first bytes of a connection without TLS, else empty."""
+    if opening.startswith(TLS_HANDSHAKE):
+        return Rejection(host, Fault.UNEXPECTED_TLS)
+    is_large = error.response.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
+    fault = Fault.TOO_LARGE if is_large else Fault.MALFORMED
+    return Rejection(host, fault, request or _request_of(host, opening), str(error))
+
+
+def _request_of(host: str, opening: bytes) -> Request | None:
+    line = _REQUEST_LINE.match(opening)
+    return line and Request(line[1].decode(), line[2].decode(), {}, host=host)

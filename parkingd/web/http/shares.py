@@ -1,0 +1,167 @@
+"""Shares: each class of clients has its own connections, so that no class can starve another.
+
+A connection is in exactly one share. It begins in the share of unidentified connections, moves to
+the share of each request that it carries, and stays there while it is idle. A full share makes room
+by moving an idle connection back, or by closing one that is expendable; otherwise the request is
+refused. The share of unidentified connections makes room by closing one of them.
+
+A *large* request has a body or a response of megabytes. A share holds only a few of those, which
+bounds its memory however slowly the clients read.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import Final
+
+from parkingd.web.http.channel import Channel
+
+LARGE_MAX: Final = 32
+"""The large requests of one share, waiting or being served."""
+
+LARGE_SERVED_MAX: Final = 3
+"""Those whose response is being built or sent. A list of 100,000 cars has 17 MB."""
+
+LARGE_WAIT_S: Final = 20.0
+
+
+class Busy(Exception):
+    """A request did not get its turn in time."""
+
+
+class Turns:
+    """A context that a few requests may be in at a time. Entering raises Busy after ``wait_s``."""
+
+    def __init__(self, name: str, count: int, wait_s: float) -> None:
+        self._name = name
+        self._free = asyncio.Semaphore(count)
+        self._wait_s = wait_s
+
+    async def __aenter__(self) -> None:
+        try:
+            async with asyncio.timeout(self._wait_s):
+                await self._free.acquire()
+        except TimeoutError:
+            raise Busy(f"the node is busy with other {self._name}") from None
+
+    async def __aexit__(self, *_: object) -> None:
+        self._free.release()
+
+
+class Pacer:
+    """Spaces out work on the event loop, so that a flood leaves time for the node."""
+
+    def __init__(self, per_s: float) -> None:
+        self._interval_s = 1 / per_s
+        self._turn = asyncio.Lock()
+        self._next_s = 0.0
+
+    async def wait(self) -> None:
+        """Wait for the next turn. A caller that is cancelled uses none. However long the work
+        takes, the event loop runs between two turns."""
+        if not self._interval_s:
+            return
+        loop = asyncio.get_running_loop()
+        async with self._turn:
+            await asyncio.sleep(self._next_s - loop.time())
+            self._next_s = loop.time() + self._interval_s
+
+
+class Share:
+    """The connections of one class of clients."""
+
+    def __init__(self, name: str, connections_max: int, per_s: float = math.inf) -> None:
+        """``name``: the class, as a plural noun. ``per_s``: how many requests begin in a second."""
+        self.name = name
+        self.connections_max = connections_max
+        self.pacer = Pacer(per_s)
+        self.large_turns = Turns("long lists", LARGE_SERVED_MAX, LARGE_WAIT_S)
+        self.clients: set[Client] = set()
+
+    @property
+    def is_full(self) -> bool:
+        """Whether a further connection needs the place of another."""
+        return len(self.clients) >= self.connections_max
+
+    @property
+    def large_count(self) -> int:
+        """The number of large requests."""
+        return sum(each.is_large for each in self.clients)
+
+    def admit(self, client: Client, unidentified: Share) -> bool:
+        """Give the client a place for one request; False if there is none."""
+        if client.share is not self and self.is_full:
+            if idle := [each for each in self.clients if each.is_idle]:
+                unidentified.force(min(idle, key=_heard_s))
+            elif expendable := [each for each in self.clients if each.is_expendable]:
+                min(expendable, key=_heard_s).close()
+            else:
+                return False
+        client.move(self)
+        return True
+
+    def force(self, client: Client) -> None:
+        """Give the client a place, if necessary by closing another connection."""
+        if client.share is not self and self.is_full:
+            self.close_one()
+        client.move(self)
+
+    def close_one(self) -> None:
+        """Close a connection of the host that has most: one that has had a response if possible,
+        and of those the one that has been silent longest."""
+        counts = Counter(each.host for each in self.clients)
+        min(
+            self.clients, key=lambda each: (-counts[each.host], each.is_new, _heard_s(each))
+        ).close()
+
+
+class OpenShare(Share):
+    """A share that refuses no request, but closes another connection for it."""
+
+    def admit(self, client: Client, unidentified: Share) -> bool:
+        """Give the client a place."""
+        self.force(client)
+        return True
+
+
+@dataclass(eq=False, slots=True)
+class Client:
+    """One connection, as the shares see it."""
+
+    channel: Channel
+    host: str
+    task: asyncio.Task[None] = field(init=False)
+    share: Share | None = None
+    is_new: bool = True
+    """Whether the head of its first request is still incomplete."""
+    is_idle: bool = True
+    """Whether it is between two requests."""
+    is_large: bool = False
+    """Whether it carries a large request."""
+    expendable_from_s: float = math.inf
+    """The loop time from which its request gives way to a new one, if the share is full."""
+
+    @property
+    def is_expendable(self) -> bool:
+        """Whether its upload is slow, or its client may have gone."""
+        return asyncio.get_running_loop().time() >= self.expendable_from_s
+
+    def move(self, share: Share | None) -> None:
+        """Leave the present share for this one."""
+        if self.share is not None:
+            self.share.clients.remove(self)
+        self.share = share
+        if share is not None:
+            share.clients.add(self)
+
+    def close(self) -> None:
+        """Free the place at once; the connection closes when its task has ended."""
+        self.move(None)
+        self.task.cancel()
+
+
+def _heard_s(client: Client) -> float:
+    return client.channel.heard_s

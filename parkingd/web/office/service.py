@@ -1,0 +1,96 @@
+"""The port of ``--office``: the HTTP API with sessions, and the page that uses it.
+
+It has its own connections and threads. It is the only port that accepts a session, so a page cannot
+reach the port of the lanes with a browser's credentials.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import Callable
+from typing import Any, Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.control.calls import NodeCalls
+from parkingd.core.lot.access import Grant
+from parkingd.peers.transport.curve import KeyPair
+from parkingd.protocol.wire.messages import Address
+from parkingd.web.api.camera_paths import camera_in
+from parkingd.web.api.service import ApiService
+from parkingd.web.api.tokens import UNCONFIRMED, Tokens
+from parkingd.web.http.messages import READ_METHODS, Request, Response
+from parkingd.web.http.server import Route
+from parkingd.web.office.browser_rules import HEADERS, forgery, to_https
+from parkingd.web.office.certificates import Certificates
+from parkingd.web.office.session_paths import SESSION_PATHS, office_openapi
+from parkingd.web.office.sessions import Sessions, cookie_name
+from parkingd.web.office.static_files import static_files
+
+NO_SESSION: Final = Trouble("unauthorized", "no valid session", "sign in, or send a token")
+NO_PATH: Final = Trouble("unknown_path", "no such path", "cameras post to the port of --api")
+
+
+class OfficeService(ApiService):
+    """Binds its address on construction. Raises ConfigError if that fails."""
+
+    _flag = "--office"
+    _headers = HEADERS
+
+    def __init__(
+        self,
+        calls: NodeCalls,
+        address: Address,
+        tokens: Tokens,
+        tls: ssl.SSLContext | None,
+        ended: Callable[[asyncio.Task[None]], None],
+        keys: KeyPair,
+        title: Callable[[], str],
+    ) -> None:
+        """``tls``: None makes certificates from ``keys``. ``title`` returns the name of the lot."""
+        self._keys = keys
+        self._files = static_files()
+        if tls is None:
+            own = Certificates(keys)
+            self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
+            super().__init__(calls, address, tokens, own.context, ended, {})
+        else:
+            super().__init__(calls, address, tokens, lambda _host: tls, ended, {})
+        self.sessions = Sessions(
+            self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
+        )
+
+    async def stop(self) -> None:
+        """Disconnect all clients."""
+        await super().stop()
+        self.sessions.close()
+
+    def _openapi(self) -> dict[str, Any]:
+        return office_openapi(cookie_name(self._keys))
+
+    def _methods(self, path: str) -> tuple[str, ...]:
+        if (own := SESSION_PATHS.get(path)) is not None:
+            return own.methods
+        return READ_METHODS if path in self._files else super()._methods(path)
+
+    def _route(self, request: Request) -> Route | Response:
+        path = request.path
+        if not request.is_private:
+            return to_https(request)
+        if path in self._files:
+            return self._wrong_method(request) or self._files[path]
+        if not path.startswith("/v1/") or camera_in(path) is not None:
+            return self._answers.refusal(NO_PATH)
+        if path not in SESSION_PATHS:
+            return super()._route(request)
+        if (forged := forgery(request)) is not None:
+            return self._answers.refusal(forged)
+        return self._wrong_method(request) or self.sessions.route(request, SESSION_PATHS[path])
+
+    def _caller(self, request: Request) -> Grant | Trouble:
+        """A proxy in front may add credentials of its own, so a valid session comes first."""
+        if (account := self.sessions.account(request)) is not None:
+            return forgery(request) or account
+        if "authorization" in request.headers:
+            return super()._caller(request)
+        return NO_SESSION if self._tokens.access.is_confirmed else UNCONFIRMED

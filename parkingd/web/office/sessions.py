@@ -1,0 +1,193 @@
+"""Sign-in, links and sign-out. Runs on the event loop; only the hashes run in a thread.
+
+One password is hashed at a time, so sign-ins cannot take more than one core and 16 MiB. Sign-ins
+have their own connections: a flood of them blocks no session, link or token.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from typing import Final
+
+from parkingd.client.control.client import Trouble
+from parkingd.core.lot.access import LINK_MS, Access, Grant
+from parkingd.errors import UsageError
+from parkingd.peers.transport.curve import KeyPair
+from parkingd.web.api.answers import Answers, document
+from parkingd.web.api.tokens import UNCONFIRMED
+from parkingd.web.http.messages import Headers, Request, Response
+from parkingd.web.http.server import Route
+from parkingd.web.http.shares import Share
+from parkingd.web.office.passwords import hash_password, is_password, weakness
+from parkingd.web.office.session_paths import SessionPath
+from parkingd.web.office.throttle import Throttle
+from parkingd.web.office.tickets import REMEMBERED_S, SESSION_S, Tickets
+
+BODY_BYTES_MAX: Final = 4 * 1024
+"""Enough for the longest password with every character escaped."""
+
+WRONG_PASSWORD: Final = Trouble(
+    "wrong_password", "the name or the password is wrong", "an operator can give you a new link"
+)
+INVALID_LINK: Final = Trouble(
+    "invalid_link", "this link has expired or has been used", "ask an operator for a new one"
+)
+
+_log = logging.getLogger("parkingd")
+
+
+class Sessions:
+    """The session paths of one node."""
+
+    def __init__(
+        self,
+        answers: Answers,
+        keys: KeyPair,
+        access: Callable[[], Access],
+        title: Callable[[], str],
+        *,
+        has_ca: bool,
+    ) -> None:
+        self._cookie_name = cookie_name(keys)
+        self._answers = answers
+        self._access = access
+        self._title = title
+        self._has_ca = has_ca
+        self._sessions, self._links = Tickets(keys.secret, "session"), Tickets(keys.secret, "link")
+        self._throttle = Throttle()
+        self._sign_ins = Share("sign-ins", 5)
+        self._changes = Share("links and sign-outs", 16, per_s=50)
+        self._hashing = ThreadPoolExecutor(1, "passwords")
+
+    def close(self) -> None:
+        """Drop the hashes that have not begun."""
+        self._hashing.shutdown(wait=False, cancel_futures=True)
+
+    def link(self, id_: str) -> str:
+        """The text with which a new account sets its password."""
+        return self._links.issue(Grant(id_, "", ""), time.time() + LINK_MS / 1_000)
+
+    def account(self, request: Request) -> Grant | None:
+        """The account whose valid session cookie the request has."""
+        access, now_s = self._access(), time.time()
+        for cookie in request.headers.get("cookie", "").split(";"):
+            name, _, ticket = cookie.strip().partition("=")
+            if name == self._cookie_name and access.is_confirmed:
+                return self._sessions.holder(ticket, access, now_s)
+        return None
+
+    def route(self, request: Request, path: SessionPath) -> Route | Response:
+        """Serve a request that comes from the page and has the method of its path."""
+        if path.name == "session":
+            return self._session(self.account(request))
+        if not self._access().is_confirmed:
+            return self._answers.refusal(UNCONFIRMED)
+        share = self._sign_ins if path.name == "sign_in" else self._changes
+        return Route(share, partial(self._answer, path), BODY_BYTES_MAX)
+
+    async def _answer(self, path: SessionPath, request: Request) -> Response:
+        try:
+            fields = path.fields(request)
+        except UsageError as error:
+            return self._answers.refusal(Trouble("usage", str(error), error.hint))
+        result: Response | Trouble = await getattr(self, f"_{path.name}")(request, **fields)
+        return self._answers.refusal(result) if isinstance(result, Trouble) else result
+
+    async def _sign_in(
+        self, request: Request, name: str, password: str, remember: bool
+    ) -> Response | Trouble:
+        name = name.strip()
+        account = self._access().account_named(name)
+        if wait_s := math.ceil(self._throttle.attempt(name, time.monotonic())):
+            _report("sign_in_throttled", request, account)
+            why = Trouble("too_many_attempts", "too many wrong passwords", f"wait {wait_s} s")
+            return self._answers.refusal(why, (("Retry-After", str(wait_s)),))
+        stored = "" if account is None else account.secret
+        is_right = await asyncio.wrap_future(self._hashing.submit(is_password, password, stored))
+        if account is None or not is_right:
+            _report("sign_in_refused", request, account)
+            return WRONG_PASSWORD
+        return self._start(request, account.id, stored, remember) or WRONG_PASSWORD
+
+    async def _link_check(self, request: Request, link: str) -> Response | Trouble:
+        if (account := self._linked(request, link)) is None:
+            return INVALID_LINK
+        return document(self._answers.wrap("LinkedAccount", {"name": account.name}))
+
+    async def _link_accept(
+        self, request: Request, link: str, password: str, remember: bool
+    ) -> Response | Trouble:
+        if (account := self._linked(request, link)) is None:
+            return INVALID_LINK
+        if (reason := weakness(password, account.name)) is not None:
+            return Trouble("weak_password", reason, "use four or more unrelated words")
+        stored = await asyncio.wrap_future(self._hashing.submit(hash_password, password))
+        if (why := await self._change(account, "set_password", hash=stored)) is not None:
+            return INVALID_LINK if why.code == "usage" else why
+        return self._start(request, account.id, stored, remember) or INVALID_LINK
+
+    async def _sign_out(self, request: Request) -> Response:
+        no_cookie = self._cookie("", 0)
+        if (account := self.account(request)) is not None:
+            if (why := await self._change(account, "sign_out")) is not None:
+                return self._answers.refusal(why, no_cookie)
+            _report("signed_out", request, account, logging.INFO)
+        return self._session(None, no_cookie)
+
+    def _linked(self, request: Request, link: str) -> Grant | None:
+        account = self._links.holder(link, self._access(), time.time())
+        if account is None or account.has_password:
+            _report("link_refused", request, None)
+            return None
+        return account
+
+    async def _change(self, account: Grant, verb: str, **args: str) -> Trouble | None:
+        found = await self._answers.acting_as(account.name).call(verb, {"id": account.id, **args})
+        return found if isinstance(found, Trouble) else None
+
+    def _start(self, request: Request, id_: str, stored: str, remember: bool) -> Response | None:
+        """A new session; None if the account has lost this password during the hash."""
+        account = self._access().account(id_)
+        if account is None or account.secret != stored:
+            return None
+        self._throttle.forgive(account.name)
+        _report("signed_in", request, account, logging.INFO)
+        until_s = time.time() + (REMEMBERED_S if remember else SESSION_S)
+        ticket = self._sessions.issue(account, until_s)
+        return self._session(account, self._cookie(ticket, REMEMBERED_S if remember else None))
+
+    def _cookie(self, ticket: str, age_s: int | None) -> Headers:
+        """``age_s``: None lets the browser drop the cookie when it is closed."""
+        age = "" if age_s is None else f"; Max-Age={age_s}"
+        text = f"{self._cookie_name}={ticket}; Path=/; Secure; HttpOnly; SameSite=Strict{age}"
+        return (("Set-Cookie", text),)
+
+    def _session(self, account: Grant | None, headers: Headers = ()) -> Response:
+        body = {
+            "title": self._title(),
+            "name": account and account.name,
+            "role": account and account.role,
+            "has_accounts": any(it.is_account for it in self._access().grants.values()),
+            "has_ca": self._has_ca,
+        }
+        return document(self._answers.wrap("Session", body), headers)
+
+
+def cookie_name(keys: KeyPair) -> str:
+    """Each lot has its own, because browsers do not separate the cookies of a host by port."""
+    return f"__Host-parkingd-{keys.fingerprint}"
+
+
+def _report(
+    event: str, request: Request, account: Grant | None, level: int = logging.WARNING
+) -> None:
+    """An unknown name is not logged, because it may be a password in the wrong field."""
+    name = account and account.name
+    values = {"account": name, "from": request.host}
+    _log.log(level, event, extra={"values": values, "limit_key": name or ""})

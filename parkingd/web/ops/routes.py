@@ -1,0 +1,191 @@
+"""The routes of the ops port.
+
+``/`` serves the status page to browsers, and the list of paths to other clients.
+
+Every document is built on request from the node's own reports. None contains a plate: people who
+may see the health of a car park need not know which cars are inside.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from http import HTTPStatus
+from typing import Final, Protocol, TypeVar
+
+from parkingd.formats.documents.disclosure import without_other_plates
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.commands import (
+    Command,
+    ReadCounts,
+    ReadGates,
+    ReadJournal,
+    ReadLot,
+    ReadMembers,
+    ReadStatus,
+)
+from parkingd.protocol.api.outcomes import (
+    ErrorCode,
+    Failure,
+    GateList,
+    Lot,
+    MemberList,
+    Outcome,
+    Status,
+)
+from parkingd.protocol.devices.signs import free_on_signs
+from parkingd.web.http.messages import JSON, Request, Response
+from parkingd.web.ops.day import Day
+from parkingd.web.ops.health import Check, degradations, live_checks, ready_checks, report
+from parkingd.web.ops.metrics import CONTENT_TYPE, exposition
+from parkingd.web.ops.page import load_page, wants_page
+from parkingd.web.ops.scrape import DaemonView, MetricsInput
+
+DEGRADED_HEADER: Final = "X-Parkingd-Degraded"
+
+ANY_ORIGIN: Final = ("Access-Control-Allow-Origin", "*")
+"""Lets a web page from another site, such as a sign, read the occupancy."""
+
+OutcomeT = TypeVar("OutcomeT", bound=Outcome)
+
+
+class Unanswered(Exception):
+    """The node rejected a query or did not reply in time."""
+
+    def __init__(self, failure: Failure) -> None:
+        super().__init__(failure.reason)
+        self.failure = failure
+
+
+class Backend(Protocol):
+    """The interface through which the routes query the node and the daemon."""
+
+    @property
+    def node(self) -> str:
+        """The name of this node."""
+
+    def daemon(self) -> DaemonView:
+        """The daemon's own state."""
+
+    async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
+        """Send a command to the node and return its reply. Raises Unanswered."""
+
+    async def read_lines(self, asked: ReadJournal) -> Document:
+        """Read one page of the journal. Raises Unanswered."""
+
+    async def read_counts(self, asked: ReadCounts) -> Document | None:
+        """Read the counts; None if the node has none."""
+
+    async def scrape(self) -> MetricsInput:
+        """Collect the input for the metrics. Raises Unanswered."""
+
+
+class Routes:
+    """The ops routes of one daemon."""
+
+    def __init__(self, backend: Backend) -> None:
+        self._backend = backend
+        self._day = Day(backend.read_lines, backend.read_counts)
+        self._page = load_page("page.html")
+        self._paths: dict[str, Callable[[bool], Awaitable[Response]]] = {
+            "/livez": self._livez,
+            "/readyz": self._readyz,
+            "/metrics": self._metrics,
+            "/v1/status": self._status,
+            "/v1/lot": self._lot,
+            "/v1/gates": self._gates,
+            "/v1/day": self._last_day,
+            "/v1/sign": self._sign,
+            "/sign": self._sign_page,
+        }
+
+    async def answer(self, request: Request) -> Response:
+        """The response to a GET request, which may have the query ``?verbose``."""
+        path, query = request.path, request.query
+        if path == "/" and wants_page(request.headers.get("accept", "")):
+            return self._page
+        page = self._paths.get(path)
+        if page is None:
+            paths = ", ".join(self._paths)
+            text = f"404 Not Found: the paths are {paths}, and / for browsers\n"
+            return Response(HTTPStatus.NOT_FOUND, text.encode())
+        words = {word.partition("=")[0] for word in query.split("&")}
+        try:
+            response = await page("verbose" in words)
+        except Unanswered as error:
+            response = self._json(error.failure, HTTPStatus.SERVICE_UNAVAILABLE)
+        if path in ("/v1/lot", "/v1/sign"):
+            return replace(response, headers=(*response.headers, ANY_ORIGIN))
+        return response
+
+    async def _livez(self, is_verbose: bool) -> Response:
+        return _health("livez", live_checks(self._backend.daemon()), [], is_verbose=is_verbose)
+
+    async def _readyz(self, is_verbose: bool) -> Response:
+        status = await self._backend.ask(ReadStatus(), Status)
+        checks = ready_checks(self._backend.daemon(), status)
+        return _health("readyz", checks, degradations(status), is_verbose=is_verbose)
+
+    async def _metrics(self, _: bool) -> Response:
+        return Response(HTTPStatus.OK, exposition(await self._backend.scrape()), CONTENT_TYPE)
+
+    async def _status(self, _: bool) -> Response:
+        status = await self._backend.ask(ReadStatus(), Status)
+        members = await self._backend.ask(ReadMembers(), MemberList)
+        more = {"degraded": degradations(status), **to_document(members)[1]}
+        return self._json(status, HTTPStatus.OK, more)
+
+    async def _lot(self, _: bool) -> Response:
+        return self._json(await self._backend.ask(ReadLot(), Lot), HTTPStatus.OK)
+
+    async def _sign(self, _: bool) -> Response:
+        """A node that is not ready may have an old count, so it gives none."""
+        lot = await self._backend.ask(ReadLot(), Lot)
+        status, daemon = await self._backend.ask(ReadStatus(), Status), self._backend.daemon()
+        if problems := [it.problem for it in ready_checks(daemon, status) if it.problem]:
+            raise Unanswered(Failure(ErrorCode.NOT_READY, problems[0], "see /readyz?verbose"))
+        free = free_on_signs(lot)
+        body = {"free": free, "state": lot.state if free or lot.state == "closed" else "full"}
+        document = envelope("Sign", self._backend.node, daemon.now.wall_ms, body)
+        return _json_response(document, HTTPStatus.OK)
+
+    async def _sign_page(self, _: bool) -> Response:
+        return load_page("sign.html")
+
+    async def _gates(self, _: bool) -> Response:
+        return self._json(await self._backend.ask(ReadGates(), GateList), HTTPStatus.OK)
+
+    async def _last_day(self, _: bool) -> Response:
+        is_complete = await self._day.follow(self._backend.daemon().now.wall_ms)
+        lot = await self._backend.ask(ReadLot(), Lot)
+        now_ms = self._backend.daemon().now.wall_ms
+        body = self._day.document(lot.inside, now_ms) | {"complete": is_complete}
+        return _json_response(envelope("Day", self._backend.node, now_ms, body), HTTPStatus.OK)
+
+    def _json(self, outcome: Outcome, code: int, more: Document | None = None) -> Response:
+        kind, body = to_document(outcome)
+        at_ms = self._backend.daemon().now.wall_ms
+        document = envelope(kind, self._backend.node, at_ms, body | (more or {}))
+        return _json_response(without_other_plates(document, keeps_keys=False), code)
+
+
+def _json_response(document: Document, code: int) -> Response:
+    text = json.dumps(document, sort_keys=True) + "\n"
+    return Response(code, text.encode(), JSON)
+
+
+def not_answered(timeout_s: float) -> Failure:
+    """The failure for a query that timed out, as during slow disk I/O or a snapshot transfer."""
+    reason = f"no answer within {timeout_s:g} s"
+    return Failure(ErrorCode.TIMED_OUT, reason, "see `parkingd-ctl status`")
+
+
+def _health(of: str, checks: list[Check], degraded: list[str], *, is_verbose: bool) -> Response:
+    """The probe response: ``ok``, or every check if one failed or the request is verbose."""
+    has_passed = not any(check.problem for check in checks)
+    text = "ok\n" if has_passed and not is_verbose else report(checks, degraded, of=of)
+    headers = ((DEGRADED_HEADER, ", ".join(degraded)),) if degraded else ()
+    code = HTTPStatus.OK if has_passed else HTTPStatus.SERVICE_UNAVAILABLE
+    return Response(code, text.encode(), headers=headers)

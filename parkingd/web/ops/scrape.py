@@ -1,0 +1,68 @@
+"""The snapshot of the daemon from which health checks and metrics are computed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from parkingd.core.time.ids import Now
+from parkingd.peers.transport.counters import Counters
+from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
+from parkingd.protocol.members import MemberState
+from parkingd.protocol.node import Node
+from parkingd.storage.daily_backups import DailyBackups
+from parkingd.web.ops.tally import Tally
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DaemonView:
+    """The daemon's own state at one instant."""
+
+    node: Node
+    now: Now
+    ticked_ms: int
+    """When the node's timer last fired, in monotonic milliseconds."""
+    is_discovered: bool
+    """Every discovery source has completed its first round."""
+    started_s: float
+    """Wall time, seconds since 1970."""
+    network: Counters
+    control: Mapping[str, int]
+    certificate_expiries_s: Mapping[str, int]
+    """Configuration key -> the Unix time at which its certificate expires."""
+    backups: DailyBackups | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MetricsInput:
+    """The values from which one scrape's metrics are built."""
+
+    status: Status
+    members: tuple[MemberRow, ...]
+    """The node itself first."""
+    gates: tuple[GateRow, ...]
+    """Empty while there is no lot to read."""
+    candidates: tuple[CandidateRow, ...]
+    cameras: tuple[CameraRow, ...]
+    clock_offsets_s: tuple[tuple[str, float], ...]
+    """How far each alive member's wall clock is ahead of this node's."""
+    exit_marks: int
+    log_unsaved: int
+    """The number of this node's events that are not yet durable."""
+    daemon: DaemonView
+    tally: Tally
+
+    @property
+    def name(self) -> str:
+        """The name of this node."""
+        return self.members[0].name
+
+
+def clock_offsets_s(daemon: DaemonView) -> tuple[tuple[str, float], ...]:
+    """The node's estimate of how far each alive member's clock is ahead of its own."""
+    own_ms = daemon.now.wall_ms - daemon.now.mono_ms
+    return tuple(
+        (member.name, (member.clock_offset_ms - own_ms) / 1000)
+        for member in daemon.node.members
+        if member.state is MemberState.ALIVE
+    )

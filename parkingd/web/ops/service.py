@@ -1,0 +1,130 @@
+"""The daemon's interface to the ops port: it counts the daemon's activity and serves clients.
+
+A route queries the node with the same commands as any client. An HTTP response therefore shows that
+both the event loop and the node work.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.control.calls import NodeCalls
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.commands import (
+    Command,
+    Direct,
+    ReadCameras,
+    ReadCandidates,
+    ReadCounts,
+    ReadGates,
+    ReadJournal,
+    ReadMembers,
+    ReadStatus,
+)
+from parkingd.protocol.api.outcomes import (
+    CameraList,
+    CandidateList,
+    Failure,
+    GateList,
+    MemberList,
+    Outcome,
+    Status,
+)
+from parkingd.protocol.wire.messages import Address
+from parkingd.web.http.server import HttpServer
+from parkingd.web.ops.capacity import Router
+from parkingd.web.ops.routes import OutcomeT, Routes, Unanswered, not_answered
+from parkingd.web.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
+from parkingd.web.ops.tally import Tally
+
+ANSWER_S: Final = 1.5
+"""The timeout of a query to the node. Probes time out after one or two seconds."""
+
+GRACE_S: Final = 0.5
+"""The node's deadline is this much earlier, so that the client learns why a query has failed."""
+
+LINES_S: Final = 4.0
+"""The journal searches for up to 2 s, and the disk may have to finish a commit first."""
+
+
+class OpsService:
+    """Binds its address on construction. Raises ConfigError if that fails."""
+
+    def __init__(
+        self,
+        calls: NodeCalls,
+        address: Address,
+        *,
+        daemon: Callable[[], DaemonView],
+        ended: Callable[[asyncio.Task[None]], None],
+    ) -> None:
+        """``ended``: see `HttpServer`."""
+        self.node = calls.node
+        self.tally = Tally()
+        self.daemon = daemon
+        self._calls = calls
+        self._server = HttpServer(address, Router(Routes(self).answer).route, ended)
+        self.address = Address(address.host, self._server.port)
+        """The address where this service listens. The port is never 0."""
+
+    def start(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Start serving requests."""
+        self._server.start(loop)
+
+    async def stop(self) -> None:
+        """Disconnect all clients and release the port."""
+        await self._server.stop()
+
+    async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
+        """Send a command to the node and return its reply. Raises Unanswered."""
+        outcome = await self._ask(command)
+        if isinstance(outcome, Failure):
+            raise Unanswered(outcome)
+        assert isinstance(outcome, kind), outcome
+        return outcome
+
+    async def read_lines(self, asked: ReadJournal) -> Document:
+        """Read one page of the journal. Raises Unanswered."""
+        found = await self._ask(asked, LINES_S)
+        if isinstance(found, Failure):
+            raise Unanswered(found)
+        assert isinstance(found, dict), found
+        return found
+
+    async def read_counts(self, asked: ReadCounts) -> Document | None:
+        """Read the counts; None if the node has none."""
+        found = await self._ask(asked, LINES_S)
+        return found if isinstance(found, dict) else None
+
+    async def _ask(
+        self, command: Command | Direct, timeout_s: float = ANSWER_S
+    ) -> Outcome | Document:
+        try:
+            async with asyncio.timeout(timeout_s):
+                return await self._calls.query(command, int((timeout_s - GRACE_S) * 1_000))
+        except TimeoutError:
+            return not_answered(timeout_s)
+
+    async def scrape(self) -> MetricsInput:
+        """Collect the input for the metrics. Raises Unanswered."""
+        status = await self.ask(ReadStatus(), Status)
+        members = await self.ask(ReadMembers(), MemberList)
+        candidates = await self.ask(ReadCandidates(), CandidateList)
+        cameras = await self.ask(ReadCameras(), CameraList)
+        gates = await self._ask(ReadGates()) if status.lot is not None else None
+        daemon = self.daemon()
+        node = daemon.node
+        return MetricsInput(
+            status=status,
+            members=members.items,
+            gates=gates.items if isinstance(gates, GateList) else (),
+            candidates=candidates.items,
+            cameras=cameras.items,
+            clock_offsets_s=clock_offsets_s(daemon),
+            exit_marks=node.state.stays.mark_count,
+            log_unsaved=node.own_seq - node.durable_seq,
+            daemon=daemon,
+            tally=self.tally,
+        )
