@@ -43,7 +43,7 @@ from parkingd.daemon.preflight import check_config
 from parkingd.errors import LocalError, UsageError
 from parkingd.peers.secrets.masking import MASK, masked
 from parkingd.protocol.wire.messages import WIRE_VERSION
-from parkingd.storage.data_dir import CRASH_FILE
+from parkingd.storage.disk.data_dir import CRASH_FILE
 from parkingd.system.own_command_line import hide_values
 
 EXIT_DONE: Final = 0

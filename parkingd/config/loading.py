@@ -28,10 +28,10 @@ from parkingd.formats.cameras.tables import read_cameras
 from parkingd.peers.discovery.addresses import dialable, valid_name
 from parkingd.peers.etcd.access import EtcdAddress
 from parkingd.peers.secrets.invitation import Invitation
-from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
-from parkingd.protocol.settings import ADMISSION_MODES, LOCAL, STRONG
+from parkingd.protocol.api.settings import ADMISSION_MODES, LOCAL, STRONG
+from parkingd.protocol.values.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
-from parkingd.storage.data_dir import sibling_names, state_home, stored_name
+from parkingd.storage.disk.data_dir import sibling_names, state_home, stored_name
 from parkingd.system.rundir import control_socket_path, default_runtime_dir
 from parkingd.system.text_files import trimmed
 

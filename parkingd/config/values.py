@@ -19,7 +19,7 @@ from parkingd.peers.discovery.addresses import LOOPBACK, dialable, is_ip_address
 from parkingd.peers.etcd.access import EtcdAddress
 from parkingd.peers.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
 from parkingd.peers.secrets.masking import masked
-from parkingd.protocol.limits import NAME_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
 from parkingd.system.text_files import encoding_of
 

@@ -31,12 +31,12 @@ from parkingd.protocol.api.commands import (
     TryCamera,
     Version,
 )
+from parkingd.protocol.api.facts import ActionTaken, Fact
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.facts import ActionTaken, Fact
-from parkingd.protocol.past.values import ReadPast
+from parkingd.protocol.values.past import ReadPast
 from parkingd.protocol.wire.messages import WIRE_VERSION, Address
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.journal import JournalReader
+from parkingd.storage.history.journal import JournalReader
 from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import wall_ms
 

@@ -1,7 +1,7 @@
 """Deadline propagation: the times that the node needs to recognise a late request.
 
 After a pause (SIGSTOP, a suspended machine, a busy loop), the socket may hold requests whose
-clients timed out long ago and retried on another node. `protocol.late_requests` has the
+clients timed out long ago and retried on another node. `protocol.context.late_requests` has the
 rules for them.
 
 A client sends its absolute deadline on the clock that all processes of a machine share. A client of
@@ -18,7 +18,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.formats.control.control_wire import Request
-from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 AGE_MS_MAX: Final = REQUEST_MEMORY_MS
 """The deduplication window. Clients do not retry a request for longer."""

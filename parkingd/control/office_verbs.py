@@ -16,11 +16,11 @@ from parkingd.errors import StorageError
 from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import Document, midnight_ms
 from parkingd.protocol.api.commands import SearchPlates
-from parkingd.protocol.past import values
-from parkingd.protocol.requests.queries.office import OfficeQueries
-from parkingd.protocol.settings import DAY_MS
+from parkingd.protocol.api.settings import DAY_MS
+from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.values import past as values
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.journal import ReplySink
+from parkingd.storage.history.journal import ReplySink
 from parkingd.storage.past_reader import past_item
 from parkingd.system.clock import read_now, wall_ms
 from parkingd.system.request_errors import fail_request

@@ -20,7 +20,7 @@ from parkingd.peers.discovery.search import Source
 from parkingd.peers.discovery.static import StaticSource
 from parkingd.peers.secrets.keys import Cookie
 from parkingd.peers.transport.curve import KeyPair
-from parkingd.protocol.settings import DAY_MS, STRONG, NodeSettings
+from parkingd.protocol.api.settings import DAY_MS, STRONG, NodeSettings
 from parkingd.protocol.wire.messages import Address
 from parkingd.system.clock import boot_id
 

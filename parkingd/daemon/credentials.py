@@ -15,7 +15,7 @@ from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.peers.secrets.certificates import ServerCertificate
 from parkingd.peers.secrets.credential_files import Certificate, CredentialFiles
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.settings import STRONG
+from parkingd.protocol.api.settings import STRONG
 from parkingd.web.api.tokens import Tokens
 
 

@@ -55,13 +55,13 @@ from parkingd.peers.secrets.keys import Cookie, derive_keys, find_cookie, weak_c
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.api.commands import Leave
-from parkingd.protocol.effects import StoredState
-from parkingd.protocol.facts import Fact, LocalBarriers, OfficeOpened
+from parkingd.protocol.api.effects import StoredState
+from parkingd.protocol.api.facts import Fact, LocalBarriers, OfficeOpened
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.node import Node
+from parkingd.protocol.node.node import Node
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.journal import JournalReader
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.history.journal import JournalReader
 from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import read_now
 from parkingd.system.rundir import ControlLock

@@ -9,8 +9,7 @@ from typing import TYPE_CHECKING, Final, assert_never
 from parkingd.control.server import ControlServer
 from parkingd.errors import OversizeError
 from parkingd.peers.transport.transport import Transport
-from parkingd.protocol.api.outcomes import Status
-from parkingd.protocol.effects import (
+from parkingd.protocol.api.effects import (
     DeviceOrder,
     Disconnect,
     Effects,
@@ -21,10 +20,11 @@ from parkingd.protocol.effects import (
     Send,
     Subscribe,
 )
-from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.api.outcomes import Status
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire.messages import Address, Message
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.journal import JournalReader
+from parkingd.storage.history.journal import JournalReader
 from parkingd.system.sdnotify import ServiceManager, status_line
 
 if TYPE_CHECKING:

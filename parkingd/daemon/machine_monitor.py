@@ -21,12 +21,12 @@ from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.peers.discovery.addresses import own_network
+from parkingd.protocol.api.facts import Fact, MachineWarnings, OwnAddressChanged
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
-from parkingd.protocol.facts import Fact, MachineWarnings, OwnAddressChanged
-from parkingd.protocol.node import Node
+from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
-from parkingd.storage.daily_backups import DailyBackups
-from parkingd.storage.files import SPARE_BYTES
+from parkingd.storage.backup.daily_backups import DailyBackups
+from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.clock import read_now
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.rundir import ControlLock

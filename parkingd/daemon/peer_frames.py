@@ -14,7 +14,7 @@ from parkingd.errors import WireError
 from parkingd.peers.transport.monitor import LinkState
 from parkingd.peers.transport.transport import Transport
 from parkingd.peers.transport.version_probe import PROBE_CLUSTER
-from parkingd.protocol.facts import ConnectionFailed, LinkFailure
+from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.codec import decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Message, Refused, Route, Sender
 

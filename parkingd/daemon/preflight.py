@@ -38,9 +38,9 @@ from parkingd.peers.secrets.keys import (
     preview_cookie,
     weak_cookie_warnings,
 )
-from parkingd.protocol.settings import STRONG
-from parkingd.storage.data_dir import DATABASE_FILE, check_data_dir
-from parkingd.storage.stored_lot import stored_lot
+from parkingd.protocol.api.settings import STRONG
+from parkingd.storage.disk.data_dir import DATABASE_FILE, check_data_dir
+from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.permissions import require_writable_directory
 from parkingd.system.rundir import check_runtime_dir
 

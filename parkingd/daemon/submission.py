@@ -17,8 +17,8 @@ from parkingd.errors import UsageError
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.access_commands import AccessCommand
 from parkingd.protocol.api.commands import ApplyDevices, Command, Direct, Leave, ReadStatus, Track
+from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.effects import Reply
 from parkingd.system.clock import read_now
 from parkingd.system.request_errors import fail_request
 from parkingd.system.sdnotify import ServiceManager

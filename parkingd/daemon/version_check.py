@@ -24,10 +24,10 @@ from parkingd.peers.discovery.addresses import own_network
 from parkingd.peers.discovery.search import Search
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.version_probe import VersionProbe
-from parkingd.protocol.facts import Candidate, Fact
+from parkingd.protocol.api.facts import Candidate, Fact
 from parkingd.protocol.wire.messages import Address, Hello
-from parkingd.storage.data_dir import DATABASE_FILE
-from parkingd.storage.stored_lot import is_of_this_version, stored_addresses
+from parkingd.storage.disk.data_dir import DATABASE_FILE
+from parkingd.storage.state.stored_lot import is_of_this_version, stored_addresses
 
 LOOK_UP_S: Final = 1.0
 """The longest wait for the names of ``--peer`` and ``--srv``."""

@@ -7,8 +7,8 @@ from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
+from parkingd.protocol.api.facts import Content, DeviceContact
 from parkingd.protocol.api.reading_warnings import WARNING_NOTHING_RECORDED
-from parkingd.protocol.facts import Content, DeviceContact
 
 
 def contact_of(

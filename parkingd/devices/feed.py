@@ -17,8 +17,8 @@ from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.peers.secrets.sealing import Sealer
 from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from parkingd.protocol.api.device_refusals import CAMERA
+from parkingd.protocol.api.facts import DevicesConfigured, Fact, MachineWarnings
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.facts import DevicesConfigured, Fact, MachineWarnings
 
 RESEAL_MS: Final = 10_000
 """How long the node may take to record passwords that were sealed anew, before the next try."""

@@ -18,11 +18,11 @@ from queue import SimpleQueue
 from typing import Final, TypeVar
 
 from parkingd.errors import LocalError, StorageError
-from parkingd.protocol.effects import PastJob, Persist, StoredState
-from parkingd.protocol.facts import Fact, PastDone
-from parkingd.protocol.past.values import PastAnswer
+from parkingd.protocol.api.effects import PastJob, Persist, StoredState
+from parkingd.protocol.api.facts import Fact, PastDone
 from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
-from parkingd.storage.data_dir import DataDir
+from parkingd.protocol.values.past import PastAnswer
+from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.store import SqliteStore
 from parkingd.system.clock import wall_ms

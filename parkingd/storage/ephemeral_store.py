@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 from parkingd.errors import StorageError
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.facts import Persisted
-from parkingd.protocol.past.values import PastQuery
-from parkingd.storage.backup import OnBackup
-from parkingd.storage.data_dir import new_journal_name, new_replica_id
-from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.protocol.api.effects import Persist, StoredState
+from parkingd.protocol.api.facts import Persisted
+from parkingd.protocol.values.past import PastQuery
+from parkingd.storage.backup.backup import OnBackup
+from parkingd.storage.disk.data_dir import new_journal_name, new_replica_id
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.store import OnCounts, OnFact, OnLines, OnPast
 
 

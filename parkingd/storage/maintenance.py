@@ -13,12 +13,12 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from parkingd.protocol.api.facts import MachineWarnings
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.facts import MachineWarnings
-from parkingd.storage import set_aside
-from parkingd.storage.damage import is_damage
-from parkingd.storage.database import Database
-from parkingd.storage.scrub import scrub_in_steps
+from parkingd.storage.damage import set_aside
+from parkingd.storage.disk.failures import is_damage
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.scrub import scrub_in_steps
 
 SCRUB_DELAY_S: Final = 1.5
 """A scrub begins when nothing was erased for this long, so that a series of erasures shares it."""

@@ -12,11 +12,11 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.arguments import past_cursor
 from parkingd.protocol.api.commands import ReadCounts
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past.values import PastAnswer, PastSlice, ReadPast
-from parkingd.storage.counts_table import Counts
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadPast
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.journal import ReplySink, line_document
+from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.journal import ReplySink, line_document
 from parkingd.system.request_errors import fail_request
 
 _T = TypeVar("_T")

@@ -35,8 +35,8 @@ from queue import Empty, SimpleQueue
 from typing import Any, Final, Generic, TypeAlias, TypeVar, assert_never
 
 from parkingd.errors import StorageError
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.facts import (
+from parkingd.protocol.api.effects import Persist, StoredState
+from parkingd.protocol.api.facts import (
     Fact,
     Persisted,
     StorageDamaged,
@@ -45,8 +45,8 @@ from parkingd.protocol.facts import (
     StorageRecovered,
     StorageSlow,
 )
-from parkingd.protocol.node_context import STALL_MS
-from parkingd.protocol.past.values import (
+from parkingd.protocol.context.node_context import STALL_MS
+from parkingd.protocol.values.past import (
     FindPlates,
     PastAnswer,
     PastQuery,
@@ -54,20 +54,20 @@ from parkingd.protocol.past.values import (
     ReadPast,
     TakePage,
 )
-from parkingd.storage.background_pace import BackgroundPace, is_long
-from parkingd.storage.backup import Backups, OnBackup, damaged
-from parkingd.storage.counter import Steps
-from parkingd.storage.counts_table import Counts
-from parkingd.storage.damage import PROGRAMMING_ERRORS, is_damage
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
-from parkingd.storage.files import replace_damaged
-from parkingd.storage.history import History
-from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.backup.backup import Backups, OnBackup, damaged
+from parkingd.storage.damage.rebuild import build_from_memory
+from parkingd.storage.damage.succession import open_latest, renew, unusable
+from parkingd.storage.disk.background_pace import BackgroundPace, is_long
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.disk.failures import PROGRAMMING_ERRORS, is_damage
+from parkingd.storage.disk.files import replace_damaged
+from parkingd.storage.disk.pace import HANG_S, DiskLatency
+from parkingd.storage.history.counter import Steps
+from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.history import History
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.maintenance import Maintenance
-from parkingd.storage.pace import HANG_S, DiskLatency
-from parkingd.storage.rebuild import build_from_memory
-from parkingd.storage.succession import open_latest, renew, unusable
+from parkingd.storage.state.database import Database
 from parkingd.system.request_errors import fail_request
 
 GROUP_MAX: Final = 64

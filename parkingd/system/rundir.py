@@ -26,7 +26,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.errors import ConfigError
-from parkingd.protocol.limits import NAME_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 from parkingd.system.permissions import require_writable_directory, require_writable_file
 
 SOCKET_SUFFIX: Final = ".ctl"

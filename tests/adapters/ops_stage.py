@@ -14,8 +14,8 @@ from types import SimpleNamespace
 from parkingd.core.time.ids import Now
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.commands import ReadCounts, ReadJournal
+from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.effects import Effects
 from parkingd.protocol.wire.messages import Address, Message, Sender
 from parkingd.web.http.messages import Request, Response
 from parkingd.web.http.server import HttpServer

@@ -12,8 +12,8 @@ from parkingd.peers.etcd import gateway
 from parkingd.peers.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.peers.etcd.client import Etcd
 from parkingd.peers.etcd.credentials import EtcdCredentials
-from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
+from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
 from tests.adapters.etcd_fake import EtcdFake
 from tests.polling import until_async
 

@@ -9,8 +9,8 @@ import pytest
 
 from parkingd.daemon.execution import EffectExecutor
 from parkingd.peers.transport.counters import Counters
-from parkingd.protocol.effects import Effects, Publish
-from parkingd.protocol.limits import DELTA_BYTES_MAX
+from parkingd.protocol.api.effects import Effects, Publish
+from parkingd.protocol.values.limits import DELTA_BYTES_MAX
 from parkingd.protocol.wire.codec import encode
 from parkingd.protocol.wire.messages import Delta, Goodbye, Run
 

@@ -27,10 +27,10 @@ from parkingd.core.time.ids import Now
 from parkingd.peers.transport.curve import key_pair
 from parkingd.peers.transport.dealers import IDLE_LINKS_MAX
 from parkingd.peers.transport.transport import Transport
-from parkingd.protocol.effects import Publish, Send, StoredState
-from parkingd.protocol.facts import DiscoveryReady, Persisted
-from parkingd.protocol.node import Node
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.api.effects import Publish, Send, StoredState
+from parkingd.protocol.api.facts import DiscoveryReady, Persisted
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import (
     Address,

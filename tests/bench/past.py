@@ -17,13 +17,13 @@ from random import Random
 from typing import Final, NamedTuple
 
 from parkingd.client.control.client import ControlClient
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.settings import DAY_MS
+from parkingd.protocol.api.settings import DAY_MS
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import PastAsk, PastChanges
-from parkingd.storage.counts_table import put_counted_seq
-from parkingd.storage.data_dir import DATABASE_FILE
-from parkingd.storage.journal_table import greatest_seq, insert_lines
+from parkingd.storage.disk.data_dir import DATABASE_FILE
+from parkingd.storage.history.counts_table import put_counted_seq
+from parkingd.storage.history.journal_table import greatest_seq, insert_lines
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import CLUSTER, Lot, Node, equal_roots, in_sync

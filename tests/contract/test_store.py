@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from parkingd.core.time.ids import REPLICA_MAX
+from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import PastJob, Persist, StoredState
-from parkingd.protocol.facts import Fact, PastDone, Persisted
-from parkingd.protocol.lines import ErasedLines, LineFilter, MovedLines, Occurrence
-from parkingd.protocol.past.values import (
+from parkingd.protocol.api.facts import Fact, PastDone, Persisted
+from parkingd.protocol.values.lines import ErasedLines, LineFilter, MovedLines, Occurrence
+from parkingd.protocol.values.past import (
     ListChanges,
     Part,
     PastQuery,
@@ -27,8 +27,8 @@ from parkingd.protocol.past.values import (
     TakePage,
 )
 from parkingd.protocol.wire.messages import Run
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests.sim.disk import FakeDisk
 

@@ -16,7 +16,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.storage.data_dir import FS_IOC_GETVERSION
+from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION
 from tests import ROOT
 from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
 

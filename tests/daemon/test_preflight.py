@@ -18,9 +18,9 @@ from parkingd.config import load_config
 from parkingd.daemon.preflight import check_config
 from parkingd.errors import ConfigError
 from parkingd.peers.secrets.invitation import Invitation
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
-from parkingd.storage.pages import read_tables
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.pages import read_tables
 from tests.polling import until
 
 COOKIE = "0123456789abcdef"

@@ -6,7 +6,7 @@ import inspect
 import re
 from collections.abc import Iterator, Mapping
 
-from parkingd.protocol import limits
+from parkingd.protocol.values import limits
 from parkingd.protocol.wire import event_arrays, message_arrays
 
 

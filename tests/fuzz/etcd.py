@@ -14,8 +14,8 @@ from unittest.mock import patch
 from parkingd.peers.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.peers.etcd.client import Etcd, pack_run
 from parkingd.peers.etcd.credentials import EtcdCredentials
-from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, LogRun
+from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.facts import Consulted, LogRun
 from tests.fuzz.target import Run, Target, head_and_rest, in_pieces
 
 RUN: Final = LogRun("a", "b", 1, (b"event",))

@@ -18,7 +18,9 @@ from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.lot.registers import KEY_LENGTH_MAX
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
-from parkingd.protocol.limits import (
+from parkingd.protocol.values import past as past
+from parkingd.protocol.values.anchors import EPOCHS_SUMMED
+from parkingd.protocol.values.limits import (
     BEATS_EVERY_MAX,
     EPOCH_SEEN_MAX,
     GATES_MAX,
@@ -28,9 +30,7 @@ from parkingd.protocol.limits import (
     SPACES_MAX,
     TEXT_LENGTH_MAX,
 )
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past import values as past
-from parkingd.protocol.past.anchors import EPOCHS_SUMMED
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows

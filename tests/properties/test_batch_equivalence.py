@@ -7,8 +7,8 @@ from random import Random
 import pytest
 
 from parkingd.protocol.api.commands import ForgetPlate, RecordExit, Track
-from parkingd.protocol.car_events.entries import NewCars
-from parkingd.protocol.journal import count_change
+from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.readings.car_events.entries import NewCars
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
     BATCH_DELAY_MS,

@@ -13,7 +13,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from parkingd.errors import OversizeError, WireError
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     CHUNK_BYTES_MAX,
     CHUNK_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,

@@ -23,7 +23,7 @@ from parkingd.core.events.records import (
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms
 from parkingd.errors import WireError
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX
+from parkingd.protocol.values.limits import CHUNK_RECORDS_MAX
 from parkingd.protocol.wire import codec
 from tests.properties.strategies import (
     bodies,

@@ -19,7 +19,7 @@ from parkingd.formats.lists.import_rows import (
 )
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.separated import SeparatedText
-from parkingd.protocol.limits import IMPORT_ROWS_MAX
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 NOON = "2026-08-01T12:00:00Z"
 NOON_MS = 1_785_585_600_000

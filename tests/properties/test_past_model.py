@@ -15,12 +15,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.events.erased import erased_key
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
-from parkingd.protocol.past.values import PastAnswer, PastQuery
-from parkingd.protocol.past.verdicts import JUDGED_TYPES
-from parkingd.storage.history import History
+from parkingd.protocol.history.past.verdicts import JUDGED_TYPES
+from parkingd.protocol.values.lines import ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.values.past import PastAnswer, PastQuery
+from parkingd.storage.history.history import History
 from tests.adapters.storage.histories import DAY_MS, MONDAY_MS, all_counts, past_of, pull
 
 KEPT_MS = 3 * DAY_MS

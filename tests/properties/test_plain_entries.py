@@ -14,12 +14,12 @@ from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
 from parkingd.errors import WireError
 from parkingd.protocol.api.commands import ImportRows
+from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
-from parkingd.protocol.effects import StoredState
-from parkingd.protocol.journal import MORE, Journal, count_change
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.context.journal import MORE, Journal, count_change
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.event_arrays import KIND_ENTER
 from parkingd.protocol.wire.messages import Run

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.protocol.clock.source.selection import EARLIEST_MS, Clock, select_clock
+from parkingd.protocol.clock.selection import EARLIEST_MS, Clock, select_clock
 
 NOW_MS = 1_000_000
 RIGHT_MS = EARLIEST_MS + 300 * 24 * 3_600_000

@@ -6,8 +6,8 @@ from parkingd.core.events import kinds as ev
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past import values as past
+from parkingd.protocol.values import past as past
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 

@@ -13,7 +13,7 @@ from parkingd.protocol.api import access_commands as commands
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.workload import Workload
 
 NAMES: Final = ("anna", "ben", "cleo")

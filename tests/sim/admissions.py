@@ -22,8 +22,8 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
+from parkingd.protocol.api.effects import Send
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.effects import Send
 from parkingd.protocol.wire.messages import (
     Address,
     DelegatedAnswer,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
-from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
+from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:

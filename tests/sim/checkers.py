@@ -37,7 +37,7 @@ from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.causal import CausalContext, Span
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api import outcomes
-from parkingd.protocol.effects import (
+from parkingd.protocol.api.effects import (
     Effects,
     Persist,
     Publish,
@@ -61,7 +61,7 @@ from tests.sim.relays import Relay
 from tests.sim.trace import dot_text, event_text, short
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 

@@ -19,9 +19,9 @@ import random
 from typing import TYPE_CHECKING, Any, Final
 
 from parkingd.protocol.api.commands import Track
+from parkingd.protocol.api.effects import Reply, Stop
+from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.outcomes import Entry
-from parkingd.protocol.effects import Reply, Stop
-from parkingd.protocol.facts import Candidate
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.wire.messages import Address, HandoverAck, Message, Sender
 from tests.sim.cluster import Cluster

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, assert_never
 
 from parkingd.control.calls import CLIENT_WATCH_S
 from parkingd.protocol.api.commands import Command, Track
-from parkingd.protocol.effects import (
+from parkingd.protocol.api.effects import (
     Disconnect,
     Effects,
     Outgoing,
@@ -28,7 +28,7 @@ from parkingd.protocol.effects import (
     Stop,
     Subscribe,
 )
-from parkingd.protocol.facts import (
+from parkingd.protocol.api.facts import (
     Candidate,
     DiscoveryReady,
     Fact,
@@ -37,11 +37,11 @@ from parkingd.protocol.facts import (
     StorageFailed,
     StorageRecovered,
 )
-from parkingd.protocol.node import Node
-from parkingd.protocol.outbox import NOTHING
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.context.outbox import NOTHING
+from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
-from parkingd.storage.pace import HANG_S
+from parkingd.storage.disk.pace import HANG_S
 from tests.sim.boot_clocks import BootClocks
 from tests.sim.checkers import Checkers
 from tests.sim.clock import MachineClock

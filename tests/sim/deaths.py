@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.effects import Notice
+from parkingd.protocol.api.effects import Notice
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Heartbeat, Sender
 from tests.sim.excuses import Excuse

@@ -16,8 +16,8 @@ from hashlib import blake2b
 from typing import Final
 
 from parkingd.formats.documents.documents import to_wire
-from parkingd.protocol.effects import Persist, Reply
-from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.api.effects import Persist, Reply
+from parkingd.protocol.values.lines import Occurrence
 
 MESSAGES: Final = "messages"
 PARTS: Final = ("state", "frames", "replies", "journal", "rows", MESSAGES)

@@ -19,10 +19,12 @@ from operator import attrgetter
 
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.api.effects import PastJob, Persist, StoredState
+from parkingd.protocol.api.facts import PastDone, Persisted, StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import PastJob, Persist, StoredState
-from parkingd.protocol.facts import PastDone, Persisted, StorageFailed, StorageRecovered
-from parkingd.protocol.past.values import (
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED, load_meta
+from parkingd.protocol.values.past import (
     Changes,
     ListChanges,
     PastAnswer,
@@ -30,10 +32,8 @@ from parkingd.protocol.past.values import (
     Taken,
     TakePage,
 )
-from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED, load_meta
 from parkingd.protocol.wire.messages import Run
-from parkingd.storage.history import History, MemoryDatabase
+from parkingd.storage.history.history import History, MemoryDatabase
 
 
 @dataclass(slots=True)

@@ -28,7 +28,7 @@ from tests.sim.options import Tier
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.workload import ClientCall, Workload
 
 

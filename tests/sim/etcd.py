@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, LogRun
+from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.facts import Consulted, LogRun
 
 RUNS_MAX = 64
 

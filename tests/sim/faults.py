@@ -24,35 +24,35 @@ from parkingd.core.time.hybrid import HybridClock
 from parkingd.protocol.admission import forwarding
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
-from parkingd.protocol.clock.repair.restamping import Restamping
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.context.journal import Journal
+from parkingd.protocol.context.late_requests import LateRequests
+from parkingd.protocol.context.outbox import Replies
 from parkingd.protocol.devices import exchange
-from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.journal import Journal
+from parkingd.protocol.history.past import merging, verdicts
+from parkingd.protocol.history.past_exchange import copying
+from parkingd.protocol.history.past_exchange.access import Access
+from parkingd.protocol.identity.handover import Handovers
+from parkingd.protocol.identity.name_conflicts import NameConflicts
+from parkingd.protocol.identity.own_id import OwnId
 from parkingd.protocol.lanes import approaches, pulses
 from parkingd.protocol.lanes.lanes import Lanes
 from parkingd.protocol.lanes.requests import LaneRequests
-from parkingd.protocol.late_requests import LateRequests
-from parkingd.protocol.lifecycle.handover import Handovers
-from parkingd.protocol.lifecycle.merging import LotMerge
-from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
-from parkingd.protocol.lifecycle.own_id import OwnId
-from parkingd.protocol.lines import ErasedLines
-from parkingd.protocol.membership.address_book import AddressBook
-from parkingd.protocol.membership.failure_detector import FailureDetector
-from parkingd.protocol.membership.name_conflicts import NameConflicts
-from parkingd.protocol.outbox import Replies
-from parkingd.protocol.past import merging, verdicts
-from parkingd.protocol.past_exchange import copying
-from parkingd.protocol.past_exchange.access import Access
-from parkingd.protocol.readiness import Readiness
+from parkingd.protocol.node.readiness import Readiness
+from parkingd.protocol.readings import imports, recording
+from parkingd.protocol.reconcile.restamping import Restamping
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication import exit_marks, replication
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests import delegation
-from parkingd.protocol.requests.changes import imports, recording
-from parkingd.storage import shared_lines
+from parkingd.protocol.routing import delegation
+from parkingd.protocol.values.lines import ErasedLines
+from parkingd.storage.history import shared_lines
 from tests.sim.disk import FakeDisk
 
 Plant: TypeAlias = Callable[[], Iterator[None]]

@@ -16,7 +16,7 @@ from parkingd.core.events.kinds import FLAG_REDATED, FLAG_REREAD, Correction, En
 from parkingd.core.events.records import ORIGIN, SEQ, stay_cause
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.outcomes import GateList
-from parkingd.protocol.requests.changes.rereads import restamp_cause
+from parkingd.protocol.readings.rereads import restamp_cause
 from tests.sim.admissions import Acknowledged
 from tests.sim.checkers import Checkers, is_joining
 from tests.sim.clock import EPOCH_MS
@@ -29,7 +29,7 @@ ENTRY_TIME_TOLERANCE_MS: Final = 60_000
 """The tolerance for the time of an entry, which the client's retries may delay."""
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.cluster import Cluster
     from tests.sim.workload import Car, GateEvent, Workload
 

@@ -35,7 +35,7 @@ from parkingd.core.time.ids import (
     ReplicaId,
     dot_cause,
 )
-from parkingd.protocol.limits import CAUSES_MAX
+from parkingd.protocol.values.limits import CAUSES_MAX
 
 STAY_KINDS: Final = (Enter, Correction)
 """The event kinds that create a stay."""

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.journal import GROWTH, count_change
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.node import Node
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.context.journal import GROWTH, count_change
+from parkingd.protocol.node.node import Node
+from parkingd.protocol.values.lines import Occurrence
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
 

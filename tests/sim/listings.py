@@ -20,7 +20,7 @@ from tests.sim.history import Violation
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.workload import ClientCall, Workload
 
 GROUPS = ("", "season", "staff")

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.car_events.row_ids import row_request
+from parkingd.protocol.readings.car_events.row_ids import row_request
 from tests.sim.clock import EPOCH_MS
 
 if TYPE_CHECKING:

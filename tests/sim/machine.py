@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import Track
-from parkingd.protocol.node import Node
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address, Sender
 from tests.sim.clock import MachineClock
 from tests.sim.disk import FakeDisk

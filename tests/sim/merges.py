@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.cluster import Cluster
 
 EVENTS_RATIO: Final = 10

@@ -17,7 +17,7 @@ from tests.sim.admissions import Acknowledged
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.workload import Car, ClientCall, GateEvent, Workload
 
 RETRY_MS: Final = 500

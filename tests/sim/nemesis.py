@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, Track
-from parkingd.protocol.effects import Reply
+from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.wire.messages import Sender, forgotten_refusal
 from tests.sim.clones import Clones
 from tests.sim.disk_faults import DiskFaults

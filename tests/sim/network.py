@@ -18,7 +18,7 @@ from itertools import permutations
 from math import log
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.facts import ConnectionFailed, LinkFailure
+from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, PullReply, Route, Sender
 from tests.sim.excuses import Excuse

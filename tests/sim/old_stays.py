@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.settings import DAY_MS
+from parkingd.protocol.api.settings import DAY_MS
 from tests.sim.clock import EPOCH_MS
 
 if TYPE_CHECKING:

@@ -33,7 +33,7 @@ from tests.sim.options import SPREAD, TURNS_MS
 from tests.sim.views import SharedView, Views
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.core.events.records import CAUSE, PLATE
 from parkingd.protocol.api.commands import AskToEnter, BackOut, Command, RecordExit, Track
 from parkingd.protocol.api.outcomes import Decision, Failure
-from parkingd.protocol.car_events.legs import is_withdrawn, next_leg_id
+from parkingd.protocol.readings.car_events.legs import is_withdrawn, next_leg_id
 from parkingd.protocol.wire.messages import Passage
 from tests.sim.clock import EPOCH_MS
 from tests.sim.excuses import Excuse
@@ -27,7 +27,7 @@ from tests.sim.options import Tier
 
 if TYPE_CHECKING:
     from parkingd.core.time.ids import Dot
-    from parkingd.protocol.node import Node
+    from parkingd.protocol.node.node import Node
     from tests.sim.workload import ClientCall, Workload
 
 MESSAGES_MAX: Final = 5

@@ -15,12 +15,12 @@ from parkingd.core.events.erased import erased_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime
 from parkingd.formats.documents.quarters import GateCount, LotCount, Quarters
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.facts import PastDone
-from parkingd.protocol.lines import LineFilter, Occurrence
-from parkingd.protocol.past.values import ListChanges, ReadPast, Taken
-from parkingd.storage.journal_table import LineQuery, read_lines
+from parkingd.protocol.api.facts import PastDone
+from parkingd.protocol.values.lines import LineFilter, Occurrence
+from parkingd.protocol.values.past import ListChanges, ReadPast, Taken
+from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
 from tests.sim.past_oracle import PastOracle, StoredLine, stored_lines

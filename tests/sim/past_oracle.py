@@ -19,7 +19,14 @@ from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.formats.documents.quarters import Quarters
 from parkingd.formats.documents.traffic import HOUR, counted
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL, MOVED, SECOND_PLATES, Occurrence
+from parkingd.protocol.values.lines import (
+    COUNT,
+    DENIAL_SUMMARY,
+    LOCAL,
+    MOVED,
+    SECOND_PLATES,
+    Occurrence,
+)
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.options import Tier

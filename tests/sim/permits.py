@@ -27,14 +27,14 @@ from parkingd.protocol.api.commands import (
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.requests.changes.waiting_cars import UNREADABLE_MS
+from parkingd.protocol.readings.waiting_cars import UNREADABLE_MS
 from tests.sim.checkers import is_joining
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation, covers_of
 
 if TYPE_CHECKING:
-    from parkingd.protocol.effects import Persist
-    from parkingd.protocol.lines import Occurrence
+    from parkingd.protocol.api.effects import Persist
+    from parkingd.protocol.values.lines import Occurrence
     from tests.sim.machine import Machine
     from tests.sim.workload import Workload
 

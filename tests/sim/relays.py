@@ -33,9 +33,9 @@ from parkingd.protocol.api.commands import (
     SetMode,
 )
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.api.effects import BarrierOrder, Effects, Pulse
+from parkingd.protocol.api.facts import BarrierAnswered
 from parkingd.protocol.api.outcomes import Decision, Exit
-from parkingd.protocol.effects import BarrierOrder, Effects, Pulse
-from parkingd.protocol.facts import BarrierAnswered
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Passage
 from tests.sim.excuses import Excuse

@@ -12,7 +12,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api import commands, outcomes
-from parkingd.protocol.effects import Reply
+from parkingd.protocol.api.effects import Reply
 from tests.sim.arrivals import LastArrivals
 from tests.sim.cluster import Cluster
 from tests.sim.excuses import Tally

@@ -29,13 +29,13 @@ from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, RecordExit, Where
+from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehicle
 from parkingd.protocol.api.outcomes import Exit as ExitTold
-from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import ConsultFailed
+from parkingd.protocol.api.settings import STRONG, NodeSettings
 from parkingd.protocol.replica.replica import head_after
-from parkingd.protocol.requests.changes.late_exits import CLOCK_WAIT_MS
-from parkingd.protocol.settings import STRONG, NodeSettings
+from parkingd.protocol.routing.exit_queue import CLOCK_WAIT_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.unit.scripted import Box, Stage
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.protocol.api.effects import Persist, Reply
 from parkingd.protocol.api.outcomes import Failure
-from parkingd.protocol.effects import Persist, Reply
-from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.values.lines import Occurrence
 from tests.sim.compare import report
 from tests.sim.digest import PARTS, Digest
 from tests.sim.options import Tier

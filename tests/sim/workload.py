@@ -33,9 +33,9 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.effects import Reply
-from parkingd.protocol.requests.changes.imports import WARNING_TOO_OLD
+from parkingd.protocol.readings.imports import WARNING_TOO_OLD
 from tests.sim.access import AccessChanges
 from tests.sim.admissions import Acknowledged
 from tests.sim.arrivals import Arrival

@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
-from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
+from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
 
 YEARS_MS = 10 * 365 * DAY_MS

@@ -1,4 +1,4 @@
-"""HTTP clients and cameras of a paused daemon: see `protocol.late_requests`."""
+"""HTTP clients and cameras of a paused daemon: see `protocol.context.late_requests`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.late_requests import UNATTENDED_MS
+from parkingd.protocol.context.late_requests import UNATTENDED_MS
 from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon, agree, frozen
 from tests.net.lab import last
 from tests.polling import until

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.protocol.requests.changes.rereads import SIMULTANEOUS_MS
+from parkingd.protocol.readings.rereads import SIMULTANEOUS_MS
 from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.trouble.cable import Cable

@@ -308,8 +308,8 @@ sys.exit(main(sys.argv[1:]))
 @pytest.mark.parametrize(
     ("module", "name"),
     [
-        ("parkingd.storage.database", "Database.apply"),  # in the writer thread
-        ("parkingd.protocol.node", "Node.tick"),  # in a callback
+        ("parkingd.storage.state.database", "Database.apply"),  # in the writer thread
+        ("parkingd.protocol.node.node", "Node.tick"),  # in a callback
         ("parkingd.peers.discovery.local", "LocalSource._scan"),  # in a task
     ],
 )

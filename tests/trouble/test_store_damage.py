@@ -12,17 +12,18 @@ import pytest
 
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, RecordExit, Track
+from parkingd.protocol.api.effects import Persist, StoredState
+from parkingd.protocol.api.facts import StorageDamaged, StorageRebuilt
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.facts import StorageDamaged, StorageRebuilt
-from parkingd.protocol.lines import LineFilter
+from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.wire.messages import Run
-from parkingd.storage import checksums, maintenance
-from parkingd.storage.database import Database
-from parkingd.storage.files import DAMAGED_FILES_MAX
-from parkingd.storage.journal_table import LineQuery, LineSlice
-from parkingd.storage.pages import readable_rows
+from parkingd.storage import maintenance
+from parkingd.storage.disk.files import DAMAGED_FILES_MAX
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
+from parkingd.storage.state import checksums
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.pages import readable_rows
 from tests.adapters.storage.damage_scene import (
     INSIDE,
     PATIENCE_S,

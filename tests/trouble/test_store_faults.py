@@ -21,22 +21,22 @@ from random import Random
 import pytest
 
 from parkingd.errors import ConfigError, StorageError
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.facts import (
+from parkingd.protocol.api.effects import Persist, StoredState
+from parkingd.protocol.api.facts import (
     Fact,
     Persisted,
     StorageFailed,
     StorageRecovered,
     StorageSlow,
 )
-from parkingd.protocol.lines import LineFilter
+from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.wire.messages import Run
-from parkingd.storage import pace
 from parkingd.storage import store as store_module
-from parkingd.storage.data_dir import FS_IOC_GETVERSION, DataDir
-from parkingd.storage.database import Database
+from parkingd.storage.disk import pace
+from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION, DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
-from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
+from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests.polling import until
 from tests.programs import program_or_skip
@@ -47,9 +47,9 @@ PATIENCE_S = 20.0
 WRITER = """
 import os, sys, threading
 from pathlib import Path
-from parkingd.storage.data_dir import DataDir
+from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.store import SqliteStore
-from parkingd.protocol.effects import Persist
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.wire.messages import Run
 
 room = threading.Semaphore(300)
@@ -658,7 +658,7 @@ def test_a_locked_database_is_an_error_and_not_corruption(
 ) -> None:
     path = tmp_path / "n"
     before = started(path)
-    monkeypatch.setattr("parkingd.storage.database.LOCK_WAIT_S", 0.01)
+    monkeypatch.setattr("parkingd.storage.state.database.LOCK_WAIT_S", 0.01)
     with closing(sqlite3.connect(path / "parkingd.db", isolation_level=None)) as other:
         other.execute("PRAGMA locking_mode = EXCLUSIVE")
         other.execute("BEGIN EXCLUSIVE")

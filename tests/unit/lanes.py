@@ -16,20 +16,20 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import RecordExit, SetLot, Track
+from parkingd.protocol.api.effects import StoredState
+from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
-from parkingd.protocol.clock.repair.late_readings import LateReadings
-from parkingd.protocol.effects import StoredState
-from parkingd.protocol.facts import DiscoveryReady
-from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.lifecycle.merging import LotMerge
-from parkingd.protocol.limits import RUN_BYTES_MAX
-from parkingd.protocol.node_context import NodeContext, to_wire
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.context.node_context import NodeContext, to_wire
+from parkingd.protocol.operator.lot_settings import LotSettings
+from parkingd.protocol.readings.late_readings import LateReadings
+from parkingd.protocol.readings.recording import Recording
+from parkingd.protocol.readings.rereads import Rereads
+from parkingd.protocol.readings.waiting_cars import WaitingCars
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.requests.changes.lot_settings import LotSettings
-from parkingd.protocol.requests.changes.recording import Recording
-from parkingd.protocol.requests.changes.rereads import Rereads
-from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.values.limits import RUN_BYTES_MAX
 from parkingd.protocol.wire.messages import Hello, Sender
 
 START_MS = 1_700_000_000_000

@@ -21,8 +21,7 @@ from typing import ClassVar, TypeVar
 from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.protocol.api.commands import Command, RecordExit, Track
-from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
-from parkingd.protocol.effects import (
+from parkingd.protocol.api.effects import (
     Consult,
     DeviceOrder,
     Disconnect,
@@ -36,16 +35,17 @@ from parkingd.protocol.effects import (
     Stop,
     Subscribe,
 )
-from parkingd.protocol.facts import (
+from parkingd.protocol.api.facts import (
     Candidate,
     ConnectionFailed,
     DiscoveryReady,
     Fact,
     LinkFailure,
 )
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.node import Node
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.node.node import Node
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
 from tests.sim.disk import FakeDisk, Image

@@ -43,7 +43,7 @@ from parkingd.core.state.lot_state import Applied, LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
-from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX
+from parkingd.protocol.values.limits import CAUSES_MAX, COVERS_MAX
 
 STEP_MS = 10_000
 START_MS = 1_700_000_000_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.client.control.client import Trouble
 from parkingd.formats.lists.source_file import read_text
-from parkingd.protocol.limits import TOKEN_FILE_BYTES_MAX
+from parkingd.protocol.values.limits import TOKEN_FILE_BYTES_MAX
 
 
 def change_access(command: str, session: Session) -> int:

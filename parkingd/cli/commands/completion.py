@@ -26,7 +26,7 @@ from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.client.control.target import places
 from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.api.conditions import FLAGS
-from parkingd.protocol.settings import ADMISSION_MODES
+from parkingd.protocol.api.settings import ADMISSION_MODES
 from parkingd.system.rundir import find_daemons
 
 _LIST_NODES: Final = f"{PROGRAM} completion {NODES} 2>/dev/null"

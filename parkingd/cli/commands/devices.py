@@ -6,7 +6,7 @@ from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.client.control.client import Trouble
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.lists.source_file import read_text
-from parkingd.protocol.limits import DEVICE_FILE_BYTES_MAX
+from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
 
 
 def devices(session: Session) -> int:

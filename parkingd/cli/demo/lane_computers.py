@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, ControlClient, Trouble
-from parkingd.protocol.limits import IMPORT_ROWS_MAX
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 NAMES: Final = ("larry", "gary", "harry")
 

@@ -36,9 +36,9 @@ from parkingd.client import Error
 from parkingd.config.options import CAMERAS
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.errors import ConfigError, LocalError
-from parkingd.storage.data_dir import DATABASE_FILE
-from parkingd.storage.pages import read_tables
-from parkingd.storage.stored_lot import stored_lot
+from parkingd.storage.disk.data_dir import DATABASE_FILE
+from parkingd.storage.state.pages import read_tables
+from parkingd.storage.state.stored_lot import stored_lot
 
 BACKUP: Final = DATA / "before-upgrade.db"
 

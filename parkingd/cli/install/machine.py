@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.errors import ConfigError
-from parkingd.storage.data_dir import fsync_directory
+from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.system.rundir import INSTALLED_PROGRAM
 
 USER: Final = "parkingd"

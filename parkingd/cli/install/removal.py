@@ -27,7 +27,7 @@ from parkingd.cli.install.machine import (
 from parkingd.cli.install.program import COMMANDS, LINKS, copies
 from parkingd.client import Error
 from parkingd.errors import UsageError
-from parkingd.storage.data_dir import stored_name
+from parkingd.storage.disk.data_dir import stored_name
 from parkingd.system.rundir import SYSTEM_DIR, find_daemons
 
 

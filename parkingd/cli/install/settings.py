@@ -41,8 +41,8 @@ from parkingd.peers.secrets.keys import (
     preview_cookie,
 )
 from parkingd.protocol.wire.messages import Address
-from parkingd.storage.data_dir import stored_identity
-from parkingd.storage.stored_lot import stored_lot
+from parkingd.storage.disk.data_dir import stored_identity
+from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
 
 DEFAULT_PORTS: Final = {"api": "0.0.0.0:9745", "office": "0.0.0.0:9746", "ops": "9744"}

@@ -20,7 +20,7 @@ from parkingd.config.layers import environment_layer, file_layer
 from parkingd.config.options import FILE_VARIABLE
 from parkingd.errors import ConfigError, UsageError
 from parkingd.peers.secrets.invitation import read_invitation
-from parkingd.storage.data_dir import DATABASE_FILE, state_home, stored_identity
+from parkingd.storage.disk.data_dir import DATABASE_FILE, state_home, stored_identity
 from parkingd.system.rundir import SYSTEM_DIR, Daemon, find_daemons
 
 Flags: TypeAlias = dict[str, str | bool | list[str]]

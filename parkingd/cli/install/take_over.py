@@ -14,8 +14,8 @@ from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.config.toml_text import toml_value
 from parkingd.peers.secrets.sealing import KEYS_FILE
-from parkingd.storage.data_dir import DATABASE_FILE, DataDir
-from parkingd.storage.succession import continue_in_copy
+from parkingd.storage.damage.succession import continue_in_copy
+from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
 
 
 def retired(trial: Path) -> Path:

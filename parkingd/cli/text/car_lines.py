@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from parkingd.core.plates.normalization import mask_plate
-from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.values.lines import Occurrence
 
 CAR_EVENTS: Final = frozenset({"admitted", "entered", "denied", "exited", "unmatched_exit"})
 RECENT_MS: Final = 60_000

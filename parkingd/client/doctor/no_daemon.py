@@ -15,8 +15,8 @@ from parkingd.client.doctor import findings
 from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN
 from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.storage.data_dir import CRASH_FILE, state_home, stored_name
-from parkingd.storage.files import SPARE_BYTES
+from parkingd.storage.disk.data_dir import CRASH_FILE, state_home, stored_name
+from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.rundir import lock_holder
 
 SERVICE_DATA_DIR: Final = Path("/var/lib/parkingd")

@@ -19,7 +19,7 @@ from parkingd.core.plates.normalization import (
 from parkingd.core.plates.similarity import index_of, search
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.limits import RAW_LENGTH_MAX
+from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 
 ANYTHING: Final = "*"
 SIMILAR_MAX: Final = 5

@@ -18,8 +18,8 @@ from parkingd.devices.barriers.command import CommandRelay
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.presets import driver_of
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.effects import DeviceOrder, Pulse, SignOrder
-from parkingd.protocol.facts import BarrierAnswered, EndpointChecked, Fact
+from parkingd.protocol.api.effects import DeviceOrder, Pulse, SignOrder
+from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
 READ_START_MS: Final = 500

@@ -5,7 +5,7 @@ so the copies count once. A message without an id could not be recognised at ano
 the owner of its gate records it.
 
 A retained message is passed over. Any other message that has waited is a late request
-(`protocol.late_requests`): it admits no car, and is recorded as of its arrival.
+(`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Reading
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
-from parkingd.protocol.facts import Content, DeviceContact, Fact
+from parkingd.protocol.api.facts import Content, DeviceContact, Fact
 from parkingd.system.clock import boot_ms, wall_ms
 
 SENDER: Final = "mqtt"

@@ -20,7 +20,7 @@ from parkingd.devices.mqtt.publisher import Publisher
 from parkingd.devices.mqtt.topics import Topics
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
-from parkingd.protocol.facts import EndpointChecked, Fact
+from parkingd.protocol.api.facts import EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
 RETRY_S: Final = 1.0

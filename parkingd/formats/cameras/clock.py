@@ -22,7 +22,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, tzinfo
 from typing import Final, NamedTuple
 
-from parkingd.protocol.limits import DEVICE_CLOCK_TOLERANCE_S
+from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
 
 TOLERANCE_S: Final[float] = DEVICE_CLOCK_TOLERANCE_S
 """A live message takes at most this long to arrive. A greater offset deserves a warning."""

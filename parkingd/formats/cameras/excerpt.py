@@ -8,7 +8,7 @@ from typing import Final
 
 from parkingd.formats.cameras.bodies import Text
 from parkingd.formats.documents.printable import printable
-from parkingd.protocol.limits import DEVICE_MESSAGE_BYTES_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX, TEXT_LENGTH_MAX
 
 HIDDEN: Final = "***"
 

@@ -31,7 +31,7 @@ from parkingd.formats.cameras.clock import TOLERANCE_S, CameraClock, Stamp, pars
 from parkingd.formats.cameras.messages import Message, read_messages
 from parkingd.formats.cameras.paths import each_car, has, meets, shown, text_at
 from parkingd.formats.cameras.readings import Car, Heartbeat, NotUnderstood, PassedOver, Reading
-from parkingd.protocol.limits import NAME_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 
 CARS_MAX: Final = 16
 """The most cars in one message. No camera sees more, and all are recorded before the response."""

@@ -14,7 +14,7 @@ from parkingd.core.lot.devices import IN
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import OPPOSITE, Camera
 from parkingd.formats.cameras.formats import FORMATS, Format
-from parkingd.protocol.limits import GATES_MAX
+from parkingd.protocol.values.limits import GATES_MAX
 
 KEYS: Final = {
     "format": "The name of a known format. The other keys override its paths.",

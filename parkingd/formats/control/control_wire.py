@@ -24,7 +24,7 @@ from typing import Any, Final, NamedTuple, NoReturn, cast
 import msgpack  # type: ignore[import-untyped]
 
 from parkingd.errors import WireError
-from parkingd.protocol.limits import FRAME_BYTES_MAX
+from parkingd.protocol.values.limits import FRAME_BYTES_MAX
 
 CONTROL_VERSION: Final = 1
 

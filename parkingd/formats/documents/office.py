@@ -11,9 +11,9 @@ from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE
 from parkingd.protocol.api.node_warnings import NodeWarning
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past.values import Latest
-from parkingd.protocol.requests.queries.office import OfficeQueries, OfficeView
+from parkingd.protocol.operator.queries.office import OfficeQueries, OfficeView
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.past import Latest
 
 CARS_SHOWN: Final = 4
 CHANGES_SHOWN: Final = 8

@@ -16,8 +16,8 @@ from typing import Any, Final, NamedTuple
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.errors import UsageError
-from parkingd.protocol.car_events.row_ids import key_request
-from parkingd.protocol.limits import IMPORT_ROWS_MAX
+from parkingd.protocol.readings.car_events.row_ids import key_request
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]
 """Line, plate, gate, entry time and request id. A car that has left also has its exit time, and

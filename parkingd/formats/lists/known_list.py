@@ -48,7 +48,7 @@ from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
 from parkingd.formats.lists.workbook import Workbook
-from parkingd.protocol.limits import TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
 
 _NO_LIMIT: Final = names_of(
     "unlimited permanent forever never always indefinite no_expiry no_limit open",

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.text_source import TextSource
-from parkingd.protocol.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
+from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
 _ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
 """A spreadsheet took a plate such as 12E4567 for a number."""

@@ -25,7 +25,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from parkingd.protocol.limits import NAME_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 
 LOOPBACK: Final = "127.0.0.1"
 

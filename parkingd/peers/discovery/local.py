@@ -27,8 +27,8 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.peers.discovery.addresses import dialable, valid_name
-from parkingd.protocol.facts import Candidate, LinkFailure
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 _log = logging.getLogger(__name__)

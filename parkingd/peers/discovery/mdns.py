@@ -36,8 +36,8 @@ from parkingd.peers.discovery.addresses import (
     with_zone_name,
 )
 from parkingd.peers.discovery.announcement import Announcement
-from parkingd.protocol.facts import Candidate, LinkFailure
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 SERVICE_TYPE: Final = "_parkingd._tcp.local."

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.protocol.facts import Candidate
+from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.wire.messages import Address
 
 

@@ -36,7 +36,7 @@ import dns.name
 import dns.rdatatype
 import dns.resolver
 
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 LIFETIME_S: Final = 3.0

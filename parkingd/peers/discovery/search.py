@@ -8,7 +8,7 @@ from typing import Final, Protocol
 
 from parkingd.peers.discovery.proposals import Proposals
 from parkingd.peers.discovery.static import FIRST_ROUND_S, StaticSource
-from parkingd.protocol.facts import Candidate, DiscoveryReady, Fact, Finding
+from parkingd.protocol.api.facts import Candidate, DiscoveryReady, Fact, Finding
 from parkingd.protocol.wire.messages import Address
 
 JOINED_MAX: Final = 64

@@ -26,8 +26,8 @@ from typing import Final
 from parkingd.peers.discovery.addresses import dialable
 from parkingd.peers.discovery.look_up import look_up_in_thread
 from parkingd.peers.discovery.resolver import ROUND_S, Answer, DnsFailure, Target
-from parkingd.protocol.facts import Candidate, Finding, LookUp
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, Finding, LookUp
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 ALONE_INTERVAL_S: Final = 2.0

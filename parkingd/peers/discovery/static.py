@@ -23,7 +23,7 @@ from typing import Final
 
 from parkingd.peers.discovery.addresses import dialable, is_ip_address, with_zone_name
 from parkingd.peers.discovery.look_up import look_up_in_thread
-from parkingd.protocol.facts import Candidate, Finding, LookUp
+from parkingd.protocol.api.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
 
 INTERVAL_S: Final = 5.0

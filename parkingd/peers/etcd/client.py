@@ -24,8 +24,8 @@ from typing import Any, Final
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.peers.etcd.gateway import Gateway
-from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
+from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
 
 TIMEOUT_S: Final = 0.5

@@ -17,8 +17,8 @@ from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.errors import ConfigError
 from parkingd.peers.secrets.certificates import expiry_s
+from parkingd.protocol.api.facts import MachineWarnings
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.facts import MachineWarnings
 
 CHECK_S: Final = 2.0
 """The interval at which the files are checked for changes."""

@@ -29,7 +29,7 @@ from parkingd.peers.transport.sockets import (
     integer_option,
     new_dealer,
 )
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 from parkingd.system.descriptors import EXHAUSTED
 

@@ -32,7 +32,7 @@ import zmq
 
 from parkingd.peers.transport.drain import Drain
 from parkingd.peers.transport.sockets import Context, Socket, canonical_address, new_inproc
-from parkingd.protocol.facts import LinkFailure
+from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.wire.messages import Address
 
 CONNECTION_EVENTS: Final = int(

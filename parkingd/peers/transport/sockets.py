@@ -30,7 +30,7 @@ from typing import Final, TypeAlias
 import zmq
 
 from parkingd.peers.transport.curve import KeyPair
-from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address
 
 Socket: TypeAlias = "zmq.Socket[bytes]"

@@ -44,7 +44,7 @@ from parkingd.peers.transport.sockets import (
 )
 from parkingd.peers.transport.subscriptions import Subscriptions
 from parkingd.peers.transport.zap import ZapHandler
-from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
 from parkingd.system.descriptors import raise_descriptor_limit
 

@@ -21,7 +21,7 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.monitor import LinkState
 from parkingd.peers.transport.sockets import canonical_address
 from parkingd.peers.transport.transport import Transport
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Hello, Route
 from parkingd.system.clock import read_now

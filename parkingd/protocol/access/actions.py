@@ -13,9 +13,9 @@ from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import ACTION
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.effects import Level
-from parkingd.protocol.facts import ActionTaken
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import ActionTaken
+from parkingd.protocol.context.node_context import NodeContext
 
 IMPORT_MS: Final = 60_000
 """An import comes in many requests. One line stands for those within this time."""

@@ -32,7 +32,7 @@ from parkingd.protocol.api.outcomes import (
     UserList,
     UserRow,
 )
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
 
 
 def listed(held: Access, command: commands.AccessRead) -> TokenList | UserList:

@@ -22,7 +22,7 @@ from parkingd.core.lot.access import ACCOUNT, LANE, TOKEN
 from parkingd.core.lot.metadata import founder_of
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
 from parkingd.protocol.wire.messages import ContextWire, Hello, Sender
 

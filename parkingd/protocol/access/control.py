@@ -11,8 +11,8 @@ from parkingd.protocol.access.actions import LocalActions
 from parkingd.protocol.access.changes import AccessChanges
 from parkingd.protocol.access.confirmation import Confirmation
 from parkingd.protocol.access.revocations import Revocations
-from parkingd.protocol.membership.peering import Peering
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
 

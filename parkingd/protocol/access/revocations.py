@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.outcomes import Outcome, Revocation
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
 
 WAIT_MS: Final = 2_000

@@ -26,11 +26,11 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_PASSAGE_ENDED,
     WARNING_READ_AGAIN,
 )
-from parkingd.protocol.car_events import passages
-from parkingd.protocol.car_events.passages import PASSAGE_MS, Message, Placed, Step
-from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.requests.changes.rereads import Rereads
-from parkingd.protocol.requests.changes.waiting_cars import (
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import passages
+from parkingd.protocol.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
+from parkingd.protocol.readings.rereads import Rereads
+from parkingd.protocol.readings.waiting_cars import (
     UNREADABLE_MS,
     WaitingCars,
     may_be_one_car,

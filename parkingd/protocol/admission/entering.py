@@ -43,23 +43,23 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_MISSED_EXIT,
     WARNING_READ_AGAIN,
 )
-from parkingd.protocol.car_events.entries import mint_entry
-from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated_reading
-from parkingd.protocol.car_events.near_matches import (
+from parkingd.protocol.api.settings import ADMISSION_MODES
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
+from parkingd.protocol.context.late_requests import IsLate
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.outbox import draining, storage_failure
+from parkingd.protocol.lanes.requests import LaneRequests, Reading
+from parkingd.protocol.readings.car_events.entries import mint_entry
+from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated_reading
+from parkingd.protocol.readings.car_events.near_matches import (
     counted_key,
     likeness_warnings,
     near_match_warnings,
 )
-from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
-from parkingd.protocol.consensus.requests import Request
-from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
-from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.lanes.requests import LaneRequests, Reading
-from parkingd.protocol.late_requests import IsLate
-from parkingd.protocol.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
-from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.outbox import draining, storage_failure
-from parkingd.protocol.settings import ADMISSION_MODES
+from parkingd.protocol.readings.car_events.plate_keys import key_of, names_a_car
+from parkingd.protocol.values.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
 
 ADMITTED: Final = "admitted"

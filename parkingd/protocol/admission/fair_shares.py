@@ -23,15 +23,15 @@ from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.admission.share_sizes import Division, ShareSizes, divided
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
-from parkingd.protocol.limits import HELLO_PEERS_MAX
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, GONE, Member
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import (
     META_ADDRESS_BOOK,
     META_AWAITS_SHARE,
     META_KEPT_SPACES,
 )
+from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import Shares
 
 EXCHANGE_MS: Final = 500

@@ -20,10 +20,10 @@ from typing import Final
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.limits import HOPS_MAX
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import GONE, LEFT, Member
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.values.limits import HOPS_MAX
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk
 
 RETRY_MS: Final = 20

@@ -10,8 +10,8 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.membership.replay_window import ReplayWindow
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.cluster.membership.replay_window import ReplayWindow
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import EnterAsk, Sender
 
 LATE_MS: Final = 250

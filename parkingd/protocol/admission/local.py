@@ -26,9 +26,9 @@ from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import AwaitedAck, PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
-from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member
-from parkingd.protocol.node_context import NodeContext
 
 QUERY_DELAY_MS = 15
 """Delay between two queries to the other owners. A response may have crossed this node's latest

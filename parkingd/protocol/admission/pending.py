@@ -10,7 +10,7 @@ from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import Denial
-from parkingd.protocol.car_events.passages import Placed
+from parkingd.protocol.readings.car_events.passages import Placed
 from parkingd.protocol.wire.messages import NEW_CAR, Address, Earlier, Passage, Route
 
 

@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from parkingd.core.lot.goodbyes import present_names
 from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member
-from parkingd.protocol.node_context import NodeContext
 
 
 class Division(NamedTuple):

@@ -15,7 +15,7 @@ from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import is_permit_drafted
 from parkingd.protocol.api.denials import Denial, kept_for_groups
 from parkingd.protocol.consensus.rounds import drafted_entries
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
 
 
 class StrongAdmission:

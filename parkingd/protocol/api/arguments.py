@@ -20,7 +20,7 @@ from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
 from parkingd.core.time.zones import ZONE_LENGTH_MAX
 from parkingd.errors import UsageError, WireError
 from parkingd.protocol.api.event_types import EVENT_TYPES
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     DEVICE_FILE_BYTES_MAX,
     EPOCH_SEEN_MAX,
     RAW_LENGTH_MAX,

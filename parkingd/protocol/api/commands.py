@@ -39,15 +39,15 @@ from parkingd.protocol.api.list_arguments import (
     ImportRow,
     ListRow,
 )
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     GATES_MAX,
     NAME_LENGTH_MAX,
     SPACES_MAX,
     TEXT_LENGTH_MAX,
     TOKEN_FILE_BYTES_MAX,
 )
-from parkingd.protocol.lines import LineFilter
-from parkingd.protocol.past.values import ReadPast
+from parkingd.protocol.values.lines import LineFilter
+from parkingd.protocol.values.past import ReadPast
 from parkingd.protocol.wire.messages import NEW_CAR, PORT_MAX, Earlier, Passage
 
 # --- the commands --------------------------------------------------------------------------------

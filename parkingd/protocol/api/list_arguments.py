@@ -24,7 +24,7 @@ from parkingd.protocol.api.arguments import (
     check_text,
 )
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
-from parkingd.protocol.limits import IMPORT_ROWS_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX, TEXT_LENGTH_MAX
 
 CONDITIONS_MAX: Final = 16
 CONDITION_VALUE_MAX: Final = 2**31 - 1

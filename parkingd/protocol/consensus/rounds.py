@@ -36,15 +36,15 @@ from typing import Final
 from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import Consult, Level
+from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
-from parkingd.protocol.car_events import removals
+from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
-from parkingd.protocol.effects import Consult, Level
-from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
-from parkingd.protocol.late_requests import IsLate, late_deadline_ms
-from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.late_requests import IsLate, late_deadline_ms
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication

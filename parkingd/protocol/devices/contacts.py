@@ -22,14 +22,14 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import ENDPOINTS_MAX
 from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.devices.rhythm import Rhythm
-from parkingd.protocol.effects import Level
-from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
-from parkingd.protocol.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState, Ignored
 

@@ -15,9 +15,9 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.exchange import Held, ReportExchange
-from parkingd.protocol.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState
 

@@ -20,8 +20,8 @@ from typing import Final
 
 from parkingd.core.events.erased import erasure_register
 from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, Member
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.checks import NONCE_MAX
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport, DeviceState
 

@@ -14,12 +14,12 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAMERA, CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
 from parkingd.protocol.devices.listing import device_list
 from parkingd.protocol.devices.quality import UNMATCHED, UNREADABLE
-from parkingd.protocol.limits import DEVICE_CLOCK_TOLERANCE_S
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
 from parkingd.protocol.wire.messages import DeviceReport, Quality
 
 MISSED_HEARTBEATS: Final = 3

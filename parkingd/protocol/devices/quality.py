@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.limits import DEVICE_REPORTS_MAX
+from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX
 from parkingd.protocol.wire.messages import ApproachSeen, Quality
 
 HOUR_MS: Final = 3_600_000

@@ -15,10 +15,10 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.devices import Display, Relay
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import SignOrder
 from parkingd.protocol.api.outcomes import Lot
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import FAILED, OK, Endpoints
-from parkingd.protocol.effects import SignOrder
-from parkingd.protocol.node_context import NodeContext
 
 WRITER_GATE: Final = 1
 

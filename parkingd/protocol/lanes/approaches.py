@@ -16,7 +16,7 @@ from typing import Final
 
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded, may_be_misreadings
-from parkingd.protocol.car_events.passages import PASSAGE_MS
+from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
 from parkingd.protocol.wire.messages import Approach
 
 HEADWAY_MS: Final = 4_500

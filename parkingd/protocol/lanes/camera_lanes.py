@@ -27,13 +27,13 @@ from parkingd.protocol.api import reading_warnings as said
 from parkingd.protocol.api.commands import AskToEnter, CameraView, LetIn, RecordExit, Track
 from parkingd.protocol.api.denials import UNDECIDED, Denial
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
-from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.car_events.near_matches import counted_key
-from parkingd.protocol.car_events.plate_keys import readable_key
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.lanes import approaches
 from parkingd.protocol.lanes.pulses import LIVE_MS, OPENED, SKIPPED
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
+from parkingd.protocol.readings.car_events.near_matches import counted_key
+from parkingd.protocol.readings.car_events.plate_keys import readable_key
 from parkingd.protocol.wire.messages import Approach, ApproachSeen, Earlier, Sender
 
 OPEN_MS_MAX: Final = 30_000

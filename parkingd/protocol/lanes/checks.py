@@ -6,9 +6,9 @@ from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import EndpointList, EndpointRow, no_barrier
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import UNKNOWN, Endpoints, barrier_name
 from parkingd.protocol.lanes.relays import Relays
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import BarrierQuery
 
 WAIT_MS: Final = 4_000

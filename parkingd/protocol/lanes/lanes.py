@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.facts import BarrierAnswered, LocalBarriers
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.quality import ReadingQuality
-from parkingd.protocol.facts import BarrierAnswered, LocalBarriers
 from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.checks import Checks
 from parkingd.protocol.lanes.pulses import Pulses
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.lanes.requests import LaneRequests
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import ApproachSeen, BarrierQuery, Opened, Opening, Sender
 
 

@@ -39,11 +39,11 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.effects import Level
-from parkingd.protocol.facts import BarrierAnswered
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import BarrierAnswered
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.lanes.relays import Relays
-from parkingd.protocol.limits import OPENED_REQUESTS_MAX
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.values.limits import OPENED_REQUESTS_MAX
 from parkingd.protocol.wire.messages import Opened, Opening, Sender
 
 TURN_MS: Final = 500

@@ -13,6 +13,9 @@ from typing import Final, NamedTuple
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.api.effects import BarrierOrder, CheckBarrier, Level, Pulse
+from parkingd.protocol.api.facts import BarrierAnswered
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import (
     ATTACHED,
     ENDPOINT,
@@ -20,9 +23,6 @@ from parkingd.protocol.devices.endpoints import (
     barrier_name,
     gate_of_barrier,
 )
-from parkingd.protocol.effects import BarrierOrder, CheckBarrier, Level, Pulse
-from parkingd.protocol.facts import BarrierAnswered
-from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Message
 
 CHECK_MS: Final = 30_000

@@ -18,13 +18,13 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
 from parkingd.protocol.api.commands import AskToEnter, LetIn, PulseGate, RecordExit
+from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Exit, Failure, Outcome
-from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.effects import Reply
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.pulses import FAILED, LIVE_MS, OPENED, SKIPPED, Duty, Pulses
 from parkingd.protocol.lanes.relays import Relays
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.wire.messages import Passage
 
 Opener: TypeAlias = AskToEnter | RecordExit | PulseGate | LetIn

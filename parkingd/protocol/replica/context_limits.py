@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.limits import INTERVALS_MAX, INTERVALS_TOTAL_MAX, ORIGINS_MAX
+from parkingd.protocol.values.limits import INTERVALS_MAX, INTERVALS_TOTAL_MAX, ORIGINS_MAX
 
 
 def exceeds_gap_limit(context: CausalContext, origin: ReplicaId, seq: int) -> bool:

@@ -11,7 +11,7 @@ from parkingd.core.events.records import dot_of
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.state.lot_state import LotState
 from parkingd.errors import WireError
-from parkingd.protocol.facts import Consulted
+from parkingd.protocol.api.facts import Consulted
 from parkingd.protocol.replica.replica import Replica, head_after
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 

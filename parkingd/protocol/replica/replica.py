@@ -38,9 +38,8 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, Now, ReplicaId, Vector
 from parkingd.errors import WireError
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX, RUN_BYTES_MAX
-from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.api.effects import Persist, StoredState
+from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.replica.context_limits import exceeds_gap_limit, has_room_for
 from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
 from parkingd.protocol.replica.log_erasure import LogErasure
@@ -68,7 +67,8 @@ from parkingd.protocol.replica.saved_values import (
     pack_intended,
     unpack_intended,
 )
-from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.values.limits import CHUNK_RECORDS_MAX, RUN_BYTES_MAX
+from parkingd.protocol.values.lines import ErasedLines, MovedLines, Occurrence
 from parkingd.protocol.wire.codec import (
     pack_entries,
     pack_event,

@@ -13,7 +13,7 @@ from typing import Final
 from parkingd.core.cars.stays import Stays
 from parkingd.core.time.hybrid import from_ms, latest_of
 from parkingd.core.time.ids import Now
-from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 RESTAMP_WAIT_MS: Final = 60_000
 """Half: a restamp that a short partition delays comes too late. Double: the ids of an import of old

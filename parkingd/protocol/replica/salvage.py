@@ -19,7 +19,7 @@ from parkingd.core.events.records import Record, dot_of
 from parkingd.core.lot.agreed_log import AGREED, head_of
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Dot, ReplicaId
-from parkingd.protocol.effects import Persist
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.replica.saved_values import (
     META_AGREED,

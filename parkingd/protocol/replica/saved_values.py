@@ -15,8 +15,8 @@ from parkingd.core.lot.metadata import Key, LotMetadata
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, ReplicaId
-from parkingd.protocol.limits import INTERVALS_MAX
 from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.values.limits import INTERVALS_MAX
 from parkingd.protocol.wire.codec import (
     pack_context,
     pack_metadata,
@@ -40,20 +40,20 @@ META_AWAITS_SHARE = "awaits_share"
 META_AGREED = "agreed"
 """The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
 META_EXIT_QUEUE = "late_exits"
-"""Exits that wait for a quorum: see `requests.changes.late_exits`."""
+"""Exits that wait for a quorum: see `routing.exit_queue`."""
 META_TIME_LOWER_BOUND = "trusted_time"
-"""A lower bound of the current time: see `clock.source.lower_bound`."""
+"""A lower bound of the current time: see `clock.lower_bound`."""
 META_CLOCK_OFFSETS = "dating"
 """The clock offsets under which events were recorded, saved with them: see
-`clock.source.offsets`."""
+`clock.offsets`."""
 META_INTENDED_TIMES = "intended_times"
 """The newest `INTENDED_TIMES_MAX` entries of `Replica.intended_times_ms`."""
 META_POSTPONED = "postponed"
-"""The records that late readings have left open: see `clock.repair.late_readings`."""
+"""The records that late readings have left open: see `readings.late_readings`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 META_ABANDONED_ID = "abandoned_id"
-"""The last replica id that this node has given up: see `lifecycle.own_id`."""
+"""The last replica id that this node has given up: see `identity.own_id`."""
 META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
 META_UNCONFIRMED = "unconfirmed"

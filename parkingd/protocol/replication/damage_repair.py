@@ -17,11 +17,11 @@ from typing import Final
 
 from parkingd.core.lot.agreed_log import AGREED_NAME
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import StorageDamaged, StorageRebuilt
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import Level
-from parkingd.protocol.facts import StorageDamaged, StorageRebuilt
+from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import Member
-from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.saved_values import META_INCOMPLETE
 from parkingd.protocol.replication.snapshots import Receiving, Repair, Snapshots

@@ -13,10 +13,10 @@ from collections.abc import Callable
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import decommission_key
 from parkingd.core.time.ids import Dot, Now, ReplicaId, replica_hex
+from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
-from parkingd.protocol.effects import Level
+from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE
-from parkingd.protocol.node_context import NodeContext
 
 
 class Decommissioning:

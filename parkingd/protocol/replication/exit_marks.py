@@ -25,9 +25,9 @@ from parkingd.core.events.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
-from parkingd.protocol.car_events import removals
-from parkingd.protocol.limits import REQUEST_MEMORY_MS
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 MARKS_MS: Final = 30 * 24 * 3600 * 1000
 """The retention of a mark. Half: an entry that arrives after 15 days resurrects a car that has

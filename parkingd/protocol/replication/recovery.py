@@ -1,7 +1,7 @@
 """Recovery of records that replication cannot deliver: they are recorded again as new events.
 
 Replication identifies an event by its dot. That fails for the records of a node that may not join
-(`lifecycle.handover`), and when two machines have used one replica id, so that a repair replaces
+(`identity.handover`), and when two machines have used one replica id, so that a repair replaces
 one history with the other (`snapshots`). Such records are compared by content instead. A record
 that is missing here is minted again with its time and its request id, so a car counts once even if
 its first record arrives later, and an exit that followed it still ends it.
@@ -61,10 +61,10 @@ from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
+from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.car_events import removals
-from parkingd.protocol.effects import Level
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.replication.exit_marks import MARKS_MS, exits_known_since_ms
 
 

@@ -23,13 +23,13 @@ from typing import Final, Protocol
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
+from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import Level
-from parkingd.protocol.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
+from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.members import Member
-from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.replica.context_limits import has_room_for
 from parkingd.protocol.replication.push_pace import PushPace
+from parkingd.protocol.values.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.wire.codec import spare_bytes
 from parkingd.protocol.wire.messages import (
     ContextWire,

@@ -8,8 +8,8 @@ from typing import TypeVar
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
+from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import LEFT, Member, MemberState
-from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.snapshots import Repair
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 

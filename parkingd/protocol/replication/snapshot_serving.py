@@ -18,13 +18,13 @@ from typing import Final, TypeVar
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.events.records import ORIGIN, SEQ, RequestEffect
 from parkingd.core.time.ids import Now
-from parkingd.protocol.limits import (
+from parkingd.protocol.context.node_context import NodeContext, to_wire
+from parkingd.protocol.values.limits import (
     CHUNK_CREDIT,
     CHUNK_FRAME_BYTES_MAX,
     CHUNK_RECORDS_MAX,
     EARLY_MAX,
 )
-from parkingd.protocol.node_context import NodeContext, to_wire
 from parkingd.protocol.wire.codec import (
     pack_metadata,
     pack_metadata_chunk,

@@ -21,11 +21,10 @@ from parkingd.core.events.records import ORIGIN, SEQ, Record
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, Now
 from parkingd.errors import WireError
+from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import Level
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX
+from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, Member
-from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.recovery import (
     displaced,
     exits_first,
@@ -33,6 +32,7 @@ from parkingd.protocol.replication.recovery import (
     remove_returned,
 )
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
+from parkingd.protocol.values.limits import CHUNK_RECORDS_MAX
 from parkingd.protocol.wire.codec import (
     unpack_metadata_chunk_untrusted,
     unpack_metadata_untrusted,

@@ -18,7 +18,7 @@ from parkingd.core.time.causal import Span
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.core.time.zones import ZONE_LENGTH_MAX
 from parkingd.errors import WireError
-from parkingd.protocol.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
 
 TIME_MAX: Final = 2**63 - 1
 """The greatest hybrid time that is accepted, in the year 6429. A node that merged a greater one

@@ -26,7 +26,7 @@ from parkingd.core.events.records import Record, RequestEffect
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import SEQ_MAX, ReplicaId, Vector
 from parkingd.errors import OversizeError, WireError
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     CHUNK_BYTES_MAX,
     CHUNK_FRAME_BYTES_MAX,
     CHUNK_RECORDS_MAX,

@@ -18,7 +18,7 @@ from parkingd.core.events.kinds import Body, Event, Seal, Unknown
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.lot.registers import is_key
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     CAUSES_MAX,
     COVERS_MAX,
     GATES_MAX,

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from parkingd.core.time.ids import SEQ_MAX, ReplicaId
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     BEATS_EVERY_MAX,
     DISPUTES_MAX,
     GATES_MAX,

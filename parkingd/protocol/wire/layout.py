@@ -20,7 +20,7 @@ from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.time.causal import Span
 from parkingd.core.time.ids import REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.errors import WireError
-from parkingd.protocol.limits import TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
 from parkingd.protocol.wire import checks
 
 Fields: TypeAlias = tuple[object, ...]

@@ -12,7 +12,7 @@ from typing import Final, cast
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     DEVICE_MESSAGE_BYTES_MAX,
     DEVICE_REPORTS_MAX,
     EARLY_MAX,

@@ -13,8 +13,8 @@ from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past import values as past
+from parkingd.protocol.values import past as past
+from parkingd.protocol.values.lines import Occurrence
 
 WIRE_VERSION: Final = 1
 

@@ -13,7 +13,7 @@ from typing import Final, cast
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
-from parkingd.protocol.limits import (
+from parkingd.protocol.values.limits import (
     CHUNK_BYTES_MAX,
     EPOCH_SEEN_MAX,
     EVENT_BYTES_MAX,

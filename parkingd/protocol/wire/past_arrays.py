@@ -10,10 +10,10 @@ from collections.abc import Callable
 from typing import Final, TypeVar, cast
 
 from parkingd.core.time.ids import SEQ_MAX
-from parkingd.protocol.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past import values
-from parkingd.protocol.past.anchors import EPOCHS_SUMMED
+from parkingd.protocol.values import past as values
+from parkingd.protocol.values.anchors import EPOCHS_SUMMED
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.layout import (
     BOOLEAN,

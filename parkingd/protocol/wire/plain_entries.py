@@ -14,7 +14,7 @@ from parkingd.core.cars.stays import shared_extra
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
 from parkingd.core.time.ids import HybridTime, ReplicaId
-from parkingd.protocol.limits import GATES_MAX
+from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.event_arrays import KIND_ENTER
 

@@ -52,7 +52,12 @@ from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
 from parkingd.core.time.ids import SEQ_MAX
-from parkingd.protocol.limits import CAUSES_MAX, CHUNK_RECORDS_MAX, EVENT_BYTES_MAX, GATES_MAX
+from parkingd.protocol.values.limits import (
+    CAUSES_MAX,
+    CHUNK_RECORDS_MAX,
+    EVENT_BYTES_MAX,
+    GATES_MAX,
+)
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.event_arrays import FLAGS_MAX, KIND_MAX
 

@@ -40,7 +40,7 @@ from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.list_arguments import TERM_ARGUMENTS
-from parkingd.protocol.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX
+from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX
 
 Schema = dict[str, Any]
 

@@ -28,7 +28,7 @@ from parkingd.formats.cameras.readings import (
 )
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import Cause
-from parkingd.protocol.facts import DeviceContact
+from parkingd.protocol.api.facts import DeviceContact
 from parkingd.system.clock import boot_ms, wall_ms
 from parkingd.web.api.answers import Answers, document, status_of
 from parkingd.web.api.camera_paths import GATES_PATH

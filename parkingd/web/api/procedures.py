@@ -26,7 +26,7 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.api.outcomes import TOO_LATE
-from parkingd.protocol.late_requests import UNATTENDED_MS
+from parkingd.protocol.context.late_requests import UNATTENDED_MS
 from parkingd.system.clock import boot_ms
 from parkingd.web.api.answers import Answers, document
 from parkingd.web.api.list_preview import list_preview

@@ -25,7 +25,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_loopback
 from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.device_refusals import Cause
-from parkingd.protocol.facts import Fact
+from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.answers import Answers, document, wrong_role
 from parkingd.web.api.camera_contacts import CameraContacts

@@ -15,7 +15,7 @@ from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.last_day import COUNTED, LastDay
 from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.lines import LineFilter
+from parkingd.protocol.values.lines import LineFilter
 
 PAGE_LINES: Final = 500
 """Lines per journal page. Counting them blocks the event loop for about 3 ms."""

@@ -9,8 +9,8 @@ from parkingd.core.time.ids import Now
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.node import Node
-from parkingd.storage.daily_backups import DailyBackups
+from parkingd.protocol.node.node import Node
+from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.ops.tally import Tally
 
 

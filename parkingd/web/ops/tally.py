@@ -15,11 +15,11 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
+from parkingd.protocol.api.effects import Effects, Publish, Reply, Send
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, ImportResult
-from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.effects import Effects, Publish, Reply, Send
-from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.members import Member, MemberState
+from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
+from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.wire.messages import Message
 
 LAG_BOUNDS_S: Final = (0.001, 0.005, 0.02, 0.1, 0.5, 1.5)

@@ -13,8 +13,8 @@ from parkingd.devices.barriers.command import CommandRelay
 from parkingd.devices.barriers.service import BarrierService
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.effects import CheckBarrier, Pulse
-from parkingd.protocol.facts import BarrierAnswered, Fact
+from parkingd.protocol.api.effects import CheckBarrier, Pulse
+from parkingd.protocol.api.facts import BarrierAnswered, Fact
 from tests.adapters.barriers.scripted_device import ScriptedDevice, relay_at, soon
 from tests.polling import until_async
 

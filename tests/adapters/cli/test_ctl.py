@@ -44,7 +44,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
-from parkingd.protocol.outbox import storage_failure
+from parkingd.protocol.context.outbox import storage_failure
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS, REPLICA, RunningServer, running, vehicle_rows
 from tests.polling import until

@@ -29,7 +29,7 @@ from parkingd.formats.control.control_wire import (
 )
 from parkingd.protocol.api.commands import RecordExit, Where
 from parkingd.protocol.api.outcomes import Digest, Lot
-from parkingd.protocol.limits import RAW_LENGTH_MAX
+from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock
 from tests.adapters.control_fake import RunningServer, running, vehicle_rows

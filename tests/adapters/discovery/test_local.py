@@ -14,8 +14,8 @@ import pytest
 
 from parkingd.peers.discovery import local
 from parkingd.peers.discovery.local import AddressFile, LocalSource
-from parkingd.protocol.facts import Candidate, LinkFailure
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 from tests.polling import until_async
 

@@ -30,8 +30,8 @@ from parkingd.peers.discovery import mdns
 from parkingd.peers.discovery.addresses import OwnNetwork
 from parkingd.peers.discovery.announcement import Announcement
 from parkingd.peers.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_interfaces
-from parkingd.protocol.facts import Candidate, Finding, LinkFailure
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 from tests.polling import until_async
 

@@ -19,8 +19,8 @@ import pytest
 from parkingd.peers.discovery import resolver, srv
 from parkingd.peers.discovery.resolver import Answer, DnsFailure, Target, look_up
 from parkingd.peers.discovery.srv import SrvSource, jittered
-from parkingd.protocol.facts import Candidate, Finding, LookUp
-from parkingd.protocol.limits import CANDIDATES_MAX
+from parkingd.protocol.api.facts import Candidate, Finding, LookUp
+from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 from tests.adapters.dns_stub import (
     Asked,

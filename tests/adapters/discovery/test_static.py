@@ -11,7 +11,7 @@ import pytest
 
 from parkingd.peers.discovery import static
 from parkingd.peers.discovery.static import StaticSource, system_lookup
-from parkingd.protocol.facts import Candidate, Finding, LookUp
+from parkingd.protocol.api.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
 from tests.polling import until_async
 

@@ -14,8 +14,8 @@ from parkingd.control import office_verbs
 from parkingd.control.office_verbs import OfficeVerbs
 from parkingd.formats.documents.office import Site
 from parkingd.protocol.api.commands import SearchPlates
-from parkingd.protocol.facts import StorageSlow
-from parkingd.protocol.past.values import Latest
+from parkingd.protocol.api.facts import StorageSlow
+from parkingd.protocol.values.past import Latest
 from parkingd.web.api import capacity
 from parkingd.web.http.messages import JSON, Response
 from tests.unit.scripted import Stage

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 from parkingd.core.events.records import PLATE
-from parkingd.protocol.effects import StoredState
-from parkingd.protocol.facts import Fact
-from parkingd.storage.data_dir import DataDir
+from parkingd.protocol.api.effects import StoredState
+from parkingd.protocol.api.facts import Fact
+from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.store import SqliteStore
 from tests.polling import until
 from tests.sim.disk import Image

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
-from parkingd.protocol.past.values import Compare, ListChanges, ReadPage, ReadPast, TakePage
-from parkingd.storage.counts_table import Counts
-from parkingd.storage.history import History
+from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
+from parkingd.protocol.values.past import Compare, ListChanges, ReadPage, ReadPast, TakePage
+from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.history import History
 
 DAY_MS = 24 * 3_600_000
 MONDAY_MS = 1_790_000_000_000 // DAY_MS * DAY_MS

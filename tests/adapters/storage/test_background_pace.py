@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.storage.background_pace import BURST_STEP_S, LONG_JOB_S, BackgroundPace
+from parkingd.storage.disk.background_pace import BURST_STEP_S, LONG_JOB_S, BackgroundPace
 
 
 @pytest.mark.parametrize(("commits", "lines"), [(800, 1), (40, 20), (1, 100_000)])

@@ -14,18 +14,19 @@ import pytest
 
 from parkingd.errors import StorageError
 from parkingd.formats.documents.quarters import quarters_of
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import MovedLines, Occurrence
-from parkingd.protocol.past.values import Changes, ListChanges
-from parkingd.storage import background_pace, counter, counts_table
+from parkingd.protocol.values.lines import MovedLines, Occurrence
+from parkingd.protocol.values.past import Changes, ListChanges
 from parkingd.storage import store as store_module
-from parkingd.storage.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
+from parkingd.storage.disk import background_pace
+from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
-from parkingd.storage.history import run_steps
-from parkingd.storage.journal import line_document
+from parkingd.storage.history import counter, counts_table
+from parkingd.storage.history.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
+from parkingd.storage.history.history import run_steps
+from parkingd.storage.history.journal import line_document
+from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 
 PATIENCE_S = 20.0

@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.facts import Fact, Persisted
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.api.facts import Fact, Persisted
 from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_LOT_METADATA
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import current_store

@@ -10,8 +10,8 @@ import pytest
 
 from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
-from parkingd.storage import daily_backups
-from parkingd.storage.daily_backups import KEPT, DailyBackups
+from parkingd.storage.backup import daily_backups
+from parkingd.storage.backup.daily_backups import KEPT, DailyBackups
 from tests.polling import until
 
 HOUR_MS = 3_600_000

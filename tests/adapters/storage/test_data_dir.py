@@ -17,14 +17,14 @@ from types import SimpleNamespace
 import pytest
 
 from parkingd.errors import ConfigError
-from parkingd.storage.data_dir import FS_IOC_GETVERSION, DataDir, new_replica_id
+from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION, DataDir, new_replica_id
 
 WALL_MS = 1_790_000_000_000
 
 HOLD = """
 import sys
 from pathlib import Path
-from parkingd.storage.data_dir import DataDir
+from parkingd.storage.disk.data_dir import DataDir
 DataDir.open(Path(sys.argv[1]), cluster="c", name="n")
 print("held", flush=True)
 sys.stdin.read()

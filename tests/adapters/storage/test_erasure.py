@@ -15,17 +15,17 @@ from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import Correct, ForgetPlate
+from parkingd.protocol.api.effects import Persist, StoredState
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
+from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import maintenance
-from parkingd.storage.checksums import STORE_CHECKSUM
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
-from parkingd.storage.database_format import OVERWRITES
-from parkingd.storage.journal_table import LineQuery, LineSlice
-from parkingd.storage.scrub import scrub_in_steps
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
+from parkingd.storage.state.checksums import STORE_CHECKSUM
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.database_format import OVERWRITES
+from parkingd.storage.state.scrub import scrub_in_steps
 from parkingd.storage.store import SqliteStore
 from tests.polling import until
 from tests.unit.scripted import WALL_MS, Box, Stage

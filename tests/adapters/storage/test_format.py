@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.storage.database import Database
-from parkingd.storage.stored_lot import is_of_this_version
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.stored_lot import is_of_this_version
 from tests.daemon.samples import GOLDEN
 
 

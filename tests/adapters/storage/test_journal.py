@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from parkingd.errors import StorageError
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.facts import Fact, Persisted
-from parkingd.protocol.lines import LineFilter, MovedLines, Occurrence
-from parkingd.storage import journal_table
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import Database
-from parkingd.storage.journal_table import LineQuery, LineSlice
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.api.facts import Fact, Persisted
+from parkingd.protocol.values.lines import LineFilter, MovedLines, Occurrence
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.history import journal_table
+from parkingd.storage.history.journal_table import LineQuery, LineSlice
+from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests import ROOT
 from tests.polling import until

@@ -14,14 +14,14 @@ from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
 from parkingd.protocol.api.commands import ReadJournal
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.facts import Fact
-from parkingd.protocol.lines import LineFilter, MovedLines, Occurrence
-from parkingd.storage import journal, journal_table
-from parkingd.storage.data_dir import DataDir
+from parkingd.protocol.values.lines import LineFilter, MovedLines, Occurrence
+from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
-from parkingd.storage.journal import JournalReader, line_document
+from parkingd.storage.history import journal, journal_table
+from parkingd.storage.history.journal import JournalReader, line_document
 from parkingd.storage.store import SqliteStore
 from tests.polling import until_async
 

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.effects import Persist
-from parkingd.storage.database import Database
-from parkingd.storage.loaded_rows import PAGE_ROWS
+from parkingd.protocol.api.effects import Persist
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.loaded_rows import PAGE_ROWS
 
 ROWS = PAGE_ROWS + 1
 RECORDS = tuple((it, seq, b"%050d" % seq) for it in (7, 2**64 - 2) for seq in range(1, ROWS + 1))

@@ -8,11 +8,11 @@ import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.plates.similarity import plate_distance
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past.values import FindPlates, ReadLatest
-from parkingd.storage import office_lines
-from parkingd.storage.history import History
-from parkingd.storage.journal_table import insert_lines
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.past import FindPlates, ReadLatest
+from parkingd.storage.history import office_lines
+from parkingd.storage.history.history import History
+from parkingd.storage.history.journal_table import insert_lines
 from tests.adapters.storage.histories import MONDAY_MS, pull
 
 HOUR_MS = 3_600_000

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.storage.database_format import create_or_migrate
-from parkingd.storage.history import History, MemoryDatabase
+from parkingd.storage.history.history import History, MemoryDatabase
+from parkingd.storage.state.database_format import create_or_migrate
 from tests.adapters.storage.histories import all_counts, pull
 from tests.daemon.samples import GOLDEN, Sample
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from parkingd.core.events.erased import erased_key
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.facts import MachineWarnings
-from parkingd.protocol.lines import ErasedLines
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.api.facts import MachineWarnings
+from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage import maintenance
 from tests.adapters.storage.damage_scene import PATIENCE_S, Disk, pair, save
 

@@ -11,11 +11,11 @@ import pytest
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
-from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_start
-from parkingd.protocol.past.values import (
+from parkingd.protocol.values.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_start
+from parkingd.protocol.values.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
+from parkingd.protocol.values.past import (
     Census,
     Part,
     QuarterCounts,
@@ -25,11 +25,11 @@ from parkingd.protocol.past.values import (
     TakePage,
     Want,
 )
-from parkingd.storage import copies, counter, past_search
-from parkingd.storage.database import Database
-from parkingd.storage.history import History
-from parkingd.storage.journal_table import LineQuery, greatest_seq, read_lines
-from parkingd.storage.rebuild import rebuild_at_start
+from parkingd.storage.damage.rebuild import rebuild_at_start
+from parkingd.storage.history import copies, counter, past_search
+from parkingd.storage.history.history import History
+from parkingd.storage.history.journal_table import LineQuery, greatest_seq, read_lines
+from parkingd.storage.state.database import Database
 from tests.adapters.storage.histories import (
     DAY_MS,
     MONDAY_MS,

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from parkingd.storage.statements import insert_rows
+from parkingd.storage.disk.statements import insert_rows
 
 
 @pytest.fixture

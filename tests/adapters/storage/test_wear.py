@@ -10,19 +10,19 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import Occurrence
-from parkingd.protocol.past.values import Census, ListChanges, ReadLatest, ReadPage, TakePage, Want
-from parkingd.storage import background_pace
-from parkingd.storage import database as database_module
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.past import Census, ListChanges, ReadLatest, ReadPage, TakePage, Want
 from parkingd.storage import store as store_module
-from parkingd.storage.data_dir import DataDir
-from parkingd.storage.database import DRAFT_ROWS_MAX, Database
-from parkingd.storage.pages import readable_rows
-from parkingd.storage.scrub import scrub_in_steps
+from parkingd.storage.disk import background_pace
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.state import database as database_module
+from parkingd.storage.state.database import DRAFT_ROWS_MAX, Database
+from parkingd.storage.state.pages import readable_rows
+from parkingd.storage.state.scrub import scrub_in_steps
+from parkingd.storage.state.wal_file import PAGE_SIZES, committed_frames, hides_commits, wal_of
 from parkingd.storage.store import SqliteStore
-from parkingd.storage.wal_file import PAGE_SIZES, committed_frames, hides_commits, wal_of
 from tests.adapters.storage.histories import DAY_MS, MONDAY_MS, NOTHING_ERASED
 
 PATIENCE_S = 20.0

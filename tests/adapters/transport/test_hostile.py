@@ -24,7 +24,7 @@ from parkingd.peers.transport.sockets import (
     new_router,
     new_sub,
 )
-from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address
 from tests.adapters.stations import (
     CLUSTER,

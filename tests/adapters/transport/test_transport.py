@@ -22,8 +22,8 @@ from parkingd.peers.transport.sockets import (
     new_router,
     new_sub,
 )
-from parkingd.protocol.facts import LinkFailure
-from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.api.facts import LinkFailure
+from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
 from tests.adapters.stations import (
     CLUSTER,

@@ -27,10 +27,10 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.protocol.api.effects import Effects, Level, Notice, Reply
+from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
-from parkingd.protocol.effects import Effects, Level, Notice, Reply
-from parkingd.protocol.facts import DevicesConfigured
 from parkingd.web.ops import service
 from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition, families

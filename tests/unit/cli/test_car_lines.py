@@ -8,7 +8,7 @@ import time
 import pytest
 
 from parkingd.cli.text.car_lines import RECENT_MS, show_cars
-from parkingd.protocol.lines import Occurrence
+from parkingd.protocol.values.lines import Occurrence
 
 
 def test_recent_cars_are_logged_with_masked_plates(caplog: pytest.LogCaptureFixture) -> None:

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 from parkingd.protocol.api.commands import SetMode, SetSpaces
-from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
+from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from tests.support.merge_situations import (
     CLOCKS,
     LANES,

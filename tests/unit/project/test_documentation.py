@@ -24,8 +24,8 @@ from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.protocol.wire.messages import WIRE_VERSION
-from parkingd.storage.data_dir import IDENTITY_FORMAT
-from parkingd.storage.database_format import FORMAT
+from parkingd.storage.disk.data_dir import IDENTITY_FORMAT
+from parkingd.storage.state.database_format import FORMAT
 from tests import ROOT
 from tests.certificates import make_certificate
 from tests.docs.pages import MADE

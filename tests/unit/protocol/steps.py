@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.facts import ConsultFailed
 from parkingd.protocol.wire.messages import forgotten_refusal
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import ask_in, decision, serves, wait_until

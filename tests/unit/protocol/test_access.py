@@ -14,6 +14,7 @@ from parkingd.core.lot.agreed_log import EMPTY
 from parkingd.protocol.api import access_commands as asks
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS, Command, ReadLog
+from parkingd.protocol.api.facts import ActionTaken, Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
@@ -24,7 +25,6 @@ from parkingd.protocol.api.outcomes import (
     UserLink,
     UserList,
 )
-from parkingd.protocol.facts import ActionTaken, Candidate
 from parkingd.protocol.replica.replica import head_after
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import warns

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol import denial_budget, journal
 from parkingd.protocol.api.commands import AskToEnter, Leave
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.effects import Persist
+from parkingd.protocol.context import denial_budget, journal
+from parkingd.protocol.operator.queries import warning_monitor
 from parkingd.protocol.replica import replica, request_expiry
 from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.requests.queries import warning_monitor
 from tests.unit.scripted import Box, Stage
 
 REQUEST = b"r" * 16

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from parkingd.protocol.api.commands import AskToEnter, Leave
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.denial_budget import BURST, REFILL_MS, SUMMARY_MS, DenialBudget
-from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL
+from parkingd.protocol.context.denial_budget import BURST, REFILL_MS, SUMMARY_MS, DenialBudget
+from parkingd.protocol.values.lines import COUNT, DENIAL_SUMMARY, LOCAL
 from tests.unit.scripted import Box, Stage
 
 

@@ -14,6 +14,7 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.protocol.api.facts import StorageSlow
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
@@ -26,10 +27,9 @@ from parkingd.protocol.api.outcomes import (
     Vehicle,
     VehicleList,
 )
-from parkingd.protocol.facts import StorageSlow
-from parkingd.protocol.outbox import STALL_WARNING, STORAGE_WARNING
+from parkingd.protocol.context.outbox import STALL_WARNING, STORAGE_WARNING
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.requests import delegation
+from parkingd.protocol.routing import delegation
 from parkingd.protocol.wire.messages import (
     Delta,
     Goodbye,

@@ -15,11 +15,11 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
-from parkingd.protocol.journal import count_change
-from parkingd.protocol.lines import AHEAD
-from parkingd.protocol.requests.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
+from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.operator.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
+from parkingd.protocol.values.lines import AHEAD
 from parkingd.protocol.wire.messages import Delta
-from parkingd.storage.journal import line_document
+from parkingd.storage.history.journal import line_document
 from tests import ROOT
 from tests.unit.scripted import Box, Stage
 

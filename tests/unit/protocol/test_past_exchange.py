@@ -11,31 +11,31 @@ from hypothesis import strategies as st
 
 from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
 from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.api.facts import StorageRebuilt
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import Change, Decision, PastState, Status, Wait
-from parkingd.protocol.clock.repair.restamping import Restamping
-from parkingd.protocol.denial_budget import BURST
-from parkingd.protocol.facts import StorageRebuilt
-from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
-from parkingd.protocol.past.values import (
+from parkingd.protocol.api.settings import DAY_MS
+from parkingd.protocol.context.denial_budget import BURST
+from parkingd.protocol.history.past_exchange.access import RETRY_MS
+from parkingd.protocol.history.past_exchange.copying import (
+    ALONE_MS,
+    POSTPONED_MS_MAX,
+    ROUND_MS,
+    STEP_MS_MAX,
+)
+from parkingd.protocol.operator.queries.warning_monitor import EXPIRY_MS
+from parkingd.protocol.reconcile.restamping import Restamping
+from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
+from parkingd.protocol.values.past import (
     PAGE_LINES_MAX,
     Part,
     QuarterCounts,
     ReadPast,
     TakePage,
 )
-from parkingd.protocol.past_exchange.access import RETRY_MS
-from parkingd.protocol.past_exchange.copying import (
-    ALONE_MS,
-    POSTPONED_MS_MAX,
-    ROUND_MS,
-    STEP_MS_MAX,
-)
-from parkingd.protocol.requests.queries.warning_monitor import EXPIRY_MS
-from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.messages import forgotten_refusal
-from parkingd.storage.journal_table import LineQuery, read_lines
+from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.properties.strategies import messages
 from tests.sim.disk import FakeDisk, Image
 from tests.unit.scripted import WALL_MS, Box, Stage
@@ -155,7 +155,7 @@ def test_an_idle_round_is_two_messages_of_under_500_bytes_together() -> None:
 
 
 def test_a_stream_of_events_postpones_the_routine_round_for_a_bounded_time(monkeypatch) -> None:
-    monkeypatch.setattr("parkingd.protocol.past_exchange.copying.BUSY_LINES", 1)
+    monkeypatch.setattr("parkingd.protocol.history.past_exchange.copying.BUSY_LINES", 1)
     stage = PastStage()
     a, b = stage.found("a", "b", gates=1, spaces=1_000)
     stage.pass_ms(ROUND_MS + 1_000)

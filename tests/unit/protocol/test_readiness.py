@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter, Leave, SetGates, Track
+from parkingd.protocol.api.facts import StorageFailed
 from parkingd.protocol.api.outcomes import Decision, Entry
-from parkingd.protocol.facts import StorageFailed
-from parkingd.protocol.lifecycle.own_id import SUPERSEDED
-from parkingd.protocol.readiness import FIRST_EXCHANGE_TIMEOUT_MS
+from parkingd.protocol.identity.own_id import SUPERSEDED
+from parkingd.protocol.node.readiness import FIRST_EXCHANGE_TIMEOUT_MS
 from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import wait_until

@@ -9,7 +9,7 @@ import pytest
 from parkingd.core.time.ids import DOT_ORIGIN
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.node_context import from_wire, to_wire
+from parkingd.protocol.context.node_context import from_wire, to_wire
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.wire.messages import (
     Heartbeat,

@@ -20,7 +20,7 @@ from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.commands import Correct, ReadDigest
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest
-from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire import event_arrays
 from parkingd.protocol.wire.layout import SEQ, layout
 from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotTrailer

@@ -7,7 +7,7 @@ import pytest
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
-from parkingd.protocol.limits import EPOCH_SEEN_MAX, EPOCH_UNKNOWN_MAX
+from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, EPOCH_UNKNOWN_MAX
 from tests.unit.scripted import Box
 from tests.unit.watching import serves
 

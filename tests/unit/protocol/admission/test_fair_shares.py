@@ -9,9 +9,9 @@ from itertools import count
 import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
+from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Lot
-from parkingd.protocol.facts import LinkFailure
 from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import ask_in, decision, serves, wait_until, warns
 

@@ -8,9 +8,9 @@ import pytest
 
 from parkingd.protocol.admission import forwarding
 from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.facts import LinkFailure
-from parkingd.protocol.membership import sightings
+from parkingd.protocol.cluster.membership import sightings
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import REQUEST, ask_in, decision, serves, wait_until

@@ -18,8 +18,8 @@ from parkingd.protocol.api.commands import (
     ReadJournal,
     Version,
 )
-from parkingd.protocol.limits import RAW_LENGTH_MAX
-from parkingd.protocol.lines import LineFilter
+from parkingd.protocol.values.limits import RAW_LENGTH_MAX
+from parkingd.protocol.values.lines import LineFilter
 from tests.support.sample_requests import GOOD, ID
 
 BAD: list[tuple[str, dict[object, object]]] = [

@@ -10,9 +10,9 @@ from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
-from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
+from parkingd.protocol.clock.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
-from parkingd.protocol.requests.delegated_forms import request_of
+from parkingd.protocol.routing.delegated_forms import request_of
 from parkingd.protocol.wire.messages import Heartbeat
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.scripted import WALL_MS, Box, Stage

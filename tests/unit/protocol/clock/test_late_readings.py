@@ -7,7 +7,7 @@ import pytest
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import Correct, RecordExit, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
-from parkingd.protocol.clock.repair.late_readings import WAIT_MS_MAX
+from parkingd.protocol.readings.late_readings import WAIT_MS_MAX
 from tests.unit.protocol.clock.wrong_clocks import (
     HOUR_MS,
     REQUEST,

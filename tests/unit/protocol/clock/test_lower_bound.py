@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.protocol.settings import DAY_MS
+from parkingd.protocol.api.settings import DAY_MS
 from tests.unit.scripted import Stage
 
 

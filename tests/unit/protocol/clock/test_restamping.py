@@ -27,8 +27,8 @@ from parkingd.protocol.api.outcomes import (
     ImportResult,
     UnmatchedList,
 )
+from parkingd.protocol.readings.recording import LATE_MS
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
-from parkingd.protocol.requests.changes.recording import LATE_MS
 from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
 from tests.unit.protocol.clock.wrong_clocks import (
     HOUR_MS,

@@ -9,7 +9,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import Command, Correct, ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
-from parkingd.protocol.car_events.row_ids import row_request
+from parkingd.protocol.readings.car_events.row_ids import row_request
 from tests.sim.disk import Image
 from tests.unit.protocol.clock.wrong_clocks import (
     HOUR_MS,

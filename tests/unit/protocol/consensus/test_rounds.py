@@ -22,6 +22,7 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.protocol.api.facts import ConnectionFailed, ConsultFailed, LinkFailure
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
@@ -35,8 +36,7 @@ from parkingd.protocol.api.outcomes import (
     PlateList,
     Vehicle,
 )
-from parkingd.protocol.facts import ConnectionFailed, ConsultFailed, LinkFailure
-from parkingd.protocol.journal import count_change
+from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Address
 from tests.rows import ROW_PLATE
 from tests.unit.protocol.steps import silence

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import SetRule
+from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.facts import DevicesConfigured
 from tests.unit.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
 
 EXACT, FORGIVING = ("listed", "soft"), ("likely", "forgiving")

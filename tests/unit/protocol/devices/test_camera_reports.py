@@ -8,10 +8,10 @@ import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, ReadCameras
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
+from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.devices import contacts
-from parkingd.protocol.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
 from tests.unit.protocol.devices.settings import faults
 from tests.unit.protocol.steps import renew

@@ -12,13 +12,13 @@ from parkingd.core.lot.texts import Texts
 from parkingd.errors import LocalError
 from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices
 from parkingd.protocol.api.device_refusals import CAMERA
+from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import (
     CameraList,
     DeviceFile,
     DeviceList,
     Failure,
 )
-from parkingd.protocol.facts import DevicesConfigured
 from tests.unit.protocol.devices.settings import apply, command
 from tests.unit.scripted import Box, Stage
 

@@ -9,7 +9,7 @@ import pytest
 from parkingd.core.lot.gates import Barrier, fence_of
 from parkingd.protocol.api.commands import AskToEnter, Leave, Track
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.limits import DISPUTES_MAX
+from parkingd.protocol.values.limits import DISPUTES_MAX
 from parkingd.protocol.wire.messages import Delta, EnterAsk, Heartbeat, PullReply
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (

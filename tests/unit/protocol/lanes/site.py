@@ -13,8 +13,8 @@ from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import ApplyDevices, DeviceTables, ReadCameras, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA
+from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change, Failure
-from parkingd.protocol.facts import DevicesConfigured
 from tests.unit.protocol.lanes.relay import Relay
 from tests.unit.scripted import Box, Stage
 

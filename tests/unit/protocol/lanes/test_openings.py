@@ -17,8 +17,13 @@ from parkingd.protocol.api.commands import (
     Track,
 )
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.api.facts import (
+    BarrierAnswered,
+    EndpointChecked,
+    LocalBarriers,
+    StorageFailed,
+)
 from parkingd.protocol.api.outcomes import Change, Decision, EndpointList, Exit, Failure
-from parkingd.protocol.facts import BarrierAnswered, EndpointChecked, LocalBarriers, StorageFailed
 from parkingd.protocol.wire.messages import (
     DelegatedRequest,
     Delta,

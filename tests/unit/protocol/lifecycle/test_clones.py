@@ -21,10 +21,10 @@ from parkingd.protocol.api.commands import (
     Track,
     UnlistPlate,
 )
+from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
-from parkingd.protocol.facts import Candidate
-from parkingd.protocol.lifecycle.handover import ITEMS_MAX
+from parkingd.protocol.identity.handover import ITEMS_MAX
 from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
 from parkingd.protocol.replication.recovery import exits_first, record_again
 from parkingd.protocol.wire.messages import (

@@ -6,9 +6,9 @@ import pytest
 
 from parkingd.core.events.records import PLATE
 from parkingd.protocol.api.commands import ReadLot, ReadStatus, Track
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.members import DEAD
 from parkingd.protocol.wire.messages import (
     Hello,

@@ -11,10 +11,10 @@ from parkingd.core.time.ids import (
     make_replica_id,
 )
 from parkingd.protocol.api.commands import ReadStatus, Track
+from parkingd.protocol.api.effects import Stop
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Entry, Status
-from parkingd.protocol.effects import Stop
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import (
     Delta,
     Goodbye,

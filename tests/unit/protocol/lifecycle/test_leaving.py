@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import Leave, ReadLot, Track
+from parkingd.protocol.api.effects import Stop
 from parkingd.protocol.api.outcomes import ErrorCode, Failure, Left, Lot
-from parkingd.protocol.effects import Stop
 from parkingd.protocol.wire.messages import Delta, Goodbye, Pull, PullReply
 from tests.unit.scripted import Box, Stage
 

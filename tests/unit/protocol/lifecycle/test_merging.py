@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import SetMode, SetSpaces
+from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
 from tests.sim.disk import Image
 from tests.unit.scripted import Box, Stage

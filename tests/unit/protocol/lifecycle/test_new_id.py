@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import ReadStatus
+from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.outcomes import Status
-from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import (
     Delta,
     Heartbeat,

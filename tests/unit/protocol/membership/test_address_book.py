@@ -6,9 +6,9 @@ import pytest
 
 from parkingd.core.lot.levels import LEVEL
 from parkingd.protocol.api.commands import ForgetMember, ReadCandidates
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.outcomes import CandidateList
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
-from parkingd.protocol.membership.address_book import ADDRESSES_MAX
+from parkingd.protocol.cluster.membership.address_book import ADDRESSES_MAX
 from parkingd.protocol.wire.messages import Address, Hello
 from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import member, state, states

@@ -7,8 +7,8 @@ import pytest
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadDigest, ReadMembers
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest, MemberList, Verdict
-from parkingd.protocol.membership import attendance
-from parkingd.protocol.membership.attendance import CONNECT_MS
+from parkingd.protocol.cluster.membership import attendance
+from parkingd.protocol.cluster.membership.attendance import CONNECT_MS
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings
 

@@ -8,9 +8,9 @@ import pytest
 
 from parkingd.peers.discovery.proposals import Proposals
 from parkingd.protocol.api.commands import ReadCandidates, ReadStatus
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.api.outcomes import CandidateList, CandidateRow, Status
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
-from parkingd.protocol.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
+from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
 from parkingd.protocol.wire.messages import Address, Goodbye, Hello, RootQuery
 from tests.unit.scripted import Box, Stage
 

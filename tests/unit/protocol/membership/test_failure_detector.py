@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave, SetGates
+from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure, StorageFailed
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.facts import ConnectionFailed, LinkFailure, StorageFailed
-from parkingd.protocol.membership import sightings
+from parkingd.protocol.cluster.membership import sightings
 from parkingd.protocol.wire.messages import Goodbye, Heartbeat, Hello, Pull, RootQuery, Suspicion
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import ForgetMember
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.wire.messages import Address
 from tests.unit.scripted import PORT, Stage
 from tests.unit.watching import status

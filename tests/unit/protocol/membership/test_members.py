@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave, ReadCandidates, ReadMembers
+from parkingd.protocol.api.effects import Stop
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CandidateList, MemberList
-from parkingd.protocol.effects import Stop
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Goodbye, Heartbeat, Hello, Message
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (

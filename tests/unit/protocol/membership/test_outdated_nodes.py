@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.core.lot.levels import LEVEL_MIN
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.membership.outdated_nodes import EXPIRY_MS
+from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
 from parkingd.protocol.wire.messages import (
     REFUSED_NAME_TAKEN,
     Address,

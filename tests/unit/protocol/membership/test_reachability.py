@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.members import ALIVE, DEAD
 from parkingd.protocol.wire.messages import Address, Hello, Pull, Unreachable
 from tests.unit.scripted import PORT, PUB_PORT, Box, Stage

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import Level
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
 from tests.unit.scripted import PORT, Stage

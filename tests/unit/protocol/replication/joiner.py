@@ -5,7 +5,7 @@ from __future__ import annotations
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
-from parkingd.protocol.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
+from parkingd.protocol.values.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
 from parkingd.protocol.wire.messages import (
     Message,
     SnapshotChunk,

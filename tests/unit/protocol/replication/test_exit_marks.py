@@ -6,8 +6,8 @@ import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, RecordExit, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
+from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.unit.scripted import Box, Stage
 

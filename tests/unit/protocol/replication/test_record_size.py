@@ -26,7 +26,8 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter, SetGroupSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Failure
-from parkingd.protocol.limits import (
+from parkingd.protocol.operator import lot_settings
+from parkingd.protocol.values.limits import (
     CHUNK_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,
     INTERVALS_MAX,
@@ -34,7 +35,6 @@ from parkingd.protocol.limits import (
     ORIGINS_MAX,
     TEXT_LENGTH_MAX,
 )
-from parkingd.protocol.requests.changes import lot_settings
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import (
     Delta,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.events.kinds import Event, Exit
-from parkingd.protocol.limits import CHUNK_CREDIT, CHUNK_RECORDS_MAX, EARLY_MAX
+from parkingd.protocol.values.limits import CHUNK_CREDIT, CHUNK_RECORDS_MAX, EARLY_MAX
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import (
     Delta,

@@ -14,10 +14,10 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.protocol.api.facts import StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
-from parkingd.protocol.facts import StorageFailed, StorageRecovered
-from parkingd.protocol.requests.delegated_forms import request_of
+from parkingd.protocol.routing.delegated_forms import request_of
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, EnterAsk, Heartbeat
 from tests.unit.protocol.lanes.relay import lane
 from tests.unit.scripted import Box, Stage, decoded

@@ -38,7 +38,7 @@ from parkingd.protocol.api.outcomes import (
     Failure,
     ImportResult,
 )
-from parkingd.protocol.requests.changes.known_plates import STILL_ERASED
+from parkingd.protocol.operator.known_plates import STILL_ERASED
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_PLATE
 from tests.unit.protocol.steps import enter_soon

@@ -15,7 +15,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
 )
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, Lot, SettingList
-from parkingd.protocol.journal import count_change
+from parkingd.protocol.context.journal import count_change
 
 PLATES = ("KAPI314", "OLXY77", "BMW5208", "HHZ9")
 

@@ -26,10 +26,10 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     Vehicle,
 )
-from parkingd.protocol.clock.source import cluster_clock, lower_bound
-from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.clock import cluster_clock, lower_bound
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.unit.scripted import Box, Stage
 
 REQUEST = b"r" * 16

@@ -15,7 +15,7 @@ from parkingd.protocol.api.commands import (
     Track,
 )
 from parkingd.protocol.api.outcomes import CANCELLED, TOO_LATE, Decision, Entry, Exit, Lot
-from parkingd.protocol.late_requests import UNATTENDED_MS
+from parkingd.protocol.context.late_requests import UNATTENDED_MS
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.unit.scripted import Box, Stage
 

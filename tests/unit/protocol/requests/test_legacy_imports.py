@@ -8,7 +8,7 @@ from parkingd.core.events.kinds import FLAG_IMPORTED, Enter, Removal
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
-from parkingd.protocol.car_events.row_ids import row_request
+from parkingd.protocol.readings.car_events.row_ids import row_request
 from tests.unit.scripted import Box, Stage
 
 LINE = 2

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.journal import count_change
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.context.node_context import NodeContext
 from tests.unit.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
 
 UNREAD = "NO_PLATE"

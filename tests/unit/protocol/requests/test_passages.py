@@ -12,8 +12,8 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.other_plates import same_car, withhold
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit
-from parkingd.protocol.car_events.passages import PASSAGE_MS
-from parkingd.protocol.journal import count_change
+from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
 from tests.unit.scripted import Box, Stage
 
 _requests = count(1)

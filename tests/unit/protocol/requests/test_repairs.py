@@ -21,9 +21,9 @@ from parkingd.protocol.api.outcomes import (
     UnmatchedRow,
     VehicleRow,
 )
-from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.operator.queries import repairs
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.requests.queries import repairs
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.rows import ROW_ALIKE, ROW_DOT, ROW_GATE, ROW_NODE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 

@@ -33,8 +33,8 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
     Wait,
 )
+from parkingd.protocol.operator.queries import reports
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.requests.queries import reports
 from tests.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import warnings, warns

@@ -20,6 +20,7 @@ from parkingd.protocol.api.commands import (
     SetRule,
     Track,
 )
+from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,
@@ -29,7 +30,6 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     UnmatchedList,
 )
-from parkingd.protocol.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_ALIKE, ROW_PLATE
 from tests.unit.scripted import Box, Stage

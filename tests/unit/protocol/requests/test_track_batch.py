@@ -9,8 +9,8 @@ import pytest
 
 from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, Track
+from parkingd.protocol.api.facts import StorageFailed
 from parkingd.protocol.api.outcomes import TOO_LATE, Entry
-from parkingd.protocol.facts import StorageFailed
 from parkingd.protocol.replication.push_pace import (
     BATCH_DELAY_MS,
     STREAM_EVENTS,

@@ -6,9 +6,7 @@ import pytest
 
 from parkingd.core.events.kinds import Setting
 from parkingd.protocol.api.commands import ReadLog, SetMode, SetSpaces
-from parkingd.protocol.api.node_warnings import Severity, WarningKind
-from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.facts import (
+from parkingd.protocol.api.facts import (
     Candidate,
     ConnectionFailed,
     Fact,
@@ -17,7 +15,9 @@ from parkingd.protocol.facts import (
     StorageFailed,
     StorageRecovered,
 )
-from parkingd.protocol.lifecycle.founding import MISMATCH_MS
+from parkingd.protocol.api.node_warnings import Severity, WarningKind
+from parkingd.protocol.api.outcomes import Change
+from parkingd.protocol.cluster.lifecycle.founding import MISMATCH_MS
 from parkingd.protocol.wire.messages import Address, Hello
 from tests.docs.warning_table import example
 from tests.unit.scripted import Box, Stage

@@ -1,0 +1,266 @@
+"""Effects: the I/O that a call of the node requests, as data (like `Ready` in etcd's raft).
+
+The order is (1) persist, (2) publish and send, (3) reply, (4) notify, (5) consult. Durability
+depends on it: steps (2) and (3) never expose a local event before `Persisted` has covered it. A
+driver that executes the effects in this order may therefore crash between any two steps without
+violating a guarantee. The orders for barriers depend on no other effect, and may go first.
+See docs/protocol-versions.md#driving-a-node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import NamedTuple, TypeAlias
+
+from parkingd.core.time.ids import Dot, ReplicaId
+from parkingd.protocol.api.facts import LogRun
+from parkingd.protocol.api.node_warnings import NodeWarning
+from parkingd.protocol.api.outcomes import Outcome
+from parkingd.protocol.values.lines import (
+    ErasedLines,
+    MovedLines,
+    Occurrence,
+)
+from parkingd.protocol.values.past import Census, PastQuery
+from parkingd.protocol.wire.messages import Address, Message, Route, Run
+
+
+class Persist(NamedTuple):
+    """One atomic write to the disk. Batches are committed in FIFO order.
+
+    Applied in field order: first ``wipe``, last ``meta``.
+    """
+
+    wipe: bool = False
+    """Delete all runs, records and requests first; meta values and pending stays are kept."""
+    open_ended: bool = False
+    """The transaction continues. The first batch that is not open-ended commits it."""
+    replica: ReplicaId | None = None
+    """The node's new replica id, valid from this batch on; None: the id is unchanged."""
+    runs: tuple[Run, ...] = ()
+    """Events for the log."""
+    floors: tuple[tuple[ReplicaId, int], ...] = ()
+    """(origin, seq): the log may drop the events of this origin up to and including this seq."""
+    rewritten: tuple[tuple[ReplicaId, int, bytes], ...] = ()
+    """Replacement bytes for events of the log, by dot. A missing event is skipped."""
+    records: tuple[tuple[ReplicaId, int, bytes], ...] = ()
+    """Stays and exit marks to store, packed, by dot."""
+    dropped: tuple[Dot, ...] = ()
+    """Records to delete. A missing dot is ignored."""
+    requests: tuple[tuple[bytes, bytes], ...] = ()
+    """The results of requests, for idempotent retries: packed, by request id."""
+    expired: tuple[bytes, ...] = ()
+    """Request ids to delete."""
+    journal: tuple[Occurrence, ...] = ()
+    """Lines for the journal, ascending by seq; ``wipe`` does not touch them."""
+    journal_moved: tuple[MovedLines, ...] = ()
+    """Time corrections for lines of earlier batches."""
+    journal_erased: tuple[ErasedLines, ...] = ()
+    """Plates to erase from the lines of this batch and of earlier ones."""
+    journal_before: int | None = None
+    """Delete journal lines that are older than this time (wall milliseconds). The store may do so
+    in small steps, so that no commit is long."""
+    census: Census | None = None
+    """The wall time, and the number of cars inside after this batch: the store anchors its counts
+    to it. None while the node may lack lines that it can still copy, or has no reliable time."""
+    pending_done: tuple[int, ...] = ()
+    """Numbers of pending stays (see `StoredState.pending`) that have now been recorded again."""
+    meta: tuple[tuple[str, bytes], ...] = ()
+    """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
+    is_whole_state: bool = False
+    """The batch wipes, and holds the whole state and every meta value: the answer to
+    `facts.StorageDamaged`."""
+    needs_scrub: bool = False
+    """No row holds an erased plate after this batch: the store removes their traces from its files.
+    ``floors`` then has every floor."""
+    may_lack_cars: bool = False
+    """Damage has taken records that no repair has brought back, so a damaged file may hold their
+    only copy."""
+    own_seq: int = 0
+    """The highest local seq that this batch makes durable; echoed in `facts.Persisted`."""
+    token: int = 0
+    """Echoed in `facts.Persisted`: counts the batches of this node from 1."""
+
+
+@dataclass(frozen=True, slots=True)
+class StoredState:
+    """The state that a node starts from: the result of all committed `Persist` batches."""
+
+    replica: ReplicaId
+    incarnation: int
+    """The incarnation of this start. It is greater than every earlier one, and already on disk."""
+    fresh: bool
+    """Nothing was stored: a new data directory."""
+    is_id_old: bool = False
+    """An earlier start used this replica id, on this machine or on the source of a copied disk."""
+    is_verified: bool = True
+    """The values match their checksums. False if a version without checksums wrote them."""
+    runs: tuple[Run, ...] = ()
+    """By origin, then seq; runs may be split anywhere but do not overlap."""
+    records: Iterable[tuple[ReplicaId, int, bytes]] = ()
+    requests: Iterable[tuple[bytes, bytes]] = ()
+    """These two can be read only once."""
+    meta: dict[str, bytes] = field(default_factory=dict)
+    pending: tuple[tuple[int, bytes], ...] = ()
+    """Stays (packed records, numbered) of a younger lot, to be recorded again in this one."""
+    journal_seq: int = 0
+    """The highest seq ever used in the journal."""
+    journal: str = ""
+    """The id of the journal, as 16 hex digits. A journal with a new id restarts its seqs at 1."""
+    warnings: tuple[NodeWarning, ...] = ()
+    """Warnings from the store, such as the reason for a new replica id."""
+
+
+class Publish(NamedTuple):
+    """Send this message to every subscriber, at most once."""
+
+    message: Message
+
+
+class Send(NamedTuple):
+    """Send this message to one node, at most once: to an address by DEALER, or back along a
+    route."""
+
+    to: Address | Route
+    message: Message
+
+
+@dataclass(frozen=True, slots=True)
+class Subscribe:
+    """Subscribe to the PUB socket of the node at this host. This effect is idempotent."""
+
+    host: str
+    pub_port: int
+
+
+@dataclass(frozen=True, slots=True)
+class Disconnect:
+    """Close the DEALER to ``address`` and the subscription, if they exist."""
+
+    address: Address
+    pub_port: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class Probe:
+    """Try one TCP connection to ``address``: a refusal comes back as `facts.ConnectionFailed`."""
+
+    address: Address
+
+
+Outgoing: TypeAlias = Publish | Send | Subscribe | Disconnect | Probe
+
+
+class Reply(NamedTuple):
+    """The response to the command that was submitted under this handle."""
+
+    handle: int
+    outcome: Outcome
+    last: bool = True
+    """False: more pages of the same response follow."""
+
+
+class Level(Enum):
+    """The log level of a notice."""
+
+    DEBUG = 10
+    INFO = 20
+    WARNING = 30
+    ERROR = 40
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """A structured log entry: an event name and its values. The logger masks plates."""
+
+    level: Level
+    event: str
+    values: tuple[tuple[str, object], ...] = ()
+    limit_key: str | None = None
+    """The logger limits the rate of the entries that have the same event and key."""
+
+
+@dataclass(frozen=True, slots=True)
+class Stop:
+    """The daemon must exit: it has left, or it may not run (``error``, exit status 2)."""
+
+    error: str | None = None
+    hint: str = ""
+
+
+class Consult(NamedTuple):
+    """A compare-and-swap in etcd: if the agreed log ends with ``end``, append ``run``.
+
+    `facts.Consulted` or `facts.ConsultFailed` follows. Only a lot in the mode `strong` has this
+    log.
+    """
+
+    number: int
+    end: str | None
+    """The expected head and lot. Empty: no log exists yet. None: this node does not know the head
+    of its copy, and only reads."""
+    position: int
+    """The number of log events that this node holds."""
+    run: LogRun | None
+    new_end: str
+    """The head and lot after the run is appended."""
+    wish: str = ""
+    """Published if the run is rejected, to request the next turn. Unique for each request."""
+
+
+class PastJob(NamedTuple):
+    """A query of the store, to be run after every batch that was submitted before. One
+    `facts.PastDone` follows. Its lines never become `Effects.occurrences`."""
+
+    number: int
+    query: PastQuery
+
+
+class Pulse(NamedTuple):
+    """Send one command that opens the barrier of this gate, and never repeat it. One
+    `facts.BarrierAnswered` follows."""
+
+    gate: int
+    number: int
+    length_ms: int
+    """The relay ends the pulse by itself after this time, if it takes a time."""
+    not_after_ms: int
+    """Monotonic. After this time the command must not be written."""
+
+
+class CheckBarrier(NamedTuple):
+    """Read the barrier of this gate without switching it. One `facts.BarrierAnswered` follows."""
+
+    gate: int
+    number: int
+
+
+class SignOrder(NamedTuple):
+    """Write or read a sign once. One `facts.EndpointChecked` follows."""
+
+    name: str
+    """A key of `Devices.signs`."""
+    value: int | None
+    """The number of a display, or the milliseconds for which a lamp is lit. None: only read."""
+    not_after_ms: int
+    """As in `Pulse`."""
+
+
+BarrierOrder: TypeAlias = Pulse | CheckBarrier
+DeviceOrder: TypeAlias = BarrierOrder | SignOrder
+
+
+class Effects(NamedTuple):
+    """Everything that one call of the node requested. Execute in field order."""
+
+    persist: tuple[Persist, ...] = ()
+    outgoing: tuple[Outgoing, ...] = ()
+    replies: tuple[Reply, ...] = ()
+    notices: tuple[Notice, ...] = ()
+    occurrences: tuple[Occurrence, ...] = ()
+    """Journal lines for watching clients. All of them are on disk."""
+    end: Stop | None = None
+    consult: Consult | None = None
+    barriers: tuple[DeviceOrder, ...] = ()
+    past: tuple[PastJob, ...] = ()

@@ -1,0 +1,295 @@
+"""Facts: the inputs that storage, discovery, the transport and etcd report to the node."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import NamedTuple, TypeAlias
+
+from parkingd.protocol.api.device_refusals import BarrierFault, Cause
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.values.past import PastAnswer
+from parkingd.protocol.wire.messages import Address
+
+
+class Persisted(NamedTuple):
+    """The batch with this token, and all before it, are on the disk."""
+
+    token: int
+    own_seq: int
+
+
+@dataclass(frozen=True, slots=True)
+class StorageFailed:
+    """A commit failed. The store keeps the batch and retries it every second."""
+
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class StorageRecovered:
+    """The commit that failed has succeeded; `Persisted` follows."""
+
+
+@dataclass(frozen=True, slots=True)
+class StorageDamaged:
+    """The database is damaged. Nothing commits until a batch holds the whole state."""
+
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class StorageRebuilt:
+    """A new database has replaced the damaged one, which is now at ``file``."""
+
+    reason: str
+    file: str
+
+
+@dataclass(frozen=True, slots=True)
+class StorageSlow:
+    """Commits have become slow, or have become fast again."""
+
+    commit_ms: int
+    """The duration of one commit; 0: commits are no longer slow."""
+
+
+class PastDone(NamedTuple):
+    """The result of the `effects.PastJob` with this number."""
+
+    number: int
+    answer: PastAnswer | None
+    """None: the store has failed."""
+
+
+class LinkFailure(Enum):
+    """Why no connection to an address was possible."""
+
+    REFUSED = "refused"
+    TIMEOUT = "timeout"
+    OTHER_COOKIE = "other_cookie"
+    PROTOCOL_VERSION = "protocol_version"
+    OTHER_CLUSTER = "other_cluster"
+    OTHER_ADMISSION = "other_admission"
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionFailed:
+    """A connection to this address failed. `discover` shows it, and the failure detector uses
+    it."""
+
+    address: Address
+    failure: LinkFailure
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """A discovery source reports that a node may listen at this address. Untrusted."""
+
+    address: Address
+    source: str
+    """``local``, ``static``, ``mdns``, ``srv``."""
+    name: str | None = None
+    mismatch: LinkFailure | None = None
+    """The node belongs to another cluster or version. The address is listed but not dialled."""
+    gone: bool = False
+    """The source withdraws the address, which is no longer listed. This never removes a member."""
+    detail: str = ""
+    """The source's query and its response, for `discover`. Untrusted."""
+
+
+@dataclass(frozen=True, slots=True)
+class LookUp:
+    """A lookup by a discovery source returned no addresses. `discover` shows it."""
+
+    source: str
+    question: str
+    """The name that was queried."""
+    state: str
+    """One word: ``nxdomain``, ``servfail``, ``timeout``, ``empty``, ``no_resolver``, ..."""
+    detail: str
+    """The server that was queried, and its response. Untrusted."""
+    gone: bool = False
+    """The query has since succeeded or been dropped, so the lookup is no longer listed."""
+
+
+Finding: TypeAlias = Candidate | LookUp
+"""What a discovery source reports."""
+
+
+@dataclass(frozen=True, slots=True)
+class DiscoveryReady:
+    """Sockets are bound and every source has finished its first round: the founding timer
+    starts."""
+
+    has_peers: bool
+    """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
+
+
+@dataclass(frozen=True, slots=True)
+class MachineWarnings:
+    """The driver's current warnings of some kinds, about things that only the driver can see."""
+
+    kinds: tuple[WarningKind, ...]
+    warnings: tuple[NodeWarning, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class OwnAddressChanged:
+    """The advertised address of this node has changed."""
+
+    advertised: str
+    """``host:port``, for display."""
+
+
+@dataclass(frozen=True, slots=True)
+class DevicesConfigured:
+    """This node serves the devices of this kind and these names."""
+
+    kind: str
+    names: tuple[str, ...]
+
+
+class Content(Enum):
+    """What an accepted message of a device contains."""
+
+    CAR = auto()
+    HEARTBEAT = auto()
+    OTHER = auto()
+    """Another message of the device's format."""
+    FILTERED = auto()
+    """A message that the device's table leaves out. It may be a heartbeat."""
+
+
+class DeviceContact(NamedTuple):
+    """A device has sent a message, or has tried to. No field contains a secret."""
+
+    kind: str
+    name: str
+    """As the sender gave it, so it is untrusted; empty if it is not known."""
+    sender: str
+    """The IP address."""
+    content: Content | None = None
+    cause: Cause | None = None
+    """Why the message was refused. It then has no content."""
+    detail: str = ""
+    """Why the message was refused or passed over, or what is odd about its car. It is logged, so
+    it has no plate."""
+    has_token: bool = True
+    """Whether the sender has presented a valid token."""
+    message: str = ""
+    """At most `limits.DEVICE_MESSAGE_BYTES_MAX` bytes."""
+    plate: str = ""
+    clock_offset_ms: int | None = None
+    """How far the device's clock is ahead."""
+    ignored: str = ""
+    """The key of `device_refusals.IGNORED`, if the message has a car that was ignored."""
+
+
+@dataclass(frozen=True, slots=True)
+class LocalBarriers:
+    """The gates whose relay is attached to this machine. It replaces a replicated barrier here."""
+
+    gates: frozenset[int]
+
+
+class BarrierAnswered(NamedTuple):
+    """The result of the `effects.Pulse` or `effects.CheckBarrier` with this number."""
+
+    number: int
+    fault: BarrierFault | None = None
+    """None: the device has confirmed."""
+    detail: str = ""
+    """What went wrong, for an operator. It contains no secret."""
+
+
+class OfficeOpened(NamedTuple):
+    """This node serves the office at this URL."""
+
+    url: str
+
+
+class EndpointChecked(NamedTuple):
+    """The result of the latest contact with the MQTT broker or a sign."""
+
+    name: str
+    """See `Endpoint.name`."""
+    fault: BarrierFault | None = None
+    detail: str = ""
+    """As in `BarrierAnswered`."""
+
+
+class LogRun(NamedTuple):
+    """Events that are proposed to the agreed log, or committed to it, in one transaction."""
+
+    after: str
+    """The head of the agreed log before them: see `core.lot.agreed_log`."""
+    head: str
+    """The head of the log after them."""
+    first: int
+    """The position of the first event."""
+    events: tuple[bytes, ...]
+    """Packed."""
+
+    @property
+    def last(self) -> int:
+        """The position of the last event."""
+        return self.first + len(self.events) - 1
+
+
+class Consulted(NamedTuple):
+    """etcd has responded, with a quorum, to the request with this number: see `effects.Consult`."""
+
+    number: int
+    is_agreed: bool
+    """The comparison succeeded. If the request had a run, the run is now appended."""
+    end: str = ""
+    """The actual head and lot if the comparison failed. Empty: no log exists."""
+    runs: tuple[LogRun, ...] = ()
+    """After a failed comparison: the runs after the requested position, oldest first. The list may
+    be incomplete."""
+    wish: str = ""
+    """After an append: the latest turn request of a node whose runs were rejected. See
+    `Consult`."""
+
+
+class ConsultFailed(NamedTuple):
+    """The request to etcd failed or timed out. Its run may still be committed."""
+
+    number: int
+    reason: str
+    is_full: bool = False
+    """etcd rejected the run because it has no space left."""
+
+
+class ActionTaken(NamedTuple):
+    """The daemon has performed this verb without the node."""
+
+    verb: str
+    by: str
+
+
+Fact: TypeAlias = (
+    Persisted
+    | StorageFailed
+    | StorageRecovered
+    | StorageDamaged
+    | StorageRebuilt
+    | StorageSlow
+    | PastDone
+    | ConnectionFailed
+    | Candidate
+    | LookUp
+    | DiscoveryReady
+    | OwnAddressChanged
+    | MachineWarnings
+    | DevicesConfigured
+    | DeviceContact
+    | LocalBarriers
+    | BarrierAnswered
+    | EndpointChecked
+    | OfficeOpened
+    | ActionTaken
+    | Consulted
+    | ConsultFailed
+)

@@ -1,0 +1,201 @@
+"""Cluster time: the wall time that a node stamps events with, and the time by which data expires.
+
+No single clock decides. A node with live members uses the time on which most clocks agree (see
+`selection`). A node that is alone counts on, by its monotonic clock, from the last agreed time. If
+clocks have never agreed, it counts on from the last time that it selected while it had a member,
+until its own clock is set. A node that has had no member since its start uses its own clock. If
+that clock is behind the latest time on disk, the node counts on from that time instead.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.api.settings import DAY_MS, NodeSettings
+from parkingd.protocol.clock.lower_bound import TimeLowerBound
+from parkingd.protocol.clock.selection import EARLIEST_MS, Clock, select_clock
+from parkingd.protocol.members import Members
+
+STEADY_MS: Final = DAY_MS
+"""An unconfirmed clock is trusted when it has not jumped for this long. Half: a machine that runs
+with a wrong date over a weekend expires new data. Double: a node that is always alone keeps exit
+marks for a day longer after its clock was set."""
+
+LASTING_MS: Final = 3_600_000
+"""Data may expire by a time on which clocks have agreed for this long. Half: two machines that
+start with the same wrong date expire exit marks sooner. Double: a new node keeps old data for an
+hour longer."""
+
+RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS
+"""A saved time that is further ahead of the clock than this was written by a wrong clock."""
+
+
+class ClusterClock:
+    """The cluster time as one node sees it."""
+
+    def __init__(
+        self,
+        settings: NodeSettings,
+        members: Members,
+        trusted: TimeLowerBound,
+        recorded_ms: int,
+        recorded_at_ms: int | None = None,
+    ) -> None:
+        """``recorded_ms``: the latest time on disk when the machine booted; 0: there was none.
+        ``recorded_at_ms``: the monotonic time of that moment; None: now."""
+        self._name = settings.name
+        self._spread_ms_max = settings.clock_spread_ms_max
+        self._heartbeat_ms = settings.heartbeat_ms
+        self._members = members
+        self._trusted = trusted
+        self._base: tuple[int, int] | None = None
+        """The monotonic time and the wall time of the last confirmed moment."""
+        self._recorded_ms, self._recorded_at_ms = recorded_ms, recorded_at_ms
+        self._began_ms: int | None = None
+        """The monotonic time of the first call of `offset_ms`."""
+        self._agreed_ms: int | None = None
+        """The last offset on which clocks agreed; None: they have not agreed since the start."""
+        self._chosen_ms: tuple[int, int] | None = None
+        """The last offset selected while a member was alive, and the local offset at that time."""
+        self.is_agreed = False
+        """Whether at least one live member agrees with the cluster time."""
+        self._offset_ms = 0
+        self._steady_since_ms: int | None = None
+        self._consensus: tuple[int, int] | None = None
+        """The offset on which clocks agree, and the monotonic time since when they do."""
+        self._has_lasted = False
+        """Whether some time has been confirmed by lasting since this node started."""
+
+    # --- cluster time --------------------------------------------------------------------
+
+    def cluster_time_ms(self, now: Now) -> int:
+        """The wall time for a new event. It is the local time unless the local clock is wrong."""
+        return max(0, now.mono_ms + self.offset_ms(now))
+
+    def offset_ms(self, now: Now) -> int:
+        """The cluster time minus the local monotonic time."""
+        if self._began_ms is None:
+            self._began_ms = now.mono_ms
+            if self._recorded_at_ms is None:
+                self._recorded_at_ms = now.mono_ms
+        own_ms, spread_ms = now.wall_ms - now.mono_ms, self._spread_ms_max
+        alive = self._members.alive()
+        self.is_agreed = bool(alive)
+        if not alive:
+            return self._alone_ms(now, own_ms)
+        for member in alive:
+            if not -spread_ms <= member.clock_offset_ms - own_ms <= spread_ms:
+                break
+        else:
+            self._agreed_ms = own_ms  # The usual case.
+            return own_ms
+        offset_ms, self.is_agreed = select_clock(
+            Clock(own_ms, now.mono_ms - self._began_ms),
+            [
+                Clock(m.clock_offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)
+                for m in alive
+            ],
+            now_ms=now.mono_ms,
+            agreed_ms=self._agreed_ms,
+            spread_max_ms=spread_ms,
+        )
+        if self.is_agreed:
+            self._agreed_ms = offset_ms
+        self._chosen_ms = offset_ms, own_ms
+        return offset_ms
+
+    def _alone_ms(self, now: Now, own_ms: int) -> int:
+        if self._agreed_ms is not None:
+            is_near = abs(own_ms - self._agreed_ms) <= self._spread_ms_max
+            return own_ms if is_near else self._agreed_ms
+        if self._chosen_ms is not None:
+            chosen_ms, then_ms = self._chosen_ms
+            was_set = abs(own_ms - then_ms) > self._spread_ms_max
+            return own_ms if was_set else chosen_ms
+        if self._is_behind_record(now):
+            assert self._recorded_at_ms is not None
+            return self._recorded_ms - self._recorded_at_ms
+        return own_ms
+
+    def _is_behind_record(self, now: Now) -> bool:
+        behind_ms = self._recorded_ms - now.wall_ms
+        if behind_ms <= self._spread_ms_max:
+            return False
+        return behind_ms <= RECORD_AHEAD_MS_MAX or now.wall_ms < EARLIEST_MS
+
+    @property
+    def was_agreed(self) -> bool:
+        """Whether clocks have agreed on the time since this node started."""
+        return self._agreed_ms is not None
+
+    def is_own_wrong(self, now: Now) -> bool:
+        """Whether the local clock disagrees with the cluster time."""
+        return abs(now.wall_ms - now.mono_ms - self.offset_ms(now)) > self._spread_ms_max
+
+    def is_time_unknown(self, now: Now) -> bool:
+        """Whether the node knows only that the time is later than the latest time on disk."""
+        is_alone = self._agreed_ms is None and not self._members.alive()
+        return is_alone and self._is_behind_record(now)
+
+    # --- expiry --------------------------------------------------------------------------
+
+    def expiry_time_ms(self, now: Now) -> int:
+        """The wall time against which the age of data is measured for expiry. Until an agreed time
+        has lasted, an earlier time on the local clock may be the right one."""
+        expiry_ms = self._trusted.limit(self.confirmed_ms(now))
+        if self._has_lasted or now.wall_ms < EARLIEST_MS:
+            return expiry_ms
+        return min(expiry_ms, now.wall_ms + self._spread_ms_max)
+
+    def confirmed_ms(self, now: Now) -> int:
+        """A wall time that the members, the disk or the monotonic clock confirm.
+
+        Call this about once a second, because it also detects jumps of the local clock.
+        """
+        own_ms = now.wall_ms - now.mono_ms
+        if self._steady_since_ms is None or abs(own_ms - self._offset_ms) > self._spread_ms_max:
+            self._offset_ms, self._steady_since_ms = own_ms, now.mono_ms
+        is_trusted = now.mono_ms - self._steady_since_ms >= STEADY_MS and not self._members.alive()
+        if is_trusted:
+            self._agreed_ms = own_ms
+        cluster_time_ms = self.cluster_time_ms(now)
+        if self._base is None:
+            self._base = now.mono_ms, self._trusted.at_start_ms or EARLIEST_MS
+            if self.is_agreed and not self._recorded_ms:
+                self._base = now.mono_ms, cluster_time_ms
+        if is_trusted or self._is_lasting(now, cluster_time_ms - now.mono_ms):
+            self._has_lasted = True
+            self._trusted.end_probation()
+            self._base = now.mono_ms, cluster_time_ms
+        since_ms, base_ms = self._base
+        confirmed_ms = min(cluster_time_ms, base_ms + now.mono_ms - since_ms)
+        if not self.is_agreed:
+            # Any of the clocks may be right. The earliest one expires nothing too soon.
+            shown_ms = [now.mono_ms + m.clock_offset_ms for m in self._members.alive()]
+            confirmed_ms = min([confirmed_ms, *(ms for ms in shown_ms if ms >= EARLIEST_MS)])
+            self._base = now.mono_ms, confirmed_ms
+        self._trusted.follow(now.mono_ms, cluster_time_ms, confirmed_ms)
+        return confirmed_ms
+
+    def _is_lasting(self, now: Now, offset_ms: int) -> bool:
+        """Whether clocks have agreed on this offset for `LASTING_MS`."""
+        if not self.is_agreed:
+            return False
+        if self._consensus is None or abs(offset_ms - self._consensus[0]) > self._spread_ms_max:
+            self._consensus = offset_ms, now.mono_ms
+        return now.mono_ms - self._consensus[1] >= LASTING_MS
+
+    # --- warnings ------------------------------------------------------------------------
+
+    def warnings(self, now: Now) -> list[NodeWarning]:
+        """One warning for each node whose clock is too far from the cluster time."""
+        offset_ms = self.offset_ms(now)
+        clocks = {member.name: member.clock_offset_ms for member in self._members.alive()}
+        clocks[self._name] = now.wall_ms - now.mono_ms
+        return [
+            WarningKind.CLOCK_SKEW.of(name=name, offset_s=round((clock_ms - offset_ms) / 1000))
+            for name, clock_ms in sorted(clocks.items())
+            if abs(clock_ms - offset_ms) > self._spread_ms_max
+        ]

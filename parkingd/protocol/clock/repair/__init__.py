@@ -1,1 +1,0 @@
-"""The repair of events that a wrong clock has stamped."""

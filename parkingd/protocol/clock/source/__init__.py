@@ -1,1 +1,0 @@
-"""Which wall-clock time a node uses, and when data may expire."""

@@ -1,0 +1,1 @@
+"""Which nodes form the car park, and which of them serves each gate."""

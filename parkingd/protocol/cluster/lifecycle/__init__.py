@@ -1,0 +1,1 @@
+"""The lifecycle of a member: founding, merging, heartbeats, pauses and leaving."""

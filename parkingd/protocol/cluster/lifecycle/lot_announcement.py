@@ -1,0 +1,39 @@
+"""Tells the members when this node has a new lot, and again when its founding is on disk."""
+
+from __future__ import annotations
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.context.node_context import NodeContext
+
+
+class LotAnnouncement:
+    """Remembers what the members were last told about this node's lot."""
+
+    def __init__(self, shared: NodeContext, peering: Peering, gates: Gates) -> None:
+        self._shared = shared
+        self._peering = peering
+        self._gates = gates
+        self._announced = self._shown()
+
+    def is_current(self) -> bool:
+        """Whether the last announcement is still true."""
+        lot, is_founding_announced = self._announced
+        replica = self._shared.replica
+        if is_founding_announced and lot is not None and lot is replica.lot:
+            # The founding is on disk and stays there, unless an aborted snapshot removed it.
+            return replica.state.metadata.founding() is not None
+        return self._announced == self._shown()
+
+    def send(self, now: Now) -> None:
+        """Send a hello to the live members, which may have connected before this node had a lot."""
+        self._announced = self._shown()
+        self._gates.check_soon()
+        for member in self._shared.members.alive():
+            self._peering.send_hello(member.address, now)
+
+    def _shown(self) -> tuple[bytes | None, bool]:
+        """The lot that a hello names, and whether its founding is on disk."""
+        shown_lot, replica = self._shared.shown_lot, self._shared.replica
+        return shown_lot, replica.lot is not None and replica.is_founding_durable

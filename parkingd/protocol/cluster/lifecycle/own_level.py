@@ -1,0 +1,26 @@
+"""Records this node's feature level in the lot metadata: see `core.lot.levels`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.levels import LEVEL, level_key, registered_level
+from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
+
+
+class OwnLevel:
+    """Keeps the register of this replica id up to date."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+
+    def tick(self, now: Now) -> None:
+        """Write the register if it is missing or wrong. Call this once a second."""
+        shared = self._shared
+        recorded = registered_level(shared.replica.state.metadata, shared.replica_id)
+        if recorded != LEVEL and self._may_mint(now):
+            body = Setting(level_key(shared.replica_id), LEVEL, None)
+            shared.replica.mint(body, shared.event_time_ms(now))

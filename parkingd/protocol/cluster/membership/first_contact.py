@@ -1,0 +1,74 @@
+"""Holds back readiness until a new node has reached one of its configured peers.
+
+An operator configures addresses with ``--peer`` or a name with ``--srv``. Until such a node has
+reached another one, it cannot know whether it is the first to start or whether the address, the
+name or the cookie is wrong. It still serves its gates. But a rollout must not proceed to the next
+node, because every node would found its own lot.
+
+A node that has ever reached another one, in this run or an earlier one, does not wait. So a node
+that is partitioned from a running lot does not wait, even after a restart.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
+from parkingd.protocol.context.node_context import NodeContext
+
+ALONE_MS: Final = 10_000
+"""A node that finds only itself at the configured addresses for this long is meant to run alone.
+Less: a source may still be in its first round, or the first of several nodes may conclude that it
+is the only one."""
+
+_CONFIGURED_SOURCES: Final = ("static", "srv")
+"""The sources whose addresses the operator has configured."""
+
+
+class FirstContact:
+    """Tracks whether this node is still waiting for the first of its configured peers."""
+
+    def __init__(self, shared: NodeContext, book: AddressBook, table: Candidates) -> None:
+        self._shared = shared
+        self._book = book
+        self._table = table
+        self._is_done = False
+        """This node has reached a peer, or is meant to run alone. The flag is never cleared."""
+        self._alone_since_ms: int | None = None
+
+    def tick(self, now: Now) -> None:
+        """Check whether the wait has ended."""
+        if self._is_done:
+            return
+        if self.is_missed:
+            self._alone_since_ms = None
+        elif self._knows_a_peer():
+            self._is_done = True
+        elif self._alone_since_ms is None:
+            self._alone_since_ms = now.mono_ms
+        else:
+            self._is_done = now.mono_ms - self._alone_since_ms >= ALONE_MS
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether this node is still waiting for its first contact with a configured peer."""
+        return not self._is_done and self.is_missed
+
+    @property
+    def is_missed(self) -> bool:
+        """Whether peers other than this node are configured, and none was ever reached."""
+        if self._knows_a_peer():
+            return False
+        given = (each for each in self._table.entries if each.source in _CONFIGURED_SOURCES)
+        is_given = any(each.state != STATE_SELF for each in given)
+        return is_given or self._table.has_failed_lookups
+
+    def _knows_a_peer(self) -> bool:
+        """Whether this node knows of another node, from this run or from its disk."""
+        shared = self._shared
+        if shared.members.all() or not self._book.is_empty:
+            return True
+        own = shared.settings.name
+        return any(join.name != own for join in shared.replica.state.metadata.names.values())

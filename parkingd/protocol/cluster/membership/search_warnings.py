@@ -1,0 +1,108 @@
+"""Warnings for a node that cannot reach the peers that it expects.
+
+    isolated           this node has known members before, and none of them is alive
+    no_peer_found      ``--peer`` or ``--srv`` is configured, and no node was ever reached
+    inviter_not_found  the same, for a node that was started with an invitation
+    peer_rejected      a node has another cookie or another cluster name
+
+A warning is raised when its cause has lasted for `WARN_AFTER_MS`, and is cleared with its cause.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import LinkFailure
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.cluster.membership.candidates import CandidateEntry, Candidates
+from parkingd.protocol.cluster.membership.first_contact import FirstContact
+from parkingd.protocol.context.node_context import NodeContext
+
+WARN_AFTER_MS: Final = 10_000
+"""Nodes that start together, and a member that restarts, need a few seconds to connect."""
+CHECK_INTERVAL_MS: Final = 1_000
+NAMES_MAX: Final = 3
+"""The number of names that a warning lists. The rest are only counted."""
+
+_LOG_EVENTS: Final = {
+    WarningKind.ISOLATED: "alone",
+    WarningKind.NO_PEER_FOUND: "unmet",
+    WarningKind.INVITER_NOT_FOUND: "unmet",
+    WarningKind.PEER_REJECTED: "refusing",
+}
+
+_OTHER_COOKIE: Final = LinkFailure.OTHER_COOKIE.value
+_OTHER_CLUSTER: Final = LinkFailure.OTHER_CLUSTER.value
+
+
+class SearchWarnings:
+    """Checks once a second whether discovery has found the expected nodes."""
+
+    def __init__(
+        self, shared: NodeContext, book: AddressBook, table: Candidates, first: FirstContact
+    ) -> None:
+        self._shared = shared
+        self._book = book
+        self._table = table
+        self._first = first
+        self._since_ms: dict[WarningKind, int] = {}
+        """When the cause of each warning was first seen."""
+        self._next_ms = 0
+
+    def tick(self, now: Now) -> None:
+        """Raise the warnings whose cause has lasted for `WARN_AFTER_MS`, and clear resolved
+        ones."""
+        if now.mono_ms < self._next_ms and not self._has_found_member():
+            return
+        self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
+        shared, found = self._shared, {warning.kind: warning for warning in self._causes()}
+        for kind in [kind for kind in self._since_ms if kind not in found]:
+            del self._since_ms[kind]
+            if shared.warnings.pop(kind, None) is not None:
+                shared.outbox.notice(Level.INFO, f"{_LOG_EVENTS[kind]}_ended")
+        for kind, warning in found.items():
+            if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= WARN_AFTER_MS:
+                if kind not in shared.warnings:
+                    shared.outbox.notice(Level.WARNING, _LOG_EVENTS[kind], reason=warning.text)
+                shared.warn(warning)
+
+    def _has_found_member(self) -> bool:
+        """Whether a member is alive although this node counts as isolated. The warning is then
+        cleared at once, or `status` would contradict itself until the next check."""
+        is_alone = any(kind is not WarningKind.PEER_REJECTED for kind in self._since_ms)
+        return is_alone and bool(self._shared.members.alive())
+
+    def _causes(self) -> Iterator[NodeWarning]:
+        """The warnings whose cause is present now."""
+        refusing = [each for each in self._table.entries if each.state == _OTHER_COOKIE]
+        if not self._shared.members.alive():
+            left = self._shared.goodbyes()
+            missing = [name for name in self._book.missing() if name not in left]
+            if missing:
+                yield WarningKind.ISOLATED.of(names=_listed(missing))
+            elif not self._shared.members.all():
+                refusing += [each for each in self._table.entries if each.state == _OTHER_CLUSTER]
+                if self._first.is_missed and self._shared.settings.is_invited:
+                    yield WarningKind.INVITER_NOT_FOUND.of()
+                elif self._first.is_missed:
+                    yield WarningKind.NO_PEER_FOUND.of()
+        if refusing:
+            yield WarningKind.PEER_REJECTED.of(
+                names=_listed([_describe(each) for each in refusing])
+            )
+
+
+def _describe(entry: CandidateEntry) -> str:
+    at = str(entry.address)
+    return at if entry.name is None else f"{entry.name} at {at}"
+
+
+def _listed(names: Sequence[str]) -> str:
+    """The first names, and the number of the others."""
+    shown = ", ".join(names[:NAMES_MAX])
+    more = len(names) - NAMES_MAX
+    return shown if more <= 0 else f"{shown} and {more} more"

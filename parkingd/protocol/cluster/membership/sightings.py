@@ -1,0 +1,65 @@
+"""Sightings: gossip about the heartbeats of suspects.
+
+A witness confirms a suspicion if it does not hear the suspect itself. At the ends of a chain of
+links all witnesses do so, although the suspect runs. So while a member suspects a node, every node
+reports the latest heartbeat of that node that it knows of, directly or from such a report (van
+Renesse, Minsky and Hayden 1998). Only a greater heartbeat number counts as news, so reports that
+circulate cannot keep a dead node alive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.members import ALIVE, Member
+from parkingd.protocol.values.limits import SIGHTINGS_MAX
+from parkingd.protocol.wire.messages import Sighting
+
+FRESH_MS: Final = 1_750
+"""How long a heartbeat shows that its sender runs. Each link adds up to one heartbeat interval to
+its age. Half: the ends of a chain of five take each other for dead. Double: P5 is missed."""
+
+
+class Sightings:
+    """The heartbeats that this node knows of only through other members."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+        self._latest: dict[tuple[str, int], tuple[int, int]] = {}
+        """(name, incarnation) -> the heartbeat's number, and when a node received it."""
+
+    def on_heartbeat(self, sightings: Iterable[Sighting], now: Now) -> None:
+        """Record the sightings that a member reports."""
+        old_ms = now.mono_ms - 2 * FRESH_MS  # No node reports such a heartbeat any more.
+        self._latest = {key: it for key, it in self._latest.items() if it[1] > old_ms}
+        for name, incarnation, beat, age_ms in sightings:
+            member = self._member(name, incarnation)
+            known, _ = self._latest.get((name, incarnation), (0, 0))
+            if beat > max(known, 0 if member is None else member.beat):
+                self._latest[name, incarnation] = beat, now.mono_ms - age_ms
+
+    def is_sighted(self, name: str, incarnation: int, now: Now) -> bool:
+        """Whether another node has just received a heartbeat of this node that did not get here."""
+        latest = self._latest.get((name, incarnation))
+        return latest is not None and now.mono_ms - latest[1] < FRESH_MS
+
+    def to_report(self, now: Now) -> tuple[Sighting, ...]:
+        """The sightings for this node's heartbeat: those of the nodes that a member suspects."""
+        suspects = {key for member in self._shared.members.alive() for key in member.suspicions}
+        found = []
+        for key in sorted(suspects):
+            member = self._member(*key)
+            if member is not None and member.state is ALIVE and member.beat:
+                beat, at_ms = member.beat, member.beat_ms
+            else:
+                beat, at_ms = self._latest.get(key, (0, 0))
+            if beat and now.mono_ms - at_ms < FRESH_MS:
+                found.append(Sighting(*key, beat, now.mono_ms - at_ms))
+        return tuple(found[:SIGHTINGS_MAX])
+
+    def _member(self, name: str, incarnation: int) -> Member | None:
+        member = self._shared.members.get(name)
+        return member if member is not None and member.incarnation == incarnation else None

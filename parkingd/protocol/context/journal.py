@@ -1,0 +1,668 @@
+"""The journal: this node's audit log of what happened, with plate, gate, time and reason.
+
+Every applied event (local or remote), membership change, denied car, and start or end of a warning
+becomes one occurrence with an increasing seq. Occurrences are written in the same `Persist` as the
+events that they report, so the disk has both or neither. Watching clients are notified only when
+that batch is durable. No client therefore sees anything that a crash could undo, and the seqs
+continue after a restart.
+
+The lines sum to the number of cars inside. Each type implies a change of that number, and a line
+with a different effect has the actual change in its details. For example, a car that enters again
+after a missed exit has two entries but counts once.
+
+An occurrence for a replicated event carries the event's dot, so a program that follows several
+nodes can deduplicate lines. A request that several nodes have recorded has one line, that of the
+first event to arrive. A snapshot contains state and no events, and yields one occurrence.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Sequence
+from typing import Final, TypeAlias, TypeVar
+
+from parkingd.core.events.erased import erased_key, is_erased
+from parkingd.core.events.kinds import (
+    ACCESS_DENIED,
+    ACCESS_NONE,
+    FLAG_ADMITTED,
+    FLAG_IMPORTED,
+    FLAG_MERGED,
+    FLAG_MISSED_EXIT,
+    FLAG_REDATED,
+    FLAG_REREAD,
+    KIND_NAMES,
+    MATCHED_CONFLICT,
+    MATCHED_NONE,
+    WITH_AUTHOR,
+    WITHDRAWN_ENTRY,
+    Body,
+    Claim,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Found,
+    Freeze,
+    Join,
+    Listing,
+    Removal,
+    Seal,
+    Setting,
+    Unknown,
+)
+from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, Stay, effect_dot
+from parkingd.core.lot.groups import shown_setting
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
+from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
+from parkingd.core.lot.registers import (
+    ACTION,
+    HELD_KEYS,
+    decommissioned_id,
+    is_recount_key,
+    pulsed_gate_of,
+)
+from parkingd.core.plates.normalization import differs_from_key, misread_key
+from parkingd.core.state.erased_spellings import all_regions_until, covered_until
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
+from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
+from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
+from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.api.node_warnings import NodeWarning
+from parkingd.protocol.context.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
+from parkingd.protocol.members import Member
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.values.lines import (
+    AFTER,
+    AHEAD,
+    COUNT,
+    DENIAL_SUMMARY,
+    LOCAL,
+    READ_AS,
+    SECOND_PLATES,
+    TEXT,
+    WAS,
+    Detail,
+    ErasedLines,
+    MovedLines,
+    Occurrence,
+)
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
+
+_T = TypeVar("_T")
+
+MORE: Final = "more"
+"""The detail key for the change in the number of cars, if it differs from the type's default."""
+
+CLOSED: Final = "closed"
+"""The detail key for the number of stays that an operator removed."""
+
+_EVENTS_WITH_REASON: Final = (Setting, Removal, Listing)
+"""Events with a free-text reason."""
+_EVENTS_WITH_COPIES: Final = (Enter, Exit, Removal, Setting)
+_EVENTS_WITH_TEXT: Final = (Enter, Exit, Correction)
+
+AHEAD_MS_MAX: Final = 60_000
+"""An event that is further in the future than this came from a wrong clock. Its line gets the
+arrival time, because it would otherwise outlive the retention period."""
+
+_ENTERED_FLAGS: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
+_RECORDED_AGAIN: Final = FLAG_REDATED | FLAG_REREAD
+
+
+def _entered(flags: int) -> tuple[str, Detail]:
+    """The type of the line for a stay with these flags, and how the stay was recorded."""
+    if flags & FLAG_MERGED:
+        return "entered", (("by", "merge"),)
+    if flags & FLAG_IMPORTED:
+        return "entered", (("by", "import"),)
+    if flags & FLAG_ADMITTED:
+        return "admitted", ()
+    return "entered", (("by", "track"),)
+
+
+_ENTERED: Final = tuple(_entered(flags) for flags in range(_ENTERED_FLAGS + 1))
+
+
+GROWTH: Final = {"entered": 1, "admitted": 1, "exited": -1} | dict.fromkeys(
+    (
+        "unmatched_exit",
+        "removed",
+        "entry_withdrawn",
+        "exit_withdrawn",
+        "recounted",
+        "corrected",
+        "redated",
+        "setting",
+        "snapshot_joined",
+    ),
+    0,
+)
+"""Line types that may change the number of cars -> the default change."""
+
+
+def count_change(line: Occurrence) -> int:
+    """The change in the number of cars inside that this line represents."""
+    for name, value in line.detail:
+        if name in (MORE, CLOSED) and isinstance(value, int):
+            return value if name == MORE else -value
+    return GROWTH.get(line.type, 0)
+
+
+class Journal:
+    """Buffers a node's occurrences until they are durable and can be published to clients."""
+
+    def __init__(
+        self,
+        replica: Replica,
+        own: str,
+        last_seq: int,
+        wall_ms: Callable[[Now], int],
+        is_time_agreed: Callable[[], bool],
+    ) -> None:
+        """``own``: the name of this node. ``last_seq``: the highest seq on disk, or 0. ``wall_ms``:
+        returns the cluster time, and ``is_time_agreed`` whether several clocks show it."""
+        self._replica = replica
+        self._own = own
+        self.used_seq = last_seq
+        """The highest seq assigned, durable or not."""
+        self._wall_ms = wall_ms
+        self._is_time_agreed = is_time_agreed
+        self._new: list[Occurrence] = []
+        self._deferred = self._deferred_until_ms = 0
+        """How many of the new lines cause no commit, and until when: see `denial_budget`."""
+        self._moved: list[MovedLines] = []
+        self._denial_budget = DenialBudget()
+        self._erased = replica.state.finished_erasures()
+        """The plates that are erased from the stored lines, or will be by the next batch."""
+        is_finished = self._erased == replica.state.stays.erased
+        self._erasure_stamp = replica.state.stays.erasure_stamp if is_finished else object()
+        self._forget_before: int | None = None
+        self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
+        self._inside = replica.state.inside
+        """The number of cars inside, according to the sum of all lines."""
+        self._peak = (0, 0)
+        """A quarter of an hour, and the greatest number of cars inside in it."""
+        self._conflicts = set(replica.state.stays.conflicts)
+        self._is_overbooked = self._excess() > 0
+        self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
+        self._cache_settings()
+        self._announced: dict[Dot, str] = {}
+        """The authors of the corrections that come next: see `registers.ACTION`."""
+        self.published_seq = last_seq
+        """The highest durable seq."""
+
+    # --- adding lines --------------------------------------------------------------------
+
+    def note(
+        self,
+        type_: str,
+        now: Now,
+        *,
+        plate: str | None = None,
+        gate: int | None = None,
+        reason: str | None = None,
+        request: bytes | None = None,
+        detail: Detail = (),
+    ) -> None:
+        """Add a line for a local observation that is not a replicated event."""
+        at_ms, own = self._wall_ms(now), self._replica.id
+        self.used_seq += 1
+        self._new.append(
+            Occurrence(
+                self.used_seq,
+                at_ms,
+                type_,
+                plate,
+                gate,
+                self._own,
+                own,
+                None,
+                reason,
+                request,
+                detail,
+            )
+        )
+
+    def note_warning(self, type_: str, warning: NodeWarning, now: Now) -> None:
+        """Add a line for a notice, or for the start or end of a warning."""
+        self.note(type_, now, detail=(("text", warning.text), ("code", warning.kind.code)))
+
+    def note_denied(
+        self, plate: str | None, text: str, gate: int, reason: str, request: bytes, now: Now
+    ) -> None:
+        """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
+        detail = _text(text, plate)
+        known = gate if 1 <= gate <= self._replica.state.metadata.gates else None
+        if not self._denial_budget.spend(known, now.mono_ms):
+            detail += ((LOCAL, True),)
+            if self._denial_budget.is_flood_lasting(known, now.mono_ms):
+                if not self._deferred:
+                    self._deferred_until_ms = now.mono_ms + UNSAVED_MS_MAX
+                self._deferred = min(self._deferred + 1, UNSAVED_LINES_MAX)
+        self.note(
+            "denied", now, plate=plate, gate=gate, reason=reason, request=request, detail=detail
+        )
+
+    def summarize_denials(self, now: Now, *, is_final: bool = False) -> None:
+        """Add the summaries that are due: see `DenialBudget.take_summaries`. Denials that have
+        waited long enough are saved with the next batch."""
+        if is_final or now.mono_ms >= self._deferred_until_ms:
+            self._deferred = 0
+        for gate, count in self._denial_budget.take_summaries(now.mono_ms, is_final=is_final):
+            self.note(DENIAL_SUMMARY, now, gate=gate, detail=((COUNT, count),))
+
+    def note_member(
+        self, type_: str, member: Member, now: Now, reason: str | None = None, detail: Detail = ()
+    ) -> None:
+        """Add a line about a member."""
+        at_ms, name, replica = self._wall_ms(now), member.name, member.replica
+        self.used_seq = seq = self.used_seq + 1
+        self._new.append(
+            Occurrence(seq, at_ms, type_, None, None, name, replica, None, reason, None, detail)
+        )
+
+    def events(self, parts: Iterable[Events], now: Now) -> set[Dot]:
+        """Add the lines for events that were applied in this order. Returns the events that get no
+        line because another event has recorded their request."""
+        wall_ms, more, repeats = self._wall_ms(now), 0, set[Dot]()
+        # A single clock may be slow, and the earlier time of a line would win on every node.
+        present_ms = wall_ms if self._is_time_agreed() else max(wall_ms, now.wall_ms)
+        latest_ms = present_ms + AHEAD_MS_MAX
+        for part in parts:
+            if isinstance(part, PlainEntries):
+                more += self._entries(part.stays, wall_ms, latest_ms, repeats)
+                continue
+            for event in part:
+                if self._is_copy(event):
+                    repeats.add((event.origin, event.seq))
+                elif line := self._line(event, self.used_seq + 1, wall_ms, latest_ms):
+                    self._new.append(line)
+                    self.used_seq += 1
+                    more += count_change(line)
+        self.peak(wall_ms)
+        self._reconcile_count(more)
+        self._check_occupancy(now)
+        return repeats
+
+    def shared_line(self, event: Event) -> Occurrence | None:
+        """The line that the origin of this event about a car has written. It has no seq, and is not
+        added to the journal."""
+        at_ms = physical_ms(event.time)
+        return self._line(event, 0, at_ms, at_ms)
+
+    def _entries(
+        self, stays: Sequence[Stay], wall_ms: int, latest_ms: int, repeats: set[Dot]
+    ) -> int:
+        """Add the lines of plain entries of one origin, each as `_line` makes it, and collect the
+        ``repeats``. Returns the number of lines."""
+        origin = stays[0][ORIGIN]
+        name = self._replica.state.metadata.name_of(origin)
+        add, number = self._new.append, self.used_seq
+        has_erased = bool(self._replica.state.stays.erased)
+        is_remote = origin != self._replica.id
+        has_other, is_alone = self._has_other_event, self._replica.state.stays.is_packed_alone
+        for stay in stays:
+            seq, _, time, key, gate, request, extra = stay
+            if is_remote and request and has_other(request, (origin, seq), not is_alone(stay)):
+                repeats.add((origin, seq))
+                continue
+            plate = _unless_erased(key) if has_erased else key
+            type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
+            if extra is not None and extra[EXTRA_RAW] is not None:
+                detail += _text(extra[EXTRA_RAW], plate)
+            if (at_ms := time >> COUNTER_BITS) > latest_ms:
+                at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
+            number += 1
+            what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
+            add(Occurrence(*what))
+        added, self.used_seq = number - self.used_seq, number
+        return added
+
+    def _line(self, event: Event, number: int, wall_ms: int, latest_ms: int) -> Occurrence | None:
+        """The line for this event, if it has one, with ``number`` as its seq. A time after
+        ``latest_ms`` is replaced by ``wall_ms``."""
+        origin, seq, time, body = event
+        at_ms, reason = physical_ms(time), None
+        plate: str | None
+        gate: int | None
+        if type(body) is Enter and not body.flags & _RECORDED_AGAIN:
+            plate, gate, request, _, _, _, flags, later = body
+            type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
+            if later and body.by:  # In the line `entered`, ``by`` has another meaning.
+                detail += (("author" if detail else "by", body.by),)
+            if flags & FLAG_MISSED_EXIT:
+                detail += (("missed_exit", True),)
+        elif isinstance(body, Setting) and body[:2] == (ACTION, ""):
+            self._announced[origin, seq + 1] = body.by
+            return None
+        elif isinstance(body, Unknown) or _has_no_line(body):
+            return None  # `status` warns that there are unknown events.
+        else:
+            type_, plate, gate, request, detail = _line_fields(body, time)
+            if type_ == "lot_founded":
+                self._cache_settings(is_early=True)
+            elif type_ == "setting":
+                detail = self._change(origin, time, body)
+            if isinstance(body, Correction) and body.made is not None:
+                detail += ((AFTER, max(0, body.made - at_ms)),)
+                at_ms = body.made  # The event has the time of its stay.
+            by = (
+                body.by if isinstance(body, WITH_AUTHOR) else self._announced.pop((origin, seq), "")
+            )
+            detail += (("by", by),) if by else ()
+            reason = body.reason or None if isinstance(body, _EVENTS_WITH_REASON) else None
+        state = self._replica.state
+        if state.stays.erased:
+            plate = _unless_erased(plate)
+            detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
+        if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
+            detail += _text(body.raw, plate)
+        if at_ms > latest_ms:
+            at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
+        name = state.metadata.name_of(origin)
+        what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
+        return Occurrence(*what)
+
+    def _is_copy(self, event: Event) -> bool:
+        """Whether another event has recorded the same request, as when a reading has reached
+        several nodes. A local event is never a copy, but may get its line after one."""
+        body = event.body
+        if event.origin == self._replica.id or not isinstance(body, _EVENTS_WITH_COPIES):
+            return False
+        if isinstance(body, Enter | Exit) and body.flags & _RECORDED_AGAIN:
+            return False
+        request = body.cause if isinstance(body, Enter) else body.request
+        dot = (event.origin, event.seq)
+        return request is not None and self._has_other_event(request, dot, type(body) is Enter)
+
+    def _has_other_event(self, request: bytes, dot: Dot, in_stays: bool) -> bool:
+        """``in_stays``: whether to search the stays too."""
+        stays = self._replica.state.stays
+        if in_stays and any(other != dot for other in stays.dots_of_cause(request)):
+            return True
+        effect = stays.requests.get(request)
+        return effect is not None and effect_dot(effect) != dot
+
+    def _reconcile_count(self, more: int) -> None:
+        """Make the lines sum to the number of cars inside. ``more``: the change that the newest
+        lines report."""
+        lines, inside = self._new, self._replica.state.inside
+        self._inside += more
+        if self._inside == inside or self._replica.has_minted:
+            return  # Local events without lines yet get them in the same turn.
+        places = range(len(lines) - 1, -1, -1)
+        place = next((place for place in places if lines[place].type in GROWTH), None)
+        if place is None:
+            return  # The next line about a car carries the difference.
+        line = lines[place]
+        right = count_change(line) + inside - self._inside
+        detail = tuple(each for each in line.detail if each[0] != MORE)
+        lines[place] = line._replace(detail=((MORE, right), *detail))
+        self._inside = inside
+
+    def recount(self, now: Now) -> None:
+        """Advance the time of the count, and add a line if the count has changed without a car."""
+        state, wall_ms = self._replica.state, self._wall_ms(now)
+        state.count.advance(wall_ms)
+        state.count.refresh()
+        more = state.inside - self._inside
+        if more and state.metadata.is_likely and not self._replica.has_minted:
+            self.peak(wall_ms)
+            self.note("recounted", now, detail=((MORE, more),))
+            self._inside += more
+            self._check_occupancy(now)
+
+    def peak(self, wall_ms: int) -> int:
+        """The greatest number of cars inside so far in the quarter of an hour of this time."""
+        quarter, peak = self._peak
+        peak = max(self._inside, peak if quarter == wall_ms // QUARTER_MS else 0)
+        self._peak = wall_ms // QUARTER_MS, peak
+        return peak
+
+    def joined(self, member: Member, now: Now) -> None:
+        """Add the line for a snapshot from this member that was joined into the state."""
+        inside = self._replica.state.inside
+        self.note_member("snapshot_joined", member, now, detail=(("inside", inside),))
+        self._reconcile_count(0)
+        self._cache_settings()
+        self._check_occupancy(now)
+
+    def _change(self, origin: ReplicaId, time: HybridTime, body: Body) -> Detail:
+        """The old and the new value of a setting. The last writer wins, so a write that arrives
+        after a later one changes nothing."""
+        assert isinstance(body, Setting)
+        key, value = shown_setting(body.key, body.value)
+        held = self._settings.get(body.key)
+        here = None if held is None else shown_setting(body.key, held[2])[1]
+        if held is not None and (time, origin) < held[:2]:
+            return (("key", key), ("new", value), ("superseded_by", here))
+        self._settings[body.key] = (time, origin, body.value)
+        old = here if body.old is None else body.old
+        return (("key", key), ("old", old), ("new", value))
+
+    def _cache_settings(self, *, is_early: bool = False) -> None:
+        """Cache the current settings. ``is_early``: only the founding values, because each later
+        change gets its own line."""
+        record = self._replica.state.metadata
+        found = record.founding()
+        if found is not None:
+            values: tuple[int | str, ...] = (found.spaces, found.gates, found.admission)
+            for key, value in zip(FOUNDING_KEYS, values, strict=True):
+                self._settings.setdefault(key, (0, 0, value))
+        for event in record.events.values():
+            if isinstance(event.body, Setting) and not is_early:
+                self._settings[event.body.key] = (event.time, event.origin, event.body.value)
+
+    def _excess(self) -> int:
+        """How many more cars than spaces there are."""
+        state = self._replica.state
+        if state.metadata.founding() is None:
+            return 0
+        return -state.free
+
+    def _check_occupancy(self, now: Now) -> None:
+        """Add lines for conflicts and overbooking that have started or ended."""
+        stays = self._replica.state.stays
+        conflicts = stays.conflicts.keys()
+        if conflicts != self._conflicts:
+            for plate in sorted(conflicts - self._conflicts):
+                count = len(stays.visible(plate))
+                self.note("conflict", now, plate=_unless_erased(plate), detail=(("stays", count),))
+            for plate in sorted(self._conflicts - conflicts):
+                self.note("conflict_settled", now, plate=_unless_erased(plate))
+            self._conflicts = set(conflicts)
+        excess = self._excess()
+        if self._is_overbooked != (excess > 0):
+            self._is_overbooked = excess > 0
+            spaces = self._replica.state.metadata.spaces
+            detail = (("inside", self._replica.state.inside), ("spaces", spaces))
+            self.note("overbooked" if excess > 0 else "overbooking_ended", now, detail=detail)
+
+    # --- saving and publishing -----------------------------------------------------------
+
+    def move(self, lines: MovedLines) -> None:
+        """Correct the times of these lines with the next batch. It also repeats every erasure,
+        because a line may move to a time before one."""
+        self._moved.append(lines)
+        if lines.by_ms < 0 and self._erased:
+            self._erasure_stamp, self._erased = object(), {}
+
+    def forget(self, before_ms: int) -> None:
+        """The next batch deletes the lines from before this wall time."""
+        self._forget_before = before_ms
+
+    @property
+    def has_unsaved(self) -> bool:
+        """Whether the journal has anything to write."""
+        is_saved = self._erasure_stamp is self._replica.state.stays.erasure_stamp
+        has_lines = len(self._new) > self._deferred or bool(self._moved)
+        return has_lines or not is_saved or self._forget_before is not None
+
+    def take(
+        self,
+    ) -> tuple[tuple[Occurrence, ...], tuple[MovedLines, ...], tuple[ErasedLines, ...], int | None]:
+        """The journal's part of the next batch: new lines, time corrections, plate erasures, and
+        the wall time before which lines are deleted."""
+        if self._replica.state.stays.erased:
+            self._new = list(map(self._without_erased_spellings, self._new))
+        taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
+        self._new, self._moved, self._forget_before, self._deferred = [], [], None, 0
+        return taken
+
+    def _newly_erased(self) -> tuple[ErasedLines, ...]:
+        """The plates erased since the last call. They are saved with the register that erases
+        them."""
+        stays = self._replica.state.stays
+        if self._erasure_stamp is stays.erasure_stamp:
+            return ()
+        erased, self._erasure_stamp = stays.erased, stays.erasure_stamp
+        new = [key for key, time in erased.items() if time > self._erased.get(key, 0)]
+        self._erased = dict(erased)
+        return (erasures(self._replica.state, new, self.used_seq),) if new else ()
+
+    def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
+        """The line of a late event, whose spelling of an erased plate has no register yet, or any
+        other line that a different clock has dated before the erasure.
+
+        A second plate is erased with the margin of `erasures`, as at a node that had the line
+        first, because the exchange of lines does not compare readings.
+        """
+        state, until = self._replica.state, {}
+        if line.plate is not None:
+            key = erased_key(line.plate)
+            # An event may follow an erasure within its millisecond.
+            before_ms = physical_ms(state.stays.erased.get(key, 0)) - 1
+            if until_ms := max(physical_ms(covered_until(state, line.plate)), before_ms):
+                until[key] = until_ms
+        for plate in (str(value) for name, value in line.detail if name in SECOND_PLATES):
+            key = erased_key(plate)
+            if time := max(covered_until(state, plate), state.stays.erased.get(key, 0)):
+                until[key] = physical_ms(time) + CLOCKS_DIFFER_MS
+        return ErasedLines(line.seq, tuple(until.items())).without(line) if until else line
+
+    def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
+        """Record that the batch with this token contains these lines."""
+        if lines:
+            self._in_flight.append((token, lines))
+
+    def persisted(self, token: int) -> list[Occurrence]:
+        """The lines that may be published now that all batches up to this one are durable."""
+        durable: list[Occurrence] = []
+        while self._in_flight and self._in_flight[0][0] <= token:
+            durable += self._in_flight.popleft()[1]
+        if durable:
+            self.published_seq = durable[-1].seq
+        return durable
+
+
+def erasures(state: LotState, keys: Collection[str], upto: int) -> ErasedLines:
+    """The erasure of these erased keys from the lines up to this seq."""
+    until = tuple((key, physical_ms(state.stays.erased[key]) + CLOCKS_DIFFER_MS) for key in keys)
+    all_regions = tuple(
+        (key, physical_ms(time) + CLOCKS_DIFFER_MS)
+        for key in keys
+        if (time := all_regions_until(state, key))
+    )
+    return ErasedLines(upto, until, all_regions)
+
+
+def _unless_erased(value: _T) -> _T | None:
+    """The plate, or another value of a line; None for one that was erased."""
+    return None if isinstance(value, str) and is_erased(value) else value
+
+
+def _text(text: str | None, plate: str | None) -> Detail:
+    """The detail with the plate as it was given, if that is another plate or has letters which its
+    key lacks."""
+    if text and plate and (reading := misread_key(text, plate)):
+        return ((READ_AS, reading),)
+    return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
+
+
+def _was(covers: tuple[Dot, ...]) -> Detail:
+    """The detail that identifies the event with the wrong time."""
+    return tuple([("was", f"{replica_hex(origin)}:{seq}") for origin, seq in covers[:1]])
+
+
+_LineFields: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail]
+
+
+def _has_no_line(body: Body) -> bool:
+    """Whether this event gets no line: an internal or unknown register, an erased plate, or the
+    closing of requests without a stay (as when a car was read twice)."""
+    if isinstance(body, Removal):
+        return body.is_bookkeeping
+    if isinstance(body, Listing):
+        return is_erased(body.plate)
+    return isinstance(body, Setting) and not is_known_register(body.key, body.value)
+
+
+def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - one arm per kind
+    """Type, plate, gate, request and details of the line that reports an event."""
+    detail: Detail
+    match body:
+        case Enter(plate=plate, gate=gate, cause=cause, covers=covers):  # restamped
+            return "redated", plate, gate, cause, (("what", "entry"), *_was(covers))
+        case Exit(plate=plate, gate=gate, request=request, flags=flags) if flags & FLAG_REDATED:
+            return "redated", plate, gate, request, (("what", "exit"), *_was(body.covers))
+        case Exit(plate=plate, gate=gate, request=request, matched=matched, since=since):
+            if matched == MATCHED_NONE:
+                return "unmatched_exit", plate, gate, request, ()
+            stay_s = None if since is None else max(0, physical_ms(time) - since) // 1000
+            word = "conflict" if matched == MATCHED_CONFLICT else "exact"
+            return "exited", plate, gate, request, (("matched", word), ("stay_s", stay_s))
+        case Removal(plate=plate, gate=gate, request=request) if body.withdrawn == WITHDRAWN_ENTRY:
+            return "entry_withdrawn", plate, gate, request, ((MORE, -1),)
+        case Removal(plate=plate, gate=gate, request=request, since=since) if body.withdrawn:
+            stay_s = None if since is None else max(0, physical_ms(time) - since) // 1000
+            return "exit_withdrawn", plate, gate, request, (("stay_s", stay_s),)
+        case Removal(plate=plate, request=request, covers=covers):
+            return "removed", plate, None, request, ((CLOSED, len(covers)),)
+        case Correction(plate=plate, gate=gate, request=request, old_plate=old):
+            return "corrected", plate, gate, request, ((WAS, old),)
+        case Claim(gate=gate, epoch=epoch, owner=owner, target=None):
+            return "gate_claimed", None, gate, None, (("owner", owner), ("epoch", epoch))
+        case Claim(gate=gate, epoch=epoch, owner=owner, target=target):
+            detail = (("owner", owner), ("epoch", epoch), ("target", target))
+            return "gate_released", None, gate, None, detail
+        case Listing(plate=plate, access=access) if access == ACCESS_NONE:
+            return "unlisted", plate, None, None, ()
+        case Listing(plate=plate, access=access, group=group):
+            word = "deny" if access == ACCESS_DENIED else "allow"
+            detail = (("access", word), ("group", group or None))
+            return "listed", plate, None, None, detail
+        case Setting(key=key, value=value) if key in HELD_KEYS:
+            word = "almost_full" if key == HELD_KEYS[0] else "full"
+            return (f"lot_{word}" if value else f"lot_{word}_ended"), None, None, None, ()
+        case Setting(key=key, value=value) if (replica := decommissioned_id(key)) is not None:
+            what = "forgotten" if value else "returned"
+            return f"replica_{what}", None, None, None, ((what, replica_hex(replica)),)
+        case Setting(key=key, value=int(value), old=int(old)) if is_recount_key(key):
+            return "recounted", None, None, None, ((MORE, value - old),)
+        case Setting(key=key, value=value, old=int(old), request=request) if key == COUNTED:
+            cars = HandCount.of(value).cars
+            return "recounted", None, None, request, ((MORE, cars - old), ("inside", cars))
+        case Setting(key=key, value=value, old=int(old)) if key == REMAINING:
+            return "recounted", None, None, None, ((MORE, HandCount.of(value).difference - old),)
+        case Setting(key=key) if key == ESTIMATING:
+            return "recounted", None, None, None, ((MORE, 0),)
+        case Setting(key=key, request=request) if (pulsed := pulsed_gate_of(key)) is not None:
+            return "gate_pulsed", None, pulsed, request, ()
+        case Setting(key=key, value=str(value)) if key == ACTION:
+            verb, _, name = value.partition(" ")
+            return "action", None, None, None, (("verb", verb), ("name", name or None))
+        case Setting(request=request):
+            return "setting", None, None, request, ()
+        case Found(spaces=spaces, gates=gates, admission=admission):
+            detail = (("spaces", spaces), ("gates", gates), ("admission", admission))
+            return "lot_founded", None, None, None, detail
+        case Join(ephemeral=ephemeral):
+            return "replica_joined", None, None, None, (("ephemeral", ephemeral),)
+        case Freeze(replica=replica):
+            return "replica_fenced", None, None, None, (("fenced", replica_hex(replica)),)
+        case Seal(replica=replica):
+            return "replica_forgotten", None, None, None, (("forgotten", replica_hex(replica)),)
+        case other:
+            return KIND_NAMES[type(other)], None, None, None, ()

@@ -1,0 +1,285 @@
+"""The state shared by a node's parts: identity, replica, members, RNG, counters and outbox."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping
+from contextlib import AbstractContextManager
+from random import Random
+
+from parkingd.core.events.kinds import Enter, Exit, Removal
+from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
+from parkingd.core.lot.levels import LEVEL, level_of
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.api.settings import ADMISSION_MODES, STRONG, NodeSettings
+from parkingd.protocol.clock.cluster_clock import ClusterClock
+from parkingd.protocol.clock.lower_bound import TimeLowerBound
+from parkingd.protocol.clock.offsets import ClockOffsets
+from parkingd.protocol.context.journal import Journal
+from parkingd.protocol.context.outbox import Outbox, Replies
+from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, CLOCK_STEP_MS, Member, Members
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.wire.messages import ContextWire, Sender, Whereabouts
+
+STALL_MS = 1_000
+"""Reads stop waiting for the disk when a commit takes this long."""
+
+
+class NodeContext:
+    """The shared state of one node."""
+
+    def __init__(
+        self,
+        settings: NodeSettings,
+        replica: Replica,
+        incarnation: int,
+        rng: Random,
+        journal_seq: int = 0,
+    ) -> None:
+        """``journal_seq``: the highest seq of the journal on disk."""
+        self.settings = settings
+        self.replica = replica
+        self.incarnation = incarnation
+        self.rng = rng
+        self.members = Members()
+        self.clock_offsets = ClockOffsets(replica, settings.boot)
+        recorded_ms, began_ms = self.clock_offsets.recorded_ms, self.clock_offsets.began_ms
+        trusted = TimeLowerBound(replica, recorded_ms)
+        self.clock = ClusterClock(settings, self.members, trusted, recorded_ms, began_ms)
+        self.outbox = Outbox()
+        self.journal = Journal(
+            replica, settings.name, journal_seq, self.event_time_ms, lambda: self.clock.is_agreed
+        )
+        self.replies = Replies(replica, self.outbox)
+        self.counters: Counter[str] = Counter()
+        self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
+        """Warnings that last until they are cleared. `Reports` derives the others from state."""
+        self._warning_ends: dict[WarningKind, Callable[[Now], bool] | None] = {}
+        self.is_strong = settings.admission == STRONG
+        """Whether every read and write about cars needs a quorum."""
+        self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
+        """The admission modes that this node supports."""
+        self.resumed_ms: int | None = None
+        """When the last pause of this process ended, in monotonic milliseconds."""
+        self.paused_for_ms = 0
+        """How long that pause lasted."""
+        self.is_quorum_lost = False
+        """The quorum has been unreachable for so long that this node must not serve gates."""
+        self.quorum_confirmed_ms = 0
+        """When the last request that a quorum answered was sent, in monotonic milliseconds."""
+        self.is_quorum_wanted = False
+        """A part of the node is waiting for a quorum round that starts after this moment."""
+        self.advertised: str | None = None
+        self.configured: frozenset[str] = frozenset()
+        self.name_refusals: dict[str, int] = {}
+        """Members that refuse our name because they know another node by it, or are that node:
+        member name -> monotonic milliseconds of the last refusal."""
+        self.is_yielding = False
+        """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
+        self.process = 0
+        """See `Hello.process`."""
+        self.whereabouts: dict[str, Whereabouts] = {}
+        """The entries of `AddressBook`, which alone changes them."""
+        self.heard_by_others: set[str] = set()
+        """Live nodes to which this node has no link, because neither can be dialled."""
+        self._nonce = 0
+
+    @property
+    def replica_id(self) -> ReplicaId:
+        """The id under which this node mints events."""
+        return self.replica.id
+
+    @property
+    def lot(self) -> bytes | None:
+        """The lot this node belongs to; None until it has founded or joined one."""
+        return self.replica.lot
+
+    @property
+    def shown_lot(self) -> bytes | None:
+        """The lot to announce to peers; None while a crash could still lose its founding."""
+        replica = self.replica
+        return replica.lot if replica.durable_seq or replica.is_lot_on_disk else None
+
+    @property
+    def has_lot(self) -> bool:
+        """Whether this node has the founding event of its lot, and not only the lot's id."""
+        replica = self.replica
+        return replica.lot is not None and replica.state.metadata.founding() is not None
+
+    @property
+    def has_name_conflict(self) -> bool:
+        """Whether members know another node by our name: then this node may not serve gates."""
+        return bool(self.name_refusals)
+
+    @property
+    def knows_admission(self) -> bool:
+        """Whether this version supports the lot's admission mode. If not, this node must not serve
+        gates: a later version founded the lot with stronger guarantees."""
+        return self.replica.state.metadata.admission in self.admission_modes
+
+    def new_request_id(self) -> bytes:
+        """An id for a request that came without one. It ends with the number of this process."""
+        return self.rng.randbytes(REQUEST_ID_BYTES - 8) + self.process.to_bytes(8)
+
+    def is_own_request_id(self, request: bytes) -> bool:
+        """Whether this id came from `new_request_id`."""
+        return request.endswith(self.process.to_bytes(8))
+
+    def next_nonce(self) -> int:
+        """A number that correlates a response with its request. Only this node interprets it."""
+        self._nonce += 1
+        return self._nonce
+
+    def make_nonces_unique(self) -> None:
+        """From now on, use nonces that no other process of this node uses. The response to a
+        request on a return route goes to this node's address, where a later process may get it."""
+        self._nonce = max(self._nonce, (self.incarnation % 2**42) << 21)
+
+    def absent_nodes(self) -> dict[ReplicaId, str]:
+        """The names of the lot's replicas that are not alive. A replica whose join has not arrived
+        is like one that joins a moment later."""
+        state = self.replica.state
+        live = {self.settings.name, *(member.name for member in self.peers_in_lot())}
+        return {
+            replica: join.name
+            for replica in state.roster.members(state.context.vector, state.metadata.released)
+            if (join := state.metadata.names.get(replica)) is not None and join.name not in live
+        }
+
+    def common_level(self) -> int:
+        """The minimum of the members' feature levels.
+
+        The hello of a live member is current. For any other node the lot metadata decides, because
+        that node may have returned with another version where this node could not hear it.
+        """
+        absent = (level_of(self.replica.state.metadata, it) for it in self.absent_nodes())
+        return min([LEVEL, *(member.level for member in self.peers_in_lot()), *absent])
+
+    def attributed_to(self, by: str) -> AbstractContextManager[None]:
+        """`Replica.acting` for a reading. What the node derives from a reading has no author."""
+        return self.replica.acting(by, (Enter, Exit, Removal))
+
+    def goodbyes(self) -> dict[str, RecordedGoodbye]:
+        """The nodes that were stopped on purpose and have not returned, by name. The record keeps
+        their goodbyes across restarts, and the address book keeps a return that precedes the
+        withdrawal."""
+        metadata = self.replica.state.metadata
+        found: dict[str, RecordedGoodbye] = {}
+        for replica, join in metadata.names.items():
+            goodbye = goodbye_of(metadata, replica)
+            if goodbye is None or metadata.is_forgotten(replica):
+                continue
+            seen = self.whereabouts.get(join.name)
+            is_back = seen is not None and seen.incarnation > goodbye.incarnation
+            if not is_back:
+                found[join.name] = goodbye
+        return found
+
+    def event_time_ms(self, now: Now) -> int:
+        """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event
+        must use this method, so that it can be restamped after a clock correction."""
+        wall_ms = self.clock.cluster_time_ms(now)
+        self.clock_offsets.note(now, wall_ms, self.journal.used_seq + 1)
+        return wall_ms
+
+    def limit_clock_advance(self, now: Now) -> None:
+        """Call before applying remote events: it limits how far they can advance the local
+        clock."""
+        self.replica.state.clock.limit(self.clock.cluster_time_ms(now))
+
+    def note_commit_latency(self, commit_ms: int) -> None:
+        """Record that a commit takes ``commit_ms``; 0: the disk is fast again."""
+        self.replica.is_stalling = commit_ms >= STALL_MS
+        if self.replica.is_stalling:
+            self.replies.release_reads()
+        if commit_ms == 0:
+            self.clear_warnings(WarningKind.SLOW_DISK)
+            return
+        warning = self.warn(WarningKind.SLOW_DISK.of(commit_ms=commit_ms))
+        self.outbox.notice(Level.WARNING, "storage", warning=warning.text)
+
+    def warn(
+        self, warning: NodeWarning, is_over: Callable[[Now], bool] | None = None
+    ) -> NodeWarning:
+        """Show this warning in place of an earlier one of its kind, until it is cleared or
+        ``is_over`` returns True."""
+        self.warnings[warning.kind] = (warning,)
+        self._warning_ends[warning.kind] = is_over
+        return warning
+
+    def none_alive(self, names: Collection[str]) -> Callable[[Now], bool]:
+        """The ``is_over`` of a warning about these members: none of them is alive any more."""
+        return lambda _: not any(member.name in names for member in self.members.alive())
+
+    def expire_warnings(self, now: Now) -> None:
+        """End the warnings whose ``is_over`` returns True."""
+        for kind in list(self.warnings):
+            is_over = self._warning_ends.get(kind)
+            if is_over is not None and is_over(now):
+                del self.warnings[kind]
+
+    def replace_warnings(
+        self, kinds: tuple[WarningKind, ...], warnings: tuple[NodeWarning, ...]
+    ) -> None:
+        """Show exactly these warnings of these kinds. Logs each new one, and the end of a kind."""
+        for kind in kinds:
+            before = self.warnings.pop(kind, ())
+            if current := tuple(warning for warning in warnings if warning.kind is kind):
+                self.warnings[kind] = current
+            elif before:
+                self.outbox.notice(Level.INFO, f"{kind.code}_ended")
+            for warning in current:
+                if warning not in before:
+                    self.outbox.notice(Level.WARNING, kind.code, reason=warning.text)
+
+    def clear_warnings(self, *kinds: WarningKind) -> None:
+        """End the warnings of these kinds, if there are any."""
+        for kind in kinds:
+            self.warnings.pop(kind, None)
+
+    def peers_in_lot(self) -> list[Member]:
+        """The live members of this node's lot, by name. State is replicated with them."""
+        lot = self.replica.lot
+        return [m for m in self.members.alive() if lot is not None and m.lot == lot]
+
+    def is_linked(self, member: Member) -> bool:
+        """Whether this node and the member hear each other, as far as heartbeats show."""
+        is_heard = (self.settings.name, self.incarnation) not in member.suspicions
+        return is_heard and member.state is ALIVE
+
+    def durable_at(self, member: Member) -> Mapping[ReplicaId, int]:
+        """The version vector of what the member is known to have on disk."""
+        return self.replica.state.roster.durable.get(member.replica, {})
+
+    def transit_ms(self, sender: Sender, wall_ms: int | None, now: Now) -> int:
+        """How much longer than usual a message was in transit; 0 if that is unknown. ``wall_ms`` is
+        the time of sending, by the sender's clock. If that clock has jumped ahead while this node
+        was paused, a message in the backlog counts as old as the pause."""
+        member, resumed_ms = self.members.get(sender.name), self.resumed_ms
+        if member is None or wall_ms is None:
+            return 0
+        age_ms = member.age_ms(wall_ms, now)
+        if (
+            resumed_ms is not None
+            and now.mono_ms - resumed_ms < BACKLOG_READ_MS
+            and (age_ms < -CLOCK_STEP_MS or member.has_jumped_ahead(resumed_ms))
+        ):
+            return max(age_ms, self.paused_for_ms)
+        return max(0, age_ms)
+
+    def context_wire(self) -> ContextWire:
+        """The causal context that this node announces."""
+        return to_wire(self.replica.shown_context())
+
+
+def to_wire(context: CausalContext) -> ContextWire:
+    """A causal context in its wire form."""
+    return tuple(context.parts())
+
+
+def from_wire(wire: ContextWire) -> CausalContext:
+    """A context from a decoded, hence valid, message."""
+    return CausalContext.from_parts(wire)

@@ -1,0 +1,249 @@
+"""Pending effects, and the replies that wait for a commit."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Final, NamedTuple
+
+from parkingd.protocol.api.effects import (
+    Consult,
+    DeviceOrder,
+    Effects,
+    Level,
+    Notice,
+    Outgoing,
+    PastJob,
+    Persist,
+    Publish,
+    Reply,
+    Send,
+    Stop,
+)
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Decision,
+    Entry,
+    ErrorCode,
+    Exit,
+    Failure,
+    ImportResult,
+    Lot,
+    Outcome,
+    Vehicle,
+)
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.wire.messages import Address, Message, Route
+
+STORAGE_WARNING = WarningKind.DISK_FAILING.of().text
+STALL_WARNING = "the disk is very slow: the data shown may not be on disk yet"
+
+
+NOTHING: Final = Effects()
+
+_RECORDED: Final = (Entry, Exit, ImportResult, Decision)
+"""The outcomes of requests whose event was minted, though it may not be durable yet."""
+
+
+class _Held(NamedTuple):
+    """A reply that waits for the batch with this token."""
+
+    token: int
+    deliver: Callable[[Outcome], None]
+    outcome: Outcome
+    is_read: bool
+
+
+class Outbox:
+    """Collects effects until they are taken."""
+
+    def __init__(self) -> None:
+        self.outgoing: list[Outgoing] = []
+        self.copies_to: list[Address | Route] = []
+        """The members that cannot subscribe, and so are sent a copy of each publication."""
+        self.replies: list[Reply] = []
+        self.notices: list[Notice] = []
+        self.occurrences: list[Occurrence] = []
+        self.end: Stop | None = None
+        self.consult: Consult | None = None
+        self.barriers: list[DeviceOrder] = []
+        self.past: list[PastJob] = []
+
+    @property
+    def is_any(self) -> bool:
+        """Whether there is an effect."""
+        return bool(
+            self.outgoing
+            or self.replies
+            or self.notices
+            or self.occurrences
+            or self.consult
+            or self.barriers
+            or self.past
+            or self.end
+        )
+
+    def send(self, to: Address | Route, message: Message) -> None:
+        """Send a message to one peer."""
+        self.outgoing.append(Send(to, message))
+
+    def publish(self, message: Message) -> None:
+        """Send a message to all subscribers."""
+        self.outgoing.append(Publish(message))
+        for link in self.copies_to:
+            self.send(link, message)
+
+    def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
+        """Reply to the client that submitted ``handle``."""
+        self.replies.append(Reply(handle, outcome, last))
+
+    def notice(
+        self, level: Level, event: str, limit_key: str | None = None, **values: object
+    ) -> None:
+        """Emit a log entry. ``limit_key``: see `Notice`."""
+        self.notices.append(Notice(level, event, tuple(values.items()), limit_key))
+
+    def take(self, batch: Persist | None) -> Effects:
+        """Take all pending effects, with the batch that must be submitted to the disk first."""
+        if batch is None and not self.is_any:
+            return NOTHING
+        outgoing = self.outgoing
+        rest = bool(
+            self.replies or self.notices or self.occurrences or self.consult or self.barriers
+        )
+        persist = (batch,) if batch is not None else ()
+        if outgoing:
+            self.outgoing = []
+        if not (rest or self.past):
+            return Effects(persist, tuple(outgoing), end=self.end)
+        replies, notices, occurrences = self.replies, self.notices, self.occurrences
+        self.replies, self.notices, self.occurrences = [], [], []
+        consult, self.consult = self.consult, None
+        barriers, self.barriers = self.barriers, []
+        past, self.past = self.past, []
+        return Effects(
+            persist,
+            tuple(outgoing),
+            tuple(replies),
+            tuple(notices),
+            tuple(occurrences),
+            self.end,
+            consult,
+            tuple(barriers),
+            tuple(past),
+        )
+
+
+class Replies:
+    """Holds the replies that depend on local events until those events are durable.
+
+    A failed commit is not rolled back: the events stay, and their commit is retried. A client that
+    waits for them gets `storage_failed` (outcome unknown, safe to retry with the same request id);
+    reads continue, with a warning.
+    """
+
+    def __init__(self, replica: Replica, outbox: Outbox) -> None:
+        self._replica = replica
+        self._outbox = outbox
+        self._held: deque[_Held] = deque()
+        self.acts: list[Callable[[], None]] | None = None
+        """While a request that needs a quorum is decided: the actions deferred until it commits.
+        None: actions run at once."""
+        self.is_agreed = False
+        """True while the replies to committed requests are delivered."""
+
+    @property
+    def is_any_held(self) -> bool:
+        """Whether a reply is waiting for a commit."""
+        return bool(self._held)
+
+    def answer(self, handle: int, outcome: Outcome, *, is_read: bool = False) -> None:
+        """Reply as soon as the disk has the events on which the answer depends."""
+        self.when_durable(outcome, partial(self._outbox.reply, handle), is_read=is_read)
+
+    def when_durable(
+        self, outcome: Outcome, deliver: Callable[[Outcome], None], *, is_read: bool = False
+    ) -> None:
+        """Deliver the outcome as soon as the disk has the events on which it depends, or a failure.
+
+        A read depends only on local events. A write depends on all events: a retry is answered with
+        what another node recorded, which must then be on *this* disk. A decision that a quorum has
+        committed is durable in etcd, so its reply waits only for local events, such as the claim to
+        a gate.
+        """
+        if self.acts is not None:
+            self.acts.append(partial(self.when_durable, outcome, deliver, is_read=is_read))
+            return
+        replica = self._replica
+        rests_on_own = is_read or self.is_agreed
+        covered = replica.durable_seq >= replica.own_seq if rests_on_own else replica.is_all_durable
+        if covered:
+            deliver(outcome)
+        elif replica.failing:
+            deliver(_while_failing(outcome, is_read=is_read))
+        elif is_read and replica.is_stalling:
+            deliver(_with_warning(outcome, STALL_WARNING))
+        else:
+            self._held.append(_Held(replica.covering_token, deliver, outcome, is_read))
+
+    def when_decided(self, act: Callable[[], None]) -> None:
+        """Run this action as soon as the current decision is final."""
+        if self.acts is not None:
+            self.acts.append(act)
+        else:
+            act()
+
+    def release(self) -> None:
+        """Deliver the replies whose batches have become durable."""
+        while self._held and self._held[0].token <= self._replica.durable_token:
+            held = self._held.popleft()
+            held.deliver(held.outcome)
+
+    def release_reads(self) -> None:
+        """Answer the waiting reads with a warning, because the disk has stalled."""
+        waiting, self._held = self._held, deque()
+        for held in waiting:
+            if held.is_read:
+                held.deliver(_with_warning(held.outcome, STALL_WARNING))
+            else:
+                self._held.append(held)
+
+    def fail(self) -> None:
+        """A commit has failed: answer every client that waits for the disk."""
+        while self._held:
+            held = self._held.popleft()
+            held.deliver(_while_failing(held.outcome, is_read=held.is_read))
+
+
+def _with_warning(outcome: Outcome, warning: str) -> Outcome:
+    if isinstance(outcome, Lot | Vehicle) and warning not in outcome.warnings:
+        return replace(outcome, warnings=(*outcome.warnings, warning))
+    return outcome
+
+
+def _while_failing(outcome: Outcome, *, is_read: bool) -> Outcome:
+    if is_read:
+        return _with_warning(outcome, STORAGE_WARNING)
+    if isinstance(outcome, Failure):
+        return outcome
+    assert not isinstance(outcome, Lot)
+    return storage_failure(recorded=isinstance(outcome, _RECORDED))
+
+
+def draining() -> Failure:
+    """The response to a write while this node is leaving."""
+    return Failure(ErrorCode.DRAINING, "this node is leaving", "try another node")
+
+
+def storage_failure(*, recorded: bool) -> Failure:
+    """The response to a write while the disk is failing."""
+    reason = "the disk of this node is failing"
+    if recorded:
+        reason += ": this will be recorded if it recovers"
+    else:
+        reason += ": nothing was recorded"
+    hint = "repeat it with the same --request-id, here or on another node"
+    return Failure(ErrorCode.STORAGE_FAILED, reason, hint)

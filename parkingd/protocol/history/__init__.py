@@ -1,0 +1,1 @@
+"""The shared past: its rules, and its exchange between nodes."""

@@ -1,0 +1,116 @@
+"""How a node merges another node's version of a shared line, or of a quarter's counts, with its
+own. Every rule is commutative and idempotent, so nodes converge in any order of exchange.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.events.erased import erased_key
+from parkingd.core.plates.normalization import without_region
+from parkingd.protocol.history.past.verdicts import VERDICT, IsGone, Line, stored_verdict
+from parkingd.protocol.values.lines import AFTER, MOVED, SECOND_PLATES, ErasedLines, Occurrence
+from parkingd.protocol.values.past import Anchor, QuarterCounts
+
+MOVES: Final = "moves"
+"""The detail key for how often its origin has corrected the time of a line."""
+
+LAST_MS: Final = "last_ms"
+LAST_MOVES: Final = "last_moves"
+"""The detail keys for the time and the `MOVES` of an own line before it took a time that is no
+later correction. A repair is relative to the previous one, so it continues from these."""
+
+NAMED_LATER: Final = "named_later"
+"""The detail key of a line that was written with the replica id in place of the member's name."""
+
+
+class Erasures:
+    """The union of erasures, for lines that arrive after them."""
+
+    def __init__(self) -> None:
+        self._until: dict[str, int] = {}
+        self._all_regions: dict[str, int] = {}
+
+    def add(self, erased: ErasedLines) -> None:
+        """Add these erasures."""
+        for held, new in ((self._until, erased.until), (self._all_regions, erased.all_regions)):
+            held.update([(key, at_ms) for key, at_ms in new if at_ms > held.get(key, -1)])
+
+    def erases(self, plate: str, at_ms: int) -> bool:
+        """See `ErasedLines.erases`."""
+        return bool(self._until) and self._of([plate], 0).erases(plate, at_ms)
+
+    def without(self, line: Occurrence) -> Occurrence:
+        """See `ErasedLines.without`."""
+        if not self._until:
+            return line
+        plates = [str(value) for name, value in line.detail if name in SECOND_PLATES]
+        erased = self._of([line.plate or "", *plates], line.seq)
+        return erased.without(line) if erased.until else line
+
+    def _of(self, plates: list[str], upto: int) -> ErasedLines:
+        keys = map(erased_key, {*plates, *map(without_region, plates)})
+        until = tuple([(key, self._until[key]) for key in keys if key in self._until])
+        regions = tuple([(key, self._all_regions.get(key, -1)) for key, _ in until])
+        return ErasedLines(upto, until, regions)
+
+
+def identity(line: Line) -> tuple[int, int, int]:
+    """What two versions of a line have in common. A disk that was restored from an image uses seqs
+    twice, so a denial is also identified by its original time."""
+    return line.replica, line.number, line.at_ms - line.duration_ms(MOVED) if line.number < 0 else 0
+
+
+def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line:
+    """The own line with the winning name, time and verdict; the same object if it has them.
+
+    A time before ``oldest_ms`` loses, because no node copies it. Otherwise the time that was
+    corrected more often wins, then the earlier one.
+    """
+    line = own
+    if other.has_name and not own.has_name:
+        line = own._replace(member=other.member, detail=own.detail | {NAMED_LATER: 1})
+    if (
+        min(own, other, key=lambda it: (it.at_ms < oldest_ms, -it.integer(MOVES), it.at_ms))
+        is other
+    ):
+        moved = {
+            MOVED: own.duration_ms(MOVED) + other.at_ms - own.at_ms,
+            MOVES: other.integer(MOVES),
+        }
+        if own.seq > 0 and other.integer(MOVES) <= own.integer(MOVES) and LAST_MS not in own.detail:
+            moved |= {LAST_MS: own.at_ms, LAST_MOVES: own.integer(MOVES)}
+        line = line._replace(at_ms=other.at_ms, detail=line.detail | moved)
+    if AFTER in other.detail and AFTER not in own.detail:  # Version 0.2.0 wrote the own line.
+        line = line._replace(detail=line.detail | {AFTER: other.detail[AFTER]})
+    verdict, held = stored_verdict(other), stored_verdict(own)
+    if verdict is None or (held is not None and held.precedence <= verdict.precedence):
+        return line
+    if own.plate is None or other.plate is None or is_gone(own.plate, verdict.basis_ms):
+        line = line._replace(detail=line.detail | {VERDICT: verdict.text})
+    return line
+
+
+def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool) -> QuarterCounts:
+    """The counts that a quarter has after an exchange. ``is_expired``: this node takes no lines of
+    the quarter's start.
+
+    Two open quarters converge through their lines. Otherwise the counts of more lines win, then
+    those with more repeats.
+    """
+    anchor = merged_anchor(own.anchor, other.anchor)
+    if (own.is_closed or other.is_closed or is_expired) and _weight(other) > _weight(own):
+        return other._replace(is_closed=True, anchor=anchor)
+    return own._replace(anchor=anchor)
+
+
+def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
+    """The later of two anchors of one quarter. It is a baseline if either is."""
+    if own is None or other is None:
+        return own or other
+    at_ms, drift, _, *later = max(own, other, key=lambda it: (it[:2], it[3:]))
+    return at_ms, drift, max(own[2], other[2]), *later
+
+
+def _weight(counts: QuarterCounts) -> tuple[int, int, tuple[object, ...]]:
+    return counts.lines, -sum(sum(gate[1:4]) for gate in counts.gates), counts[1:4]

@@ -1,0 +1,315 @@
+"""Verdicts: what each shared line counts, decided from the lines of its car in time order.
+
+The change in occupancy that a node has seen for an event depends on the order of arrival, so nodes
+cannot copy it. Each node replays the lines of a plate instead, and equal lines give equal verdicts.
+A line *repeats* an earlier one with the same request id and direction, and then counts nothing.
+A correction is replayed at the time of its entry, as if the plate had been read right.
+
+Only a verdict that differs from the default of the line's type is stored, with the time of the line
+that it depends on, its *basis*. The verdict is final once that line has expired or lost its plate,
+and nodes then copy it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
+from typing import Final, NamedTuple, TypeAlias
+
+from parkingd.core.plates.normalization import is_unreadable, without_region
+from parkingd.core.plates.similarity import plate_distance
+from parkingd.protocol.api.arguments import WALL_MS_MAX
+from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
+from parkingd.protocol.context.journal import MORE
+from parkingd.protocol.values.lines import AFTER, AHEAD, MOVED, WAS
+
+VERDICT: Final = "verdict"
+"""The detail key of a stored verdict."""
+
+REPEAT_MS: Final = 24 * 3_600_000
+REPEAT_LINES: Final = 64
+"""A repeat follows its original within this time, and within this many lines of its plate."""
+TWIN_MS: Final = 120_000
+TWINS_MAX: Final = 4_096
+"""A repeat under another plate follows within this time, and within this many requests."""
+
+NO_BASIS: Final = 0
+"""The basis of a verdict that does not depend on a line of the same plate. A replay changes such a
+verdict only into a repeat."""
+
+_DEFAULT_MORE: Final = ENTRIES | {"exited": -1, "removed": -1}
+_IS_INSIDE_AFTER: Final = {"admitted": True, "entered": True, "corrected": True} | dict.fromkeys(
+    ("exited", "unmatched_exit", "entry_withdrawn", "removed"), False
+)
+STATE_TYPES: Final = (*_IS_INSIDE_AFTER, "redated")
+"""The types of lines that say whether their car is inside."""
+JUDGED_TYPES: Final = (*STATE_TYPES, "exit_withdrawn")
+
+_RANKS: Final = {"corrected": 1, "exited": 2, "unmatched_exit": 2, "removed": 2, "redated": 4}
+_RANKS.update(entry_withdrawn=3, exit_withdrawn=3)
+_DIRECTIONS: Final = {"admitted": "entered", "unmatched_exit": "exited"}
+_TWIN_TYPES: Final = frozenset((*ENTRIES, *EXITS, DENIED))
+_NUMBER: Final = "(-?[0-9]{1,15})"
+_STORED: Final = re.compile(f"([01]) {_NUMBER} {_NUMBER} {_NUMBER}")
+_DETAIL_NUMBER_MAX: Final = 2**40
+
+
+class Line(NamedTuple):
+    """A stored shared line. Its fields are those of `Occurrence`."""
+
+    seq: int
+    at_ms: int
+    type: str
+    plate: str | None
+    gate: int | None
+    member: str | None
+    replica: int
+    number: int
+    """The seq of its event, or the negated seq of a denial."""
+    reason: str | None
+    request: str
+    """Hexadecimal; empty if the line has none."""
+    detail: dict[str, str | int | None]
+
+    @property
+    def has_name(self) -> bool:
+        """False: the node that wrote the line knew only the replica id of its origin."""
+        return self.member != placeholder_name(self.replica)
+
+    @property
+    def is_old_plate_erased(self) -> bool:
+        """Whether this is a correction that has lost the plate which it replaced."""
+        return self.type == "corrected" and WAS not in self.detail
+
+    def integer(self, key: str, default: int = 0) -> int:
+        """The detail of this key, if it is a number that can be summed."""
+        value = self.detail.get(key)
+        return value if isinstance(value, int) and abs(value) < _DETAIL_NUMBER_MAX else default
+
+    def duration_ms(self, key: str) -> int:
+        """The detail of this key, if it is a difference of two wall times; otherwise 0."""
+        value = self.detail.get(key)
+        return value if isinstance(value, int) and abs(value) <= WALL_MS_MAX else 0
+
+
+@lru_cache(maxsize=256)
+def placeholder_name(replica: int) -> str:
+    """The member of a line whose node knew only the replica id of the origin."""
+    return f"{replica % 2**64:016x}"
+
+
+class LineVerdict(NamedTuple):
+    """What a line counts. Of two final verdicts for one line, that with the smaller `precedence`
+    wins."""
+
+    is_counted: int
+    """0: the line is a repeat."""
+    more: int
+    """The change in occupancy."""
+    stay_s: int = -1
+    """The length of the stay, if an unmatched exit has found its entry."""
+    basis_ms: int = NO_BASIS
+
+    @property
+    def precedence(self) -> tuple[int, ...]:
+        """A repeat comes first, then a verdict that no replay changes."""
+        return self.is_counted, self.basis_ms != NO_BASIS, *self
+
+    @property
+    def text(self) -> str:
+        """The stored form."""
+        return " ".join(map(str, self))
+
+
+DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
+"""A repeat that version 0.3.0 has found far from its original; this version only reads it. Its
+basis has always expired, so it is final. No line repeats such a line, because a repair may move it
+before the one that counts."""
+
+IsGone: TypeAlias = Callable[[str, int], bool]
+"""Whether the lines of this plate and time have expired or were erased."""
+
+
+def stored_verdict(line: Line) -> LineVerdict | None:
+    """The verdict of this line, unless it is the default."""
+    if VERDICT in line.detail and (found := _STORED.fullmatch(str(line.detail[VERDICT]))):
+        return LineVerdict(*map(int, found.groups()))
+    return LineVerdict(1, line.integer(MORE)) if line.type == RECOUNTED else None
+
+
+def default_more(line: Line) -> int:
+    """The change in occupancy if no earlier line of the car is known."""
+    if line.type == "redated":
+        return int(line.detail.get("what") == "entry")
+    return _DEFAULT_MORE.get(line.type, 0)
+
+
+def rank(line: Line) -> int:
+    """The place of a line within its millisecond. The end of an earlier stay precedes entries."""
+    if line.type == "exited" and line.integer("stay_s") > 0:
+        return -1
+    if line.type == "redated" and WAS in line.detail:  # Otherwise it restores a stay.
+        return 0 if default_more(line) else _RANKS["exited"]
+    return _RANKS.get(line.type, 0)
+
+
+def replay_ms(line: Line) -> int:
+    """The time at which a line is replayed."""
+    if line.type == "corrected":
+        return line.at_ms - max(0, min(line.at_ms, line.duration_ms(AFTER)))
+    return line.at_ms
+
+
+def order(line: Line) -> tuple[int, int, int, int, int]:
+    """The key that sorts lines equally on every node."""
+    return replay_ms(line), rank(line), line.at_ms, line.replica, abs(line.number)
+
+
+def plates_of(line: Line) -> tuple[str, ...]:
+    """The plates whose verdicts this line affects."""
+    if line.type not in JUDGED_TYPES:
+        return ()
+    plates = () if line.plate is None else (line.plate,)
+    was = line.detail.get(WAS) if line.type == "corrected" else None
+    return (*plates, was) if isinstance(was, str) and was != line.plate else plates
+
+
+def _request_of(line: Line) -> tuple[str, str]:
+    return line.request, _DIRECTIONS.get(line.type, line.type)
+
+
+def _is_inside_after(line: Line) -> bool | None:
+    """None: the line does not say. A removal without a request closes only hidden stays."""
+    if line.type == "redated":
+        return bool(default_more(line))
+    if line.type == "removed" and not line.request:
+        return None
+    return _IS_INSIDE_AFTER.get(line.type)
+
+
+def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict | None:
+    """The verdict of a line that is no repeat, given the previous state of its car."""
+    is_inside = _is_inside_after(line)
+    if is_inside is None:
+        return LineVerdict(1, 0) if line.type == "removed" else None
+    if was_inside is None:
+        return None
+    more = is_inside - was_inside - (line.type == "corrected")  # The old plate leaves.
+    if more == default_more(line):
+        return None
+    stay_s = (line.at_ms - basis_ms) // 1_000 if line.type == "unmatched_exit" else -1
+    return LineVerdict(1, more, stay_s, basis_ms)
+
+
+def judge(
+    plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone
+) -> Iterator[tuple[Line, LineVerdict | None]]:
+    """The lines from ``since_ms`` on whose verdicts change. ``lines``: consecutive lines of this
+    plate, with those that the first one depends on."""
+    requests: dict[tuple[str, str], tuple[int, int]] = {}
+    is_inside, last_ms, last_correction = None, NO_BASIS, None
+    for place, line in enumerate(sorted(lines, key=order)):
+        at_ms = replay_ms(line)
+        if line.type == "corrected":
+            # Several nodes may make the same correction at once.
+            correction = at_ms, line.detail.get(WAS), line.plate
+            if correction == last_correction:
+                is_inside = False
+            last_correction = correction
+        if line.plate != plate:  # A correction has given the car another plate.
+            is_inside, last_ms = False, at_ms
+            continue
+        verdict = stored = stored_verdict(line)
+        request = _request_of(line)
+        if at_ms >= since_ms:
+            seen_place, seen_ms = requests.get(request, (-REPEAT_LINES - 1, 0))
+            is_final = stored is not None and is_gone(plate, stored.basis_ms)
+            if stored is not None and is_final and not stored.is_counted:
+                pass
+            elif place - seen_place <= REPEAT_LINES and at_ms - seen_ms < REPEAT_MS:
+                verdict = LineVerdict(0, 0, -1, seen_ms)
+            elif stored is None or not is_final or last_ms > stored.basis_ms != NO_BASIS:
+                verdict = _against(line, is_inside, last_ms)
+            if verdict != stored:
+                yield line, verdict
+        if line.request and line.type != "redated" and verdict != DISTANT:
+            requests[request] = place, at_ms
+        # The exit of a car may have either plate under which its entry was recorded.
+        is_ignored = verdict is not None and not verdict.is_counted and verdict.basis_ms
+        if not is_ignored and (after := _is_inside_after(line)) is not None:
+            is_inside, last_ms = after, at_ms
+
+
+class Twins:
+    """Finds the repeats that `judge` cannot: denials, and requests that two nodes have recorded
+    under different plates or more than `REPEAT_LINES` apart."""
+
+    VERDICT: Final = LineVerdict(0, 0)
+
+    def __init__(self) -> None:
+        self._firsts: dict[tuple[str, str], tuple[Line, int]] = {}
+        """By request: its line, and the place of that line among those of its plate."""
+        self._places: dict[str | None, int] = {}
+
+    def among(self, lines: Sequence[Line]) -> list[Line]:
+        """The new repeats among these lines and those of earlier calls, which are not later."""
+        firsts, places, found = self._firsts, self._places, []
+        for line in lines:
+            place = places[line.plate] = places.get(line.plate, 0) + 1
+            if not line.request or line.type not in _TWIN_TYPES:
+                continue
+            if VERDICT in line.detail and (it := stored_verdict(line)) and not it.is_counted:
+                continue
+            request = _request_of(line)
+            first, first_place = firsts.get(request, (None, 0))
+            if first is not None and _are_twins(first, line, place - first_place):
+                # The choice must agree with `judge`, or else outlast a repair of either time.
+                is_judged = line.type != DENIED and first.plate == line.plate
+                key = order if is_judged else _original_order
+                line, later = sorted((first, line), key=key)
+                found.append(later)
+            firsts[request] = line, place
+        if max(len(firsts), len(places)) > 2 * TWINS_MAX:
+            self._firsts = dict(list(firsts.items())[-TWINS_MAX:])
+            self._places = {it.plate: places[it.plate] for it, _ in self._firsts.values()}
+        return found
+
+
+def _original_order(line: Line) -> tuple[int, ...]:
+    """The order by the time that the origin first gave, which is the same on every node."""
+    return order(
+        line._replace(at_ms=line.at_ms - line.duration_ms(MOVED) + line.duration_ms(AHEAD))
+    )
+
+
+def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
+    apart_ms = abs(one.at_ms - other.at_ms)
+    if one.type == DENIED:
+        is_one_car = apart_ms <= TWIN_MS or one.plate == other.plate
+        return apart_ms < REPEAT_MS and (is_one_car or _are_similar(one.plate, other.plate))
+    # One node withdraws an entry twice if a correction of its plate arrives in between.
+    is_same_withdrawal = one.type == "entry_withdrawn" and not apart_ms
+    if (one.replica == other.replica and not is_same_withdrawal) or apart_ms >= REPEAT_MS:
+        return False
+    # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.
+    if one.plate is not None and one.plate == other.plate and lines_apart <= REPEAT_LINES // 2:
+        return False
+    if apart_ms <= TWIN_MS:
+        return True
+    return _is_later_copied(one, other) and _are_similar(one.plate, other.plate)
+
+
+def _is_later_copied(one: Line, other: Line) -> bool:
+    """The later time of an own line may yet yield to its time of arrival at another node."""
+    return max(one, other, key=order).seq < 0
+
+
+def _are_similar(one: str | None, other: str | None) -> bool:
+    """Whether these are two readings of one plate. They continue a passage after `TWIN_MS`."""
+    if not one or not other or one == other or not (one + other).isprintable():
+        return False  # A copied line may have any text as its plate.
+    # Each node may complete a plate without a region from another stay.
+    is_same_text = without_region(one) == without_region(other)
+    are_unreadable = is_unreadable(one) and is_unreadable(other)
+    return is_same_text or are_unreadable or plate_distance(one, other) is not None

@@ -1,0 +1,60 @@
+"""Routes the messages and the store's answers to the parts of the exchange."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.history.past_exchange.access import Access
+from parkingd.protocol.history.past_exchange.copying import Copying
+from parkingd.protocol.history.past_exchange.push import Push
+from parkingd.protocol.history.past_exchange.repeats import Repeats
+from parkingd.protocol.history.past_exchange.serving import Request, Serving
+from parkingd.protocol.members import Member
+from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastPage, Route
+
+
+class PastExchange:
+    """The exchange of one node. A node without members sends nothing and asks no store."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        is_joining: Callable[[], bool],
+        pull: Callable[[Member], None],
+        now: Now,
+    ) -> None:
+        """See `Access` and `Copying`."""
+        access = Access(shared, is_joining)
+        self.on_done, self.oldest_ms = access.on_done, access.oldest_ms
+        self.is_storing = access.is_storing
+        self.copying = Copying(shared, access, pull, now)
+        self.push = Push(shared, access)
+        self.repeats = Repeats(shared, access)
+        self._serving = Serving(shared, access, lambda: bool(self.copying.unread()))
+
+    def receive(
+        self,
+        member: Member,
+        link: Address | Route | None,
+        message: Request | PastChanges | PastPage | PastAck,
+        now: Now,
+    ) -> None:
+        """Handle a message from a member of this lot."""
+        if isinstance(message, PastChanges | PastPage):
+            self.copying.receive(member, message, now)
+        elif isinstance(message, PastAck):
+            self.push.on_ack(message, now)
+        elif link is not None:
+            self._serving.receive(member.name, link, message, now)
+
+    def on_database_replaced(self, now: Now) -> None:
+        """A new database may lack lines, and numbers its changes from the start."""
+        self._serving.epoch += 1
+        self.copying.restart(now)
+
+    def tick(self, now: Now) -> None:
+        """Call this about once a second."""
+        self.copying.tick(now)
+        self.push.tick(now)

@@ -1,0 +1,54 @@
+"""Stores the lines of repeated requests that no round would bring.
+
+A request that several nodes have recorded counts at the time of its earliest line. A journal has a
+line only for the first of these events to arrive, and rounds bring the others from their origins.
+An origin that keeps no past offers none, so this node makes that copy from the event.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from typing import Final
+
+from parkingd.core.events.kinds import Enter, Event, Exit, Removal
+from parkingd.core.time.hybrid import AHEAD_MS_MAX, physical_ms
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.history.past_exchange.access import Access, as_shared, keeps_past
+
+RECENT_MS: Final = 2 * AHEAD_MS_MAX
+"""An event that is further from the present was delayed, or has a time that nobody would repair in
+a copy. Such a line might not be recognised as a repeat, and would count twice."""
+
+
+class Repeats:
+    """Makes copies for the events that this node has applied without a line."""
+
+    def __init__(self, shared: NodeContext, access: Access) -> None:
+        self._shared = shared
+        self._access = access
+
+    def store(self, events: Iterable[Event], repeats: Collection[Dot], now: Now) -> None:
+        """``repeats``: those of these events whose request another event had recorded."""
+        if not repeats:
+            return
+        shared = self._shared
+        members = map(shared.members.of_replica, {origin for origin, _ in repeats})
+        origins = {it.replica for it in members if it is not None and not keeps_past(it)}
+        if not (origins and self._access.is_usable(now)):
+            return
+        present_ms, erased = shared.clock.cluster_time_ms(now), self._access.erased()
+        lines = [
+            as_shared(line)
+            for event in events
+            if event.origin in origins
+            and (event.origin, event.seq) in repeats
+            and isinstance(event.body, Enter | Exit | Removal)
+            and abs(physical_ms(event.time) - present_ms) <= RECENT_MS
+            and (line := shared.journal.shared_line(event)) is not None
+            # An erasure removes the request id too, by which a repeat is recognised.
+            and line.plate is not None
+            and erased.without(line) is line
+        ]
+        if lines:
+            self._access.take_lines(lines, now, lambda *_: None)

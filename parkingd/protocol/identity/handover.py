@@ -1,0 +1,224 @@
+"""The handover of a node that has lost its name: it exits once another node has its records.
+
+A clone that starts behind a partition acknowledges cars like any node. When it meets the others it
+is not admitted (`identity.name_conflicts`), so it cannot replicate. It sends its records to the
+node that refused it instead, one `Handover` at a time. That node records the missing ones again
+(`replication.recovery`), and acknowledges each message when its disk has them. In the mode
+`strong`, etcd has every record, and the handover consists of the exits that wait for a quorum.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from operator import add
+from typing import Final, Protocol, cast
+
+from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
+from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIELDS, Record, dot_of
+from parkingd.core.lot.levels import is_level_key
+from parkingd.core.lot.registers import HELD_KEYS, is_recount_key
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
+from parkingd.core.time.ids import HybridTime, Now, ReplicaId
+from parkingd.errors import WireError
+from parkingd.protocol.api.effects import Stop
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.identity.name_conflicts import Defeat
+from parkingd.protocol.replication.recovery import exits_first, record_again
+from parkingd.protocol.wire.codec import (
+    pack_metadata,
+    pack_records,
+    unpack_event_untrusted,
+    unpack_metadata_untrusted,
+    unpack_records_untrusted,
+)
+from parkingd.protocol.wire.messages import Handover, HandoverAck, Route, Sender
+
+ITEMS_MAX: Final = 100
+"""The records or events in one message. With the longest plates and reasons they fit a frame."""
+
+CLOCK_ERROR_MS: Final = 5_000
+"""The times in a handover are corrected if its sender's clock is off by more than this. A smaller
+difference may be the delay of the message."""
+
+
+class QueuedExits(Protocol):
+    """What a handover needs of `routing.exit_queue`."""
+
+    def as_events(self, now: Now) -> Iterator[Event]:
+        """The exits that wait for a quorum."""
+
+    def adopt(self, events: Iterable[Event], now: Now) -> bool:
+        """Queue these exits. Returns False if the queue is full."""
+
+
+class Handovers:
+    """Sends this node's handover, and receives those of other nodes."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        exit_queue: QueuedExits,
+        may_mint: Callable[[Now], bool],
+        now: Now,
+    ) -> None:
+        self._shared = shared
+        self._exit_queue = exit_queue
+        self._may_mint = may_mint
+        self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
+        self._started = shared.replica.state.clock.last
+        self._started_ms = now.mono_ms
+        self._inherited = shared.replica.state.context.copy()
+        """The events that the disk had when this process started."""
+        self._defeat: Defeat | None = None
+        self._offset_ms = 0
+        """The cluster time minus the monotonic time, when the messages were made."""
+        self._unsent: list[Handover] = []
+        """The messages that are not acknowledged yet; the last is in flight."""
+        self._received: tuple[Sender, int, int] | None = None
+        """The sender and nonce of the last message received, and the token of its batch."""
+
+    # --- the node that exits -------------------------------------------------------------
+
+    def tick(self, defeat: Defeat | None, now: Now) -> None:
+        """Send the next message, again if necessary, or exit. ``defeat`` is None unless this node
+        has finally lost its name."""
+        if defeat is not None and defeat is not self._defeat:
+            self._offset_ms = self._shared.event_time_ms(now) - now.mono_ms
+            self._unsent = list(self._messages(defeat, now))[::-1]
+        self._defeat = defeat
+        self._proceed(now)
+
+    def receive_ack(self, ack: HandoverAck, now: Now) -> None:
+        """Continue with the next message."""
+        if self._unsent and self._unsent[-1].nonce == ack.nonce:
+            self._unsent.pop()
+            self._proceed(now)
+
+    def _proceed(self, now: Now) -> None:
+        shared, defeat = self._shared, self._defeat
+        if defeat is None:
+            return
+        if not self._unsent:
+            shared.outbox.end = Stop(
+                f"the name {shared.settings.name} is taken by the node at {defeat.where}",
+                "give this machine another --name and an empty --data-dir, with the same cookie; "
+                "or stop that node first",
+            )
+        else:
+            now_ms = now.mono_ms + self._offset_ms
+            message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
+            if message.age_ms:
+                message = message._replace(age_ms=now.mono_ms - self._started_ms)
+            shared.outbox.send(defeat.refuser, message)
+
+    def _messages(self, defeat: Defeat, now: Now) -> Iterator[Handover]:
+        """Everything that this node has recorded and that may exist on no other disk."""
+        shared = self._shared
+        state = shared.replica.state
+        if shared.lot is None:
+            return
+        names = state.metadata.names
+        own = {origin for origin, join in names.items() if join.name == shared.settings.name}
+        held = defeat.held
+        rows = [row for origin, row in state.roster.durable.items() if origin not in own]
+        safe = {origin: max([row.get(origin, 0) for row in rows], default=0) for origin in own}
+        # A disk without members keeps its replica id unconfirmed, and so does its copy.
+        is_lone = len(own) == len(names)
+
+        def is_new(origin: ReplicaId, seq: int) -> bool:
+            """Whether the refuser lacks this dot, or may have another event under it."""
+            is_recent = origin == self._start_id and seq > self._start_seq
+            return seq > safe.get(origin, seq) and (is_recent or not held.contains(origin, seq))
+
+        def is_due(record: Record) -> bool:
+            # A plate that the refuser has taken off its list leaves no mark there.
+            is_doubted = is_lone and record[ORIGIN] in own and len(record) != LISTED_FIELDS
+            return is_doubted or is_new(*dot_of(record))
+
+        records = exits_first(filter(is_due, state.cut()))
+        events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
+        if shared.is_strong:
+            records, events = [], list(self._exit_queue.as_events(now))
+        inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
+        newer = [self._caught_up(it) for it in records if not self._inherited.contains(*dot_of(it))]
+        for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
+            for start in range(0, len(part), ITEMS_MAX):
+                packed = pack_records(part[start : start + ITEMS_MAX])
+                yield Handover(shared.next_nonce(), shared.lot, packed, (), age_ms=age_ms)
+        for start in range(0, len(events), ITEMS_MAX):
+            metadata = pack_metadata(events[start : start + ITEMS_MAX])
+            yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
+
+    def _caught_up(self, record: Record) -> Record:
+        """The record with its time on the current clock, if a slower one has stamped it. A node
+        without a name restamps nothing, and the receiver corrects only times in the future."""
+        offsets = self._shared.clock_offsets
+        for own in offsets.made_here([record]):
+            step_ms = offsets.step_since_ms(own, physical_ms(own[TIME]))
+            if step_ms > 0:
+                return _with_time(record, partial(add, from_ms(step_ms)))
+        return record
+
+    def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
+        """The changes by an operator that leave no record: settings, and unlisted plates."""
+        replica = self._shared.replica
+        for event in replica.state.metadata.events.values():
+            key = event.body.key if isinstance(event.body, Setting) else None
+            if key and not (is_level_key(key) or is_recount_key(key) or key in HELD_KEYS):
+                yield event
+        for origin in sorted(own):
+            first = max(replica.log.floor(origin), held.upto(origin)) + 1
+            for run in replica.runs_of(origin, first, replica.state.context.highest(origin)):
+                for seq, packed in enumerate(run.events, run.first):
+                    event = unpack_event_untrusted(origin, seq, packed)
+                    if isinstance(event.body, Listing) and event.body.access == ACCESS_NONE:
+                        yield event
+
+    # --- the node that stays -------------------------------------------------------------
+
+    def receive(self, sender: Sender, handover: Handover, now: Now) -> None:
+        """Record what is missing here. The sender retries until it has an acknowledgement."""
+        shared = self._shared
+        if not isinstance(sender.link, Route) or not self._may_mint(now):
+            return
+        if self._received is None or self._received[:2] != (sender, handover.nonce):
+            try:
+                records = unpack_records_untrusted(handover.records)
+                events = unpack_metadata_untrusted(handover.events)
+            except WireError as error:
+                shared.counters[f"refused_{error.reason}"] += 1
+                return
+            known = shared.replica.state.metadata.events.values()
+            is_of_lot = handover.lot == shared.lot  # The settings of another lot do not apply.
+            events = [it for it in events if is_of_lot and it not in known]
+            now_ms = shared.clock.cluster_time_ms(now)
+            error_ms, ahead_ms = handover.now_ms - now_ms, 0
+            if handover.now_ms and abs(error_ms) > CLOCK_ERROR_MS:
+                correct = partial(_corrected, error_ms=error_ms, started=handover.started)
+                if handover.started > latest_of(now_ms):  # The clock was ahead before that start.
+                    ahead_ms = error_ms
+                else:
+                    records = [_with_time(it, correct) for it in records]
+                events = [it._replace(time=correct(it.time)) for it in events]
+            if not shared.is_strong:
+                source = f"a second {sender.name} at {sender.link.host}"
+                record_again(
+                    shared, records, events, source, now, ahead_ms=ahead_ms, age_ms=handover.age_ms
+                )
+            elif not self._exit_queue.adopt(events, now):
+                return
+            self._received = (sender, handover.nonce, shared.replica.covering_token)
+        if shared.replica.durable_token >= self._received[-1]:
+            shared.outbox.send(sender.link, HandoverAck(handover.nonce))
+
+
+def _corrected(time: HybridTime, *, error_ms: int, started: HybridTime) -> HybridTime:
+    return time if time <= started else max(started, time - error_ms * from_ms(1))
+
+
+def _with_time(record: Record, correct: Callable[[HybridTime], HybridTime]) -> Record:
+    if len(record) == UNREAD_FIELDS:
+        return record
+    return cast("Record", (*record[:TIME], correct(record[TIME]), *record[TIME + 1 :]))

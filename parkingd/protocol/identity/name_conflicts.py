@@ -1,0 +1,255 @@
+"""Name conflicts: which of two running processes keeps a name, as with a cloned disk.
+
+A name belongs to the live process that holds it (docs/protocol-membership.md#names). A member
+refuses every other process with that name, whatever its replica id and incarnation. A refusal
+carries the holder's address, so the two processes connect even if discovery does not show one to
+the other. The one with the lower process number then decides by seniority: a process that a member
+has admitted outranks one that none has, and then the longer uptime wins. A process that is admitted
+while its hello or the refusal is in flight ignores that refusal, and asks again.
+
+A process *yields* while the other process refuses it, or any node does before a member has admitted
+it. It then records nothing and serves no gates. It retries for a while, because the holder may be
+dead, and then exits: see `identity.handover`. An admitted process that only members refuse serves
+no gates either, because they would not receive its claims.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final, NamedTuple
+
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now, ReplicaId, replica_hex
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.node_context import NodeContext, from_wire
+from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
+from parkingd.protocol.wire.messages import (
+    REFUSED_NAME_TAKEN,
+    Address,
+    Hello,
+    Refused,
+    Route,
+    Sender,
+    host_and_port,
+)
+
+RUNS_TWICE: Final = "another running node has the same replica id"
+
+CONFLICT_EXPIRY_MS: Final = 15_000
+"""A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
+
+IN_FLIGHT_MS: Final = 500
+"""A heartbeat that arrives within this time of a refusal may be from a holder that has died."""
+
+TENTATIVE_MS: Final = 1_200
+"""A refusal on behalf of a holder that may have died expires after this long, which allows for two
+retries. Double: a node that restarts at another address and is then cut off misses the time of P5.
+"""
+
+RIVAL_LINKS_MAX: Final = 16
+"""Each clone has two links to a member, and a new one after each reconnection."""
+
+
+class Defeat(NamedTuple):
+    """The refusal that makes this node exit."""
+
+    refuser: Address
+    where: str
+    """The address of the holder."""
+    held: CausalContext
+    """The events that the refuser has."""
+
+
+class NameConflicts:
+    """The name conflicts that one node knows of."""
+
+    def __init__(
+        self, shared: NodeContext, dial: Callable[[Address, str, Now], None], now: Now
+    ) -> None:
+        """``dial`` schedules a hello to an address that the named node has reported."""
+        self._shared = shared
+        self._dial = dial
+        self._started_ms = now.mono_ms
+        self._yielding_since_ms = 0
+        self._refusers: dict[Address, tuple[str, int]] = {}
+        """The nodes to which this node yields: their names, and when their refusals expire."""
+        self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
+        """Name and incarnation of the processes that were refused here: the first and last time."""
+        self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
+        """The nodes that are known to run beside the holder of their name, and as of when."""
+        self.is_welcomed = False
+        """A member has accepted a hello from this node, so it is no longer a newcomer."""
+        self.defeat: Defeat | None = None
+        """Set when this node has yielded for so long that it must exit."""
+
+    def uptime_ms(self, now: Now) -> int:
+        """How long this process has been running."""
+        return now.mono_ms - self._started_ms
+
+    # --- the names of other nodes --------------------------------------------------------
+
+    def is_held(self, holder: Member, now: Now) -> bool:
+        """Whether this member keeps its name. It loses the name when it refuses connections, or has
+        been silent for `dead_after_ms`."""
+        if holder.state is SUSPECT:
+            silence_ms = now.mono_ms - holder.last_heard_ms
+            is_silent = silence_ms >= self._shared.settings.dead_after_ms
+            return not is_silent and holder.refused_ms is None
+        return holder.state is ALIVE
+
+    def refuse(self, sender: Sender, holder: Member, now: Now) -> None:
+        """Reject the sender, because ``holder`` already has its name."""
+        key = sender.name, sender.incarnation
+        first_ms, _ = self._rivals_ms.get(key, (now.mono_ms, 0))
+        self._rivals_ms[key] = first_ms, now.mono_ms
+        link = sender.link
+        if sender.incarnation == holder.incarnation and link and link not in holder.rival_links:
+            holder.rival_links = (link, *holder.rival_links)[:RIVAL_LINKS_MAX]
+        is_heard = holder.beat_ms > first_ms + IN_FLIGHT_MS
+        if is_heard or sender.replica != holder.replica:  # Otherwise the node may have moved.
+            self._see(sender, now)
+        self._send_refusal(sender, str(holder.address), is_holder_heard=is_heard)
+
+    def _send_refusal(
+        self, sender: Sender, where: str, *, is_holder_heard: bool, is_for_newcomer: bool = False
+    ) -> None:
+        shared = self._shared
+        shared.counters["refused_name_taken"] += 1
+        if isinstance(sender.link, Route):
+            held = shared.context_wire()
+            refusal = Refused(REFUSED_NAME_TAKEN, where, held, is_holder_heard, is_for_newcomer)
+            shared.outbox.send(sender.link, refusal)
+
+    def admitted(self, sender: Sender, *, is_answer: bool) -> None:
+        """Record that the sender keeps its name. A hello reply also shows that it accepts this
+        node's name; the sender of a plain hello may still reject it."""
+        shared = self._shared
+        if is_answer:
+            self.is_welcomed = True
+            shared.name_refusals.pop(sender.name, None)
+            self._keep_refusers(lambda name, _: name == shared.settings.name)
+        self._rivals_ms.pop((sender.name, sender.incarnation), None)
+        if self._seen_ms.pop((sender.name, sender.replica), None) is not None:
+            self._warn()
+
+    # --- the name of this node -----------------------------------------------------------
+
+    def on_rival_hello(self, sender: Sender, hello: Hello, address: Address, now: Now) -> bool:
+        """Handle a hello from another process with this node's name. Returns True if the hello
+        needs a reply. Only a reply proves that its sender still runs, so each dials the other."""
+        shared = self._shared
+        is_judge = shared.process < hello.process
+        has_won = is_judge and self._outranks(hello, now)
+        if isinstance(sender.link, Route):
+            self._dial(address, sender.name, now)
+            if has_won:
+                here = shared.advertised or shared.settings.name
+                is_newcomer = not hello.is_welcomed
+                self._send_refusal(sender, here, is_holder_heard=True, is_for_newcomer=is_newcomer)
+            return not has_won
+        self._see(sender, now)
+        if is_judge and not has_won:
+            held = from_wire(hello.context)
+            self._yield(sender, Defeat(address, str(address), held), now, is_final=True)
+        else:  # A judge that replies has lost.
+            shared.name_refusals.pop(sender.name, None)
+            self._keep_refusers(lambda name, _: name != sender.name)
+        return False
+
+    def _outranks(self, hello: Hello, now: Now) -> bool:
+        return (self.is_welcomed, self.uptime_ms(now)) >= (hello.is_welcomed, hello.uptime_ms)
+
+    def refused(self, sender: Sender, link: Address, refusal: Refused, now: Now) -> None:
+        """Handle a refusal: this node's name is taken."""
+        shared = self._shared
+        is_rival = sender.name == shared.settings.name
+        if is_rival:
+            self._see(sender, now)
+            if refusal.is_for_newcomer and self.is_welcomed:
+                self._dial(link, sender.name, now)  # The verdict is on an outdated hello.
+                return
+        if is_rival or not self.is_welcomed:
+            held = from_wire(refusal.held)
+            defeat = Defeat(link, str(link) if is_rival else refusal.detail, held)
+            self._yield(sender, defeat, now, is_final=bool(refusal.is_holder_heard))
+            return
+        member = shared.members.get(sender.name)
+        if member is not None and member.replica == sender.replica and member.lot == shared.lot:
+            self._step_down(sender, now)
+        host, port = host_and_port(refusal.detail)
+        if host and port:
+            self._dial(Address(host, port), sender.name, now)
+
+    def _yield(self, sender: Sender, defeat: Defeat, now: Now, *, is_final: bool) -> None:
+        """``is_final``: the holder is known to be running."""
+        shared = self._shared
+        if not self._refusers:
+            self._yielding_since_ms = now.mono_ms
+        valid_ms = shared.settings.name_taken_ms if is_final else TENTATIVE_MS
+        self._refusers[defeat.refuser] = sender.name, now.mono_ms + valid_ms
+        shared.is_yielding = True
+        is_due = now.mono_ms - self._yielding_since_ms >= shared.settings.name_taken_ms
+        if is_final and is_due and self.defeat is None:
+            self.defeat = defeat
+        if self.is_welcomed or is_due:
+            self._step_down(sender, now)
+        shared.name_refusals[sender.name] = now.mono_ms
+
+    def _keep_refusers(self, is_kept: Callable[[str, int], bool]) -> None:
+        self._refusers = {at: it for at, it in self._refusers.items() if is_kept(*it)}
+        self._shared.is_yielding = bool(self._refusers)
+        if self.defeat is not None and self.defeat.refuser not in self._refusers:
+            self.defeat = None
+
+    def _step_down(self, sender: Sender, now: Now) -> None:
+        shared = self._shared
+        if not shared.name_refusals:
+            shared.outbox.notice(
+                Level.WARNING, "namesake", name=sender.name, replica=replica_hex(sender.replica)
+            )
+        shared.name_refusals[sender.name] = now.mono_ms
+        self._warn()
+
+    def _see(self, sender: Sender, now: Now) -> None:
+        self._seen_ms[sender.name, sender.replica] = now.mono_ms
+        self._warn()
+
+    # --- time ----------------------------------------------------------------------------
+
+    def tick(self, now: Now) -> None:
+        """Retry the nodes that refuse this one. Drop the conflicts and refusals that have
+        expired, and refusals by members that are gone."""
+        shared = self._shared
+        if not (shared.name_refusals or self._seen_ms or self._rivals_ms or self._refusers):
+            return
+        for address, (name, until_ms) in self._refusers.items():
+            self._dial(address, name, now)
+            if until_ms <= now.mono_ms:
+                shared.name_refusals.pop(name, None)
+        self._keep_refusers(lambda _, until_ms: until_ms > now.mono_ms)
+        expired_ms = now.mono_ms - CONFLICT_EXPIRY_MS
+        refusers = {name for name, _ in self._refusers.values()}
+        for name, at_ms in list(shared.name_refusals.items()):
+            member = shared.members.get(name)
+            if member is not None:
+                is_over = member.state in GONE
+            else:  # Once this node is admitted, only a member or a rival can renew a refusal.
+                is_over = name not in refusers and now.mono_ms - at_ms >= TENTATIVE_MS
+            if is_over or at_ms <= expired_ms:
+                del shared.name_refusals[name]
+            elif member is not None:
+                self._dial(member.address, name, now)
+        self._seen_ms = {key: at for key, at in self._seen_ms.items() if at > expired_ms}
+        self._rivals_ms = {key: at for key, at in self._rivals_ms.items() if at[-1] > expired_ms}
+        self._warn()
+
+    def _warn(self) -> None:
+        shared = self._shared
+        shared.clear_warnings(WarningKind.NAME_CONFLICT, WarningKind.NAME_TAKEN)
+        shared.warnings[WarningKind.NAME_CONFLICT] = tuple(
+            WarningKind.NAME_CONFLICT.of(name=name, replica=replica_hex(replica))
+            for name, replica in sorted(self._seen_ms)
+        )
+        if shared.has_name_conflict:
+            shared.warn(WarningKind.NAME_TAKEN.of(name=shared.settings.name))

@@ -1,0 +1,160 @@
+"""Decides whether a restarted node may keep its replica id.
+
+A sequence number must never be reused: if two events share a dot, one of them is lost. A disk can
+be rolled back without trace, as with a virtual machine snapshot or a cloned card. So a restarted
+node keeps its id only if every member of its lot confirms that it holds no later event of that id.
+If a member holds one, or is silent for `amnesia_check_ms`, the node takes a new id. It does so
+while it runs, and keeps all stored data.
+
+A member may know of later events that it does not hold, while they are in transit to another node.
+So each hello also carries the last event that its receiver has announced to its sender.
+
+Only a hello reply confirms the id, because a member replies to one process of a name at a time. If
+the member last knew the id on another machine that may still run, the node takes a new id too.
+
+Members that joined after the disk was copied are unknown to it, and may alone hold later events. So
+a member that lacks events of this disk cannot confirm the id: it was away, or has lost its disk.
+And the node waits for the nodes that discovery finds, for at most `amnesia_check_ms`. Their silence
+is no objection; otherwise a lane that works alone would get a new id at every start.
+
+Nothing is recorded until the id is decided, so no request is answered under an abandoned id.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.identity.name_conflicts import RUNS_TWICE
+from parkingd.protocol.replica.saved_values import META_ABANDONED_ID, pack_id
+
+HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
+UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
+MOVED = "this replica was last seen on another machine, which may still be running"
+SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
+
+_NOBODY = ""
+"""Stands for the member that objected to the id before a restart, or that may have joined with this
+id under another name. It never confirms."""
+
+
+class OwnId:
+    """Confirms this node's replica id, or replaces it."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+        self._given_up: str | None = None
+        """Why the id was abandoned. It is replaced as soon as all its events are on disk."""
+        self._superseded_ms: int | None = None
+        """Since when a later join has had this name, while no conflict was known."""
+        metadata = shared.replica.state.metadata
+        others = {
+            join.name
+            for replica, join in metadata.names.items()
+            if replica not in metadata.released
+        }
+        has_minted = shared.replica.own_seq or shared.replica.is_id_old
+        self._unconfirmed = others - {shared.settings.name} if has_minted else set()
+        own_join = metadata.names.get(shared.replica_id)
+        if own_join is None:  # The original of a copied disk may be about to join with this id.
+            is_foreign = bool(self._unconfirmed)
+        else:
+            is_foreign = own_join.name != shared.settings.name
+        is_abandoned = shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id)
+        if is_foreign or is_abandoned:
+            self._unconfirmed.add(_NOBODY)
+        shared.replica.is_id_old = bool(self._unconfirmed)
+        self._awaits_discovery = bool(shared.replica.own_seq)
+        """A reachable node that the disk does not name may know later events of this id."""
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """A new id is taken as soon as the disk has what was recorded under the old one."""
+        return (
+            now_ms if self._given_up is not None and self._shared.replica.is_all_durable else None
+        )
+
+    @property
+    def is_sure(self) -> bool:
+        """Whether events may be recorded under the current id."""
+        return self._given_up is None and not self._unconfirmed and not self._awaits_discovery
+
+    def on_context(self, member: str, theirs: CausalContext, announced: Dot | None = None) -> None:
+        """Check the id against the events that a member holds, and against ``announced``, the last
+        event that this node has announced to that member."""
+        shared = self._shared
+        held, own = theirs.highest(shared.replica_id), shared.replica.own_seq
+        if announced is not None and announced[DOT_ORIGIN] == shared.replica_id:
+            held = max(held, announced[DOT_SEQ])
+        if held > own:
+            if self._given_up is None:
+                shared.outbox.notice(
+                    Level.WARNING, "own_events_unknown", member=member, held=held, own=own
+                )
+            self.give_up(HELD_ELSEWHERE)
+
+    def awaits(self, member: str) -> bool:
+        """Whether this member has yet to confirm the id."""
+        return member in self._unconfirmed and self._given_up is None
+
+    def on_admitted(self, member: str, theirs: CausalContext, *, is_id_shared: bool) -> None:
+        """Handle a hello reply from this member, after `on_context`."""
+        if is_id_shared and self.awaits(member):
+            self.give_up(MOVED)
+        replica = self._shared.replica
+        if self.awaits(member) and theirs.highest(replica.id) < replica.own_seq:
+            self.give_up(UNCONFIRMED)
+        self._unconfirmed.discard(member)
+        self._shared.replica.is_id_old = bool(self._unconfirmed)
+
+    def on_discovery_done(self) -> None:
+        """Record that every discovered node has responded or has had time to."""
+        self._awaits_discovery = False
+
+    def give_up(self, reason: str) -> None:
+        """Record nothing more under this id, also if the process ends before it has a new one."""
+        replica = self._shared.replica
+        self._given_up = self._given_up or reason
+        replica.is_id_given_up = True
+        replica.saved_values[META_ABANDONED_ID] = pack_id(replica.id)
+
+    def tick(self, now: Now, *, has_waited: bool) -> bool:
+        """Take a new id if one is due. Returns True if the id has changed.
+
+        The outbox is flushed first, because a message carries the id that its sender has at the
+        time of sending: a heartbeat with the old head would announce events that do not exist.
+
+        ``has_waited`` is true when every reachable member has had time to respond.
+        """
+        shared = self._shared
+        if shared.is_yielding:
+            return False
+        if shared.replica.state.metadata.is_superseded(shared.replica_id):
+            self._replace_superseded(now)
+        if self._unconfirmed and has_waited:
+            self.give_up(UNCONFIRMED)
+        if self._given_up is None or not shared.replica.is_all_durable or shared.lot is None:
+            return False
+        if shared.outbox.outgoing:
+            return False
+        before, head = shared.replica_id, shared.replica.own_seq
+        shared.replica.renew(make_later_replica_id(before, shared.event_time_ms(now), shared.rng))
+        shared.clock_offsets.renewed(before, head)
+        shared.outbox.notice(
+            Level.WARNING if self._given_up in (HELD_ELSEWHERE, RUNS_TWICE) else Level.INFO,
+            "replica_renewed",
+            reason=self._given_up,
+            before=replica_hex(before),
+            replica=replica_hex(shared.replica_id),
+        )
+        self._given_up = self._superseded_ms = None
+        self._unconfirmed.clear()
+        self._awaits_discovery = False
+        return True
+
+    def _replace_superseded(self, now: Now) -> None:
+        """Join again, once the other node with this name is gone."""
+        if self._shared.has_name_conflict or self._superseded_ms is None:
+            self._superseded_ms = now.mono_ms
+        elif now.mono_ms - self._superseded_ms >= self._shared.settings.name_taken_ms:
+            self.give_up(SUPERSEDED)

@@ -1,1 +1,0 @@
-"""The lifecycle of a node: founding, merging, its replica id, heartbeats, pauses and leaving."""

@@ -1,0 +1,109 @@
+"""The parts of one node. `wiring` creates them; `node`, `reactions` and `readiness` use them."""
+
+from __future__ import annotations
+
+from parkingd.protocol.access.control import AccessControl
+from parkingd.protocol.admission.entering import Entering
+from parkingd.protocol.admission.fair_shares import FairShares
+from parkingd.protocol.admission.local import LocalAdmission
+from parkingd.protocol.cluster.gates.claims import Claims
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
+from parkingd.protocol.cluster.lifecycle.leaving import Leaving
+from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
+from parkingd.protocol.cluster.lifecycle.pausing import Pausing
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.contacts import Contacts
+from parkingd.protocol.devices.endpoints import Endpoints
+from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.devices.signs import Signs
+from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.identity.handover import Handovers
+from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.lanes.lanes import Lanes
+from parkingd.protocol.operator.erasure import SpellingErasure
+from parkingd.protocol.operator.queries.gate_rows import GateRows
+from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.operator.queries.reports import Reports
+from parkingd.protocol.operator.queries.waits import Waits
+from parkingd.protocol.operator.queries.warning_monitor import WarningMonitor
+from parkingd.protocol.readings.late_readings import LateReadings
+from parkingd.protocol.readings.passage_recording import PassageRecording
+from parkingd.protocol.readings.recording import Recording
+from parkingd.protocol.readings.rereads import Rereads
+from parkingd.protocol.readings.waiting_cars import WaitingCars
+from parkingd.protocol.reconcile.derived_events import DerivedEvents
+from parkingd.protocol.reconcile.disputed_passages import DisputedPassages
+from parkingd.protocol.reconcile.disputed_rereads import DisputedRereads
+from parkingd.protocol.reconcile.restamping import Restamping
+from parkingd.protocol.replication.damage_repair import DamageRepair
+from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.exit_marks import ExitMarks
+from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.replication.roots import Roots
+from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.routing.delegation import Delegation
+from parkingd.protocol.routing.intake import Intake
+
+
+class Parts:
+    """Every part that keeps state of its own."""
+
+    shared: NodeContext
+    founding: Founding
+    lot_merge: LotMerge
+    lot_announcement: LotAnnouncement
+    own_id: OwnId
+    handovers: Handovers
+    failure_detector: FailureDetector
+    claims: Claims
+    gates: Gates
+    peering: Peering
+    replication: Replication
+    snapshots: Snapshots
+    damage_repair: DamageRepair
+    decommissioning: Decommissioning
+    exit_marks: ExitMarks
+    restamping: Restamping
+    late_readings: LateReadings
+    roots: Roots
+    access: AccessControl
+    past: PastExchange
+    pausing: Pausing
+    own_goodbye: OwnGoodbye
+    leaving: Leaving
+    own_level: OwnLevel
+    heartbeat_sender: HeartbeatSender
+    consensus: Consensus
+    local_admission: LocalAdmission
+    fair_shares: FairShares
+    entering: Entering
+    device_exchange: ReportExchange
+    device_contacts: Contacts
+    device_overview: Overview
+    endpoints: Endpoints
+    lanes: Lanes
+    signs: Signs
+    gate_rows: GateRows
+    reports: Reports
+    office: OfficeQueries
+    warning_monitor: WarningMonitor
+    intake: Intake
+    delegation: Delegation
+    derived_events: DerivedEvents
+    rereads: Rereads
+    waiting_cars: WaitingCars
+    recording: Recording
+    passages: PassageRecording
+    disputed_passages: DisputedPassages
+    disputed_rereads: DisputedRereads
+    waits: Waits
+    spelling_erasure: SpellingErasure

@@ -1,0 +1,249 @@
+"""Creates the parts of one node in dependency order, and connects them."""
+
+from __future__ import annotations
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.access.control import AccessControl
+from parkingd.protocol.admission.arrivals import Arrivals
+from parkingd.protocol.admission.entering import Entering
+from parkingd.protocol.admission.local import LocalAdmission
+from parkingd.protocol.admission.modes import AdmissionMode
+from parkingd.protocol.admission.strong import StrongAdmission
+from parkingd.protocol.api.settings import LOCAL, STRONG
+from parkingd.protocol.cluster.gates.claims import Claims
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
+from parkingd.protocol.cluster.lifecycle.leaving import Leaving
+from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
+from parkingd.protocol.cluster.lifecycle.pausing import Pausing
+from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.contacts import Contacts
+from parkingd.protocol.devices.endpoints import Endpoints
+from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.devices.signs import Signs
+from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.identity.handover import Handovers
+from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.lanes.lanes import Lanes
+from parkingd.protocol.node.parts import Parts
+from parkingd.protocol.node.reactions import Reactions
+from parkingd.protocol.node.readiness import Readiness
+from parkingd.protocol.operator.erasure import SpellingErasure
+from parkingd.protocol.operator.queries.gate_rows import GateRows
+from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.operator.queries.reports import Reports
+from parkingd.protocol.operator.queries.waits import Waits
+from parkingd.protocol.operator.queries.warning_monitor import WarningMonitor
+from parkingd.protocol.readings.late_readings import LateReadings
+from parkingd.protocol.readings.passage_recording import PassageRecording
+from parkingd.protocol.readings.recording import Recording
+from parkingd.protocol.readings.rereads import Rereads
+from parkingd.protocol.readings.waiting_cars import WaitingCars
+from parkingd.protocol.reconcile.derived_events import DerivedEvents
+from parkingd.protocol.reconcile.disputed_passages import DisputedPassages
+from parkingd.protocol.reconcile.disputed_rereads import DisputedRereads
+from parkingd.protocol.reconcile.restamping import Restamping
+from parkingd.protocol.replica.log_replay import LogReplay
+from parkingd.protocol.replication.damage_repair import DamageRepair
+from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.exit_marks import ExitMarks
+from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.replication.roots import Roots
+from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.routing.delegation import Delegation
+from parkingd.protocol.routing.intake import Intake
+
+
+def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
+    """Returns the parts, their mediator and the readiness checks."""
+    parts = Parts()
+    parts.shared = shared
+    reactions, readiness = Reactions(parts), Readiness(parts)
+    _wire_membership(parts, reactions, readiness, now)
+    _wire_replication(parts, reactions, readiness, now)
+    _wire_lifecycle(parts, readiness, now)
+    _wire_recording(parts, readiness)
+    _wire_devices(parts, readiness)
+    _wire_admission(parts, readiness)
+    _wire_reports(parts, readiness, now)
+    _wire_requests(parts, readiness, now)
+    return parts, reactions, readiness
+
+
+def _wire_membership(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.founding = Founding(shared, now)
+    parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
+    parts.own_id = OwnId(shared)
+    parts.failure_detector = FailureDetector(shared, now)
+    parts.claims = Claims(shared, parts.failure_detector)
+    parts.gates = Gates(
+        shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
+    )
+    parts.peering = Peering(shared, reactions, now)
+    parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
+
+
+def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.replication = Replication(shared, reactions)
+    parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
+    parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
+    parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
+    parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
+    replay = LogReplay(shared.replica)
+    parts.damage_repair = DamageRepair(shared, parts.snapshots, replay)
+    parts.consensus = Consensus(
+        shared,
+        parts.founding,
+        parts.replication,
+        replay,
+        lambda: not parts.snapshots.is_joining,
+        now,
+    )
+
+
+def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
+    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
+    parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
+    parts.past = PastExchange(
+        shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
+    )
+    parts.leaving = Leaving(
+        shared,
+        parts.replication,
+        parts.gates,
+        parts.decommissioning,
+        parts.own_goodbye,
+        parts.past.push,
+    )
+    parts.heartbeat_sender = HeartbeatSender(
+        shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
+    )
+
+
+def _wire_recording(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    parts.derived_events = DerivedEvents(
+        shared, parts.consensus, readiness.may_mint_unprompted, readiness.may_lack_events
+    )
+    parts.rereads = Rereads(
+        shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
+    )
+    parts.waiting_cars = WaitingCars(shared, parts.rereads)
+    parts.late_readings = LateReadings(
+        shared, readiness.may_mint_unprompted, readiness.may_lack_events
+    )
+    parts.recording = Recording(shared, parts.rereads, parts.waiting_cars, parts.late_readings)
+    parts.passages = PassageRecording(shared, parts.recording, parts.waiting_cars)
+    parts.disputed_passages = DisputedPassages(shared, readiness.may_mint_unprompted)
+    parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
+
+
+def _wire_devices(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    parts.device_exchange = ReportExchange(shared)
+    parts.endpoints = Endpoints(shared, parts.device_exchange)
+    parts.device_contacts = Contacts(shared, parts.device_exchange)
+    parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
+
+
+def _wire_admission(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    arrivals = Arrivals(shared, parts.rereads, parts.waiting_cars)
+    local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
+    parts.local_admission, parts.fair_shares = local, local.fair_shares
+    modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
+    parts.entering = Entering(
+        shared,
+        parts.gates,
+        modes,
+        readiness.may_mint,
+        parts.consensus,
+        arrivals,
+        parts.lanes.requests,
+    )
+
+
+def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
+    parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints)
+    attendance = Attendance(shared, parts.peering.book, now)
+    parts.reports = Reports(
+        shared,
+        parts.failure_detector,
+        attendance,
+        parts.gate_rows,
+        parts.fair_shares,
+        parts.device_overview,
+        readiness.may_be_catching_up,
+        lambda: parts.consensus.majority(parts.intake.exit_queue.count),
+        now,
+    )
+    parts.office = OfficeQueries(
+        shared,
+        parts.reports,
+        parts.gate_rows,
+        parts.device_overview,
+        parts.device_exchange,
+        parts.lanes.relays.exists,
+    )
+    parts.signs = Signs(
+        shared,
+        parts.endpoints,
+        readiness.is_ready,
+        lambda gate: parts.gates.served_under(gate) is not None,
+        parts.reports.lot,
+    )
+    parts.warning_monitor = WarningMonitor(
+        shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
+    )
+    parts.roots = Roots(shared, attendance.states)
+
+
+def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.access = AccessControl(
+        shared,
+        parts.peering,
+        parts.replication,
+        parts.snapshots,
+        readiness.may_mint_unprompted,
+        readiness.is_ready,
+    )
+    parts.intake = Intake(
+        shared,
+        access=parts.access,
+        consensus=parts.consensus,
+        lanes=parts.lanes.requests,
+        decommissioning=parts.decommissioning,
+        leaving=parts.leaving,
+        recording=parts.recording,
+        passages=parts.passages,
+        reports=parts.reports,
+        rereads=parts.rereads,
+        roots=parts.roots,
+        snapshots=parts.snapshots,
+        may_mint=readiness.may_mint,
+        has_cameras=parts.device_overview.has_cameras,
+        may_know_requests=readiness.may_know_requests,
+        may_lack_events=readiness.may_lack_events,
+    )
+    parts.handovers = Handovers(shared, parts.intake.exit_queue, readiness.may_mint_unprompted, now)
+    parts.delegation = Delegation(shared, parts.lanes.requests, now)
+    parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
+    parts.waits = Waits(
+        shared, parts.gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
+    )

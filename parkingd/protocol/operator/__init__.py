@@ -1,0 +1,1 @@
+"""The commands of an operator: settings, known plates, erasure and queries."""

@@ -1,0 +1,172 @@
+"""`devices apply`: replaces the tables of the devices, and says what changes.
+
+Only the tables that differ are written, so concurrent changes of different tables all take effect.
+
+A password that no table names any more is erased, but only while all nodes are heard: a node that
+is cut off may be writing a later table that keeps it.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.device_tables import (
+    PASSWORD,
+    PASSWORDS,
+    devices_in,
+    devices_of,
+    login_table,
+    tables_in,
+    text_of,
+)
+from parkingd.core.lot.devices import Devices, Endpoint
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
+from parkingd.core.lot.table_keys import Table
+from parkingd.core.lot.texts import LENGTH_MAX
+from parkingd.core.time.ids import Now
+from parkingd.errors import UsageError
+from parkingd.protocol.api.commands import ApplyDevices
+from parkingd.protocol.api.outcomes import DeviceChange, DeviceChangeList, ErrorCode, Failure
+from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.export import toml_value
+from parkingd.protocol.wire.layout import shortened
+
+
+def apply_devices(
+    shared: NodeContext, command: ApplyDevices, now: Now, *, has_cameras: bool
+) -> DeviceChangeList | Failure:
+    """Validate and mint. Either all tables are valid, or none is written. ``has_cameras``: the
+    lot has a camera already, perhaps in the file of a node."""
+    metadata, content = shared.replica.state.metadata, command.content
+    old = tables_in(metadata.texts.whole())
+    new = old
+    if content.tables is not None:
+        try:
+            new = {
+                name: _checked(name, text, metadata.devices, metadata.gates)
+                for name, text in content.tables.items()
+            }
+        except UsageError as error:
+            return Failure(ErrorCode.USAGE, str(error), error.hint)
+    names = (name for name in new | old if old.get(name) != new.get(name))
+    changes = tuple(_change(name, old.get(name), new.get(name)) for name in names)
+    warnings = content.warnings
+    devices = devices_in({name: text_of(table) for name, table in new.items()})
+    if devices.has_cameras and not has_cameras:
+        warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
+    if not command.dry_run:
+        for name, sealed in content.passwords.items():
+            _write(shared, name, sealed, "", now)
+        for name, _, what in changes:
+            reason = shortened(command.reason or what)
+            _write(shared, name, text_of(new[name]) if name in new else "", reason, now)
+        if content.tables is not None and not shared.absent_nodes():
+            _erase_unused_passwords(shared, now)
+    return DeviceChangeList(changes, command.dry_run, warnings)
+
+
+def _set_camera_defaults(
+    shared: NodeContext, devices: Devices, now: Now, *, dry_run: bool
+) -> tuple[str, ...]:
+    """Write the `CAMERA_DEFAULTS` that nobody has set. Returns what the operator is told."""
+    metadata = shared.replica.state.metadata
+    unset = [it for it in CAMERA_DEFAULTS.items() if metadata.setting_event(it[0]) is None]
+    if shared.is_strong or not unset:
+        return ()
+    names = " and ".join(f"`{key} {value}`" for key, value in unset)
+    if shared.common_level() < LEVEL_OF_EXPIRY:
+        return (f"cameras misread and miss cars: set {names} when every member is upgraded",)
+    for key, value in () if dry_run else unset:
+        estimating.before_setting(shared, key, value, now)
+        body = Setting(key, value, None, "the first camera", metadata.rule(key))
+        shared.replica.mint(body, shared.event_time_ms(now))
+    said = [f"the first camera sets {names}, so that misread and missed cars do no lasting harm"]
+    if not devices.sees_exits and COUNT in dict(unset):
+        said.append(
+            f"without a camera at the exit, each car counts for {metadata.rule(STAY_HOURS)} hours: "
+            "set the length of a usual stay, such as `parkingd-ctl set stay-hours 9`"
+        )
+    return tuple(said)
+
+
+def _erase_unused_passwords(shared: NodeContext, now: Now) -> None:
+    metadata = shared.replica.state.metadata
+    texts = metadata.texts.whole()
+    for name in texts:
+        if name.startswith(PASSWORDS) and not any(name in table for table in texts.values()):
+            pieces = metadata.texts.erasures(name)
+            _write(shared, name, "", "", now)
+            for piece in pieces:
+                shared.replica.mint(Setting(*piece, None), shared.event_time_ms(now))
+
+
+def _write(shared: NodeContext, name: str, text: str, reason: str, now: Now) -> None:
+    *pieces, head = shared.replica.state.metadata.texts.writes(name, text, shared.replica_id)
+    for body in (*(Setting(*it, None) for it in pieces), Setting(*head, None, reason)):
+        shared.replica.mint(body, shared.event_time_ms(now))
+
+
+def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object]:
+    """The table to store, with the password that it keeps. Raises UsageError."""
+    table: dict[str, object] = json.loads(text)
+    devices = devices_of(name, table)
+    for gate in (*devices.gates, *(it.get("gate") for it in devices.cameras.values())):
+        if isinstance(gate, int) and gate > gates:
+            what = f"{name}: there is no gate {gate}, because the car park has {gates}"
+            raise UsageError(what, f"correct it, or run `parkingd-ctl set gates {gate}`")
+    for device in devices.endpoints():
+        login = login_table(table)
+        secret = login.pop(PASSWORD) if PASSWORD in login else _kept_secret(device, old)
+        login |= {PASSWORD: secret} if secret else {}
+    if len(text_of(table)) > LENGTH_MAX:
+        raise UsageError(f"{name} is too large", f"a table has at most {LENGTH_MAX:,} characters")
+    return table
+
+
+def _kept_secret(device: Endpoint, old: Devices) -> str:
+    """The password of a table that gives none: the stored one of its login. Raises UsageError."""
+    before = next((it for it in old.endpoints() if it.name == device.name), None)
+    for it in filter(None, (before, *old.endpoints())):
+        if it.login == device.login:
+            return it.secret
+    if before is not None and before.secret:
+        raise UsageError(
+            f"{device.name}: the stored password is only for the old kind, host, port and user",
+            'give the password again, or write password = "" if the device has none',
+        )
+    return ""
+
+
+def _change(name: str, old: Table | None, new: Table | None) -> DeviceChange:
+    if new is None:
+        return DeviceChange(name, "removed", f"it had {_change(name, None, old or {}).what}")
+    before, after = dict(_flat(old or {})), dict(_flat(new))
+    words = []
+    for key in after | before:
+        was, becomes = before.get(key), after.get(key)
+        if was == becomes:
+            continue
+        if becomes is None:
+            words.append(f"{key} removed")
+        elif was is None or key.endswith(PASSWORD):
+            words.append(f"{key} = {_shown(key, becomes)}")
+        else:
+            words.append(f"{key}: {_shown(key, was)} -> {_shown(key, becomes)}")
+    return DeviceChange(name, "added" if old is None else "changed", ", ".join(words))
+
+
+def _flat(table: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str, object]]:
+    for key, value in table.items():
+        if isinstance(value, dict):
+            yield from _flat(value, f"{prefix}{key}.")
+        else:
+            yield prefix + key, value
+
+
+def _shown(key: str, value: object) -> str:
+    text = "(sealed)" if key.endswith(PASSWORD) else toml_value(value)
+    return text if len(text) <= 80 else f"{text[:77]}..."

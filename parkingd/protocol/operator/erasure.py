@@ -1,0 +1,110 @@
+"""Erasure (`forget`): removes a plate from the history and the known plates of every node.
+
+The command writes one register of the lot for each key of the plate (see `core.events.erased`).
+Every node that receives the register erases the plate from its marks, requests, log, journal and
+database. An unreachable member does so when it returns. A node that holds the plate under a key
+that the command did not know writes the register for that key: see `core.state.erased_spellings`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.core.events.erased import erased_among, erased_key, erasure_register
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.records import EFFECT_PLATE, PLATE
+from parkingd.core.plates.normalization import (
+    legacy_key,
+    may_be_same_car,
+    normalise_plate,
+    region_of,
+    without_region,
+)
+from parkingd.core.state.erased_spellings import (
+    ONE_REGION,
+    all_regions_until,
+    covered_until,
+    lacks_register,
+)
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.access.actions import record_action
+from parkingd.protocol.api.commands import ForgetPlate
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_repairs import invalid_plate
+
+WARNING_AWAY: Final = "members_away"
+
+
+def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
+    """Erase the plate, and report what is retained. A car that is inside must leave first."""
+    plate = normalise_plate(text := command.plate)
+    if plate is None:
+        return invalid_plate(text)
+    state = shared.replica.state
+    stays = state.stays
+    listed = [entry[PLATE] for entry in state.plate_list.entries_matching(plate)]
+    others = (
+        without_region(plate),
+        legacy_key(text) or plate,
+        *stays.spellings(without_region(plate)),
+        *listed,
+    )
+    keys = [key for key in dict.fromkeys((plate, *others)) if may_be_same_car(key, plate)]
+    if any(map(stays.visible, keys)):
+        hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
+        return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
+    dots, now_ms = [], shared.event_time_ms(now)
+    for key in keys:
+        if key == without_region(plate) and not region_of(plate):
+            value = max(state.clock.last, from_ms(now_ms))
+        else:  # An earlier erasure of all regions stays in force.
+            value = all_regions_until(state, erased_key(key)) or ONE_REGION
+        event = shared.replica.mint(Setting(erasure_register(erased_key(key)), value, None), now_ms)
+        dots.append((event.origin, event.seq))
+    record_action(shared, "forget_plate", command.by, now)
+    what = f"{plate} is forgotten; a hash of it is kept, so that late events are erased too"
+    away = _unreachable(shared)
+    if away:
+        what += f"; {', '.join(away)} will erase it after reconnecting"
+    return Change((), tuple(dots), (WARNING_AWAY,) if away else (), what)
+
+
+class SpellingErasure:
+    """Writes the registers for the spellings of erased plates that this node holds."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+        self._searched: object = None
+        """The `erasure_stamp` of the last search."""
+
+    def tick(self, now: Now) -> None:
+        """Search the state after each new erasure, and take the findings of the log scan."""
+        replica = self._shared.replica
+        state, found = replica.state, replica.log_erasure.spellings
+        is_due = bool(state.stays.erased) and self._searched is not state.stays.erasure_stamp
+        if not (is_due or found) or not self._may_mint(now):
+            return
+        if is_due:
+            for bare in erased_among(state.stays.bare_keys(), state.stays.erased):
+                found.update(state.stays.spellings(bare))
+            found.update(entry[PLATE] for entry in state.plate_list.entries.values())
+            plates = (effect[EFFECT_PLATE] for effect in state.stays.requests.values())
+            # The plate of a car that has a stay or a mark is among the spellings.
+            found.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
+        for plate in sorted(it for it in found if lacks_register(state, it)):
+            body = Setting(erasure_register(erased_key(plate)), ONE_REGION, None)
+            replica.mint_at(body, covered_until(state, plate))
+        found.clear()
+        self._searched = state.stays.erasure_stamp
+
+
+def _unreachable(shared: NodeContext) -> list[str]:
+    """The names of the members in the roster that are unreachable."""
+    state = shared.replica.state
+    alive = {shared.replica_id, *(member.replica for member in shared.members.alive())}
+    roster = state.roster.members(state.context.vector, state.metadata.released)
+    return sorted({state.metadata.name_of(replica) for replica in roster if replica not in alive})

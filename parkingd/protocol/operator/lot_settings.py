@@ -1,0 +1,309 @@
+"""The commands that read and change the settings of a running lot.
+
+Each change of a register is one event, which carries the reason and the old value at the node that
+made it. The two registers of a threshold are always written together, so that concurrent changes
+cannot mix their pairs. ``current`` makes a change conditional on the value at this node. Two
+partitioned nodes may both pass that check; then the last writer wins.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Final
+
+from parkingd.core.cars.stays import VERB_SET
+from parkingd.core.events.kinds import Event, Setting
+from parkingd.core.lot.groups import group_register, group_value, shown_group
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
+from parkingd.core.lot.registers import (
+    ALMOST_FULL,
+    APART_KEY,
+    LEVEL_3_RULES,
+    RULES,
+    STAY_HOURS,
+    THRESHOLD_KEYS,
+    Thresholds,
+    gate_key,
+    gate_name_key,
+    named_gate_of,
+    pulse_key,
+)
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.api.commands import (
+    NameGate,
+    PulseGate,
+    SetGates,
+    SetGroupSpaces,
+    SetInside,
+    SetLot,
+    SetMode,
+    SetRule,
+    SetSpaces,
+    SetThreshold,
+)
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Change,
+    ErrorCode,
+    Failure,
+    Outcome,
+    SettingChange,
+    SettingList,
+    SettingRow,
+    no_barrier,
+)
+from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.values.limits import GROUPS_MAX
+
+INSIDE: Final = "inside"
+WARNING_COUNTED_APART: Final = (
+    "a member is unreachable: cars that only it has recorded will be counted twice; "
+    "set the count again when it is back"
+)
+
+
+class LotSettings:
+    """The settings of the lot at one node."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        may_lack_events: Callable[[], bool],
+        has_barrier: Callable[[int], bool],
+    ) -> None:
+        self._has_barrier = has_barrier
+        self._shared = shared
+        self._may_lack_events = may_lack_events
+
+    # --- changes -------------------------------------------------------------------------
+
+    def perform(self, command: SetLot, now: Now) -> Outcome:
+        """Validate and mint. The caller sends the returned response once the event is on disk."""
+        match command:
+            case SetSpaces(spaces=spaces, current=current):
+                return self._set(command, (("spaces", spaces),), current, now)
+            case SetGroupSpaces():
+                return self._set_group(command, now)
+            case SetInside():
+                return self._set_inside(command, now)
+            case SetGates(gates=gates, current=current):
+                return self._set(command, (("gates", gates),), current, now)
+            case SetThreshold(current=current):
+                pair = self._pair(command)
+                if isinstance(pair, Failure):
+                    return pair
+                return self._set(command, pair, current, now)
+            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
+                reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
+                return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
+            case SetRule(key=key, value=value, current=current):
+                return self._set(command, ((key, value),), current, now)
+            case SetMode(gate=gate, mode=mode, current=held):
+                refusal = self._unknown_gate(gate)
+                return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
+            case PulseGate(gate=gate):
+                return self._unknown_gate(gate) or self._pulse(command, now)
+            case NameGate(gate=gate, name=name):
+                refusal = self._unknown_gate(gate) or self._name_taken(gate, name)
+                return refusal or self._set(command, ((gate_name_key(gate), name),), None, now)
+
+    def exclude_older_versions(self, now: Now) -> None:
+        """Keep nodes that join later from deciding cars: see `registers.LEVEL_3_RULES`."""
+        if not self._record.has_level_3_rules:
+            reason = "version 0.2.0 would ignore the new rules, so it may not decide cars"
+            body = Setting("admission", self._record.admission + LEVEL_3_RULES, None, reason)
+            self._shared.replica.mint(body, self._shared.event_time_ms(now))
+
+    def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
+        record, group = self._record, command.group
+        held = record.spaces_of(group)
+        if command.spaces and not held and len(record.groups) >= GROUPS_MAX:
+            reason = f"{GROUPS_MAX:,} groups have spaces, which is the limit: nothing was changed"
+            return Failure(ErrorCode.USAGE, reason, "set the spaces of an unused group to 0")
+        others = sum(most for _, most in record.groups.values()) - held
+        if others + command.spaces > record.spaces:
+            wanted = f"{others + command.spaces} spaces would be kept for groups"
+            return Failure(
+                ErrorCode.USAGE,
+                f"{wanted}, and the lot has {record.spaces}: nothing was changed",
+                "`parkingd-ctl lot` shows the spaces of all groups",
+            )
+        change = SettingChange(shown_group(group), held, command.spaces)
+        value = group_value(group, command.spaces)
+        return self._set(
+            command, ((group_register(group), value),), command.current, now, (change,)
+        )
+
+    def _set_inside(self, command: SetInside, now: Now) -> Outcome:
+        state = self._shared.replica.state
+        time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))
+        first = difference = command.inside - state.recorded
+        if state.metadata.is_likely and self._shared.common_level() >= LEVEL_OF_EXPIRY:
+            first, difference = command.inside - len([*state.count.oldest_plates()]), 0
+        value = HandCount(command.inside, time, first, difference).value
+        change = SettingChange(INSIDE, state.inside, command.inside)
+        outcome = self._set(command, ((COUNTED, value),), command.current, now, (change,))
+        is_apart = self._may_lack_events() and not state.metadata.is_likely
+        if isinstance(outcome, Change) and outcome.settings and is_apart:
+            return replace(outcome, warnings=(WARNING_COUNTED_APART,))
+        return outcome
+
+    def _pulse(self, command: PulseGate, now: Now) -> Outcome:
+        """Record the pulse. `lanes` sends it."""
+        if not self._has_barrier(command.gate):
+            return no_barrier(command.gate)
+        key, what = pulse_key(command.gate), f"gate {command.gate}: the barrier has got its pulse"
+        outcome = self._set(command, ((key, 1),), None, now, (SettingChange(key, 0, 1),))
+        return replace(outcome, what=what, settings=()) if isinstance(outcome, Change) else outcome
+
+    def _unknown_gate(self, gate: int) -> Failure | None:
+        gates = self._record.gates
+        if gate <= gates:
+            return None
+        hint = f"the gates are 1 to {gates}"
+        return Failure(ErrorCode.UNKNOWN_GATE, f"there is no gate {gate}", hint)
+
+    def _name_taken(self, gate: int, name: str) -> Failure | None:
+        for other, known in self._record.gate_names().items():
+            if other != gate and known.casefold() == name.casefold():
+                return Failure(ErrorCode.USAGE, f"gate {other} is called {known}", "use a new name")
+        return None
+
+    def _set(
+        self,
+        command: SetLot,
+        values: tuple[tuple[str, int | str], ...],
+        current: int | str | None,
+        now: Now,
+        changes: tuple[SettingChange, ...] = (),
+    ) -> Outcome:
+        """``current``: the value that the first register must have, or None for any. ``changes``:
+        the values to display, where they differ from the stored form."""
+        shared = self._shared
+        changes = changes or tuple(
+            [SettingChange(shown(key), self._value(key), new) for key, new in values]
+        )
+        first = changes[0]
+        effect = repeated(shared.replica.state, command.request, VERB_SET, values[0][0].upper())
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return Change((), (), (WARNING_REPEATED,), f"{first.key} is {first.old}")
+        if current is not None and first.old != current:
+            return Failure(
+                ErrorCode.NOT_CURRENT,
+                f"{first.key} is {first.old}, not {current}: nothing was changed",
+                "look at it with `parkingd-ctl settings`, then decide again",
+            )
+        created: list[Dot] = []
+        for (key, new), change in zip(values, changes, strict=True):
+            estimating.before_setting(shared, key, new, now)
+            # Only the first event carries the request id: one request has one effect.
+            body = Setting(
+                key, new, None if created else command.request, command.reason, change.old
+            )
+            event = shared.replica.mint(body, shared.event_time_ms(now))
+            created.append((event.origin, event.seq))
+        what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
+        return Change((), tuple(created), (), what, changes)
+
+    def _pair(self, command: SetThreshold) -> tuple[tuple[str, int], ...] | Failure:
+        """Both registers of a threshold. Without ``clear``, the hysteresis keeps its width."""
+        now = self._record.thresholds
+        clear = command.clear
+        if command.key == ALMOST_FULL:
+            at, key = now.almost_full, "almostfullclear"
+            clear = clear or max(1, command.percent - (at - now.almost_full_clear))
+            wanted = now._replace(almost_full=command.percent, almost_full_clear=clear)
+        else:
+            at, key = now.full, "fullclear"
+            clear = clear or max(1, command.percent - (at - now.full_clear))
+            wanted = now._replace(full=command.percent, full_clear=clear)
+        wrong = wanted.validation_error()
+        if wrong:
+            return Failure(ErrorCode.USAGE, wrong, "--clear must not exceed the threshold")
+        return (command.key, command.percent), (key, clear)
+
+    def with_warnings(self, outcome: Outcome) -> Outcome:
+        """The response with warnings about the consequences of the change. Call this once the
+        change has taken effect."""
+        if isinstance(outcome, Change) and outcome.settings:
+            return replace(outcome, warnings=outcome.warnings + self._warnings())
+        return outcome
+
+    def _warnings(self) -> tuple[str, ...]:
+        free = self._shared.replica.state.free
+        kept = sum(most for _, most in self._record.group_spaces)
+        found: tuple[str, ...] = (WarningKind.OVERBOOKED.of(cars=-free).text,) if free < 0 else ()
+        if kept > self._record.spaces:
+            found = (*found, f"{kept} spaces are kept for groups, and the lot has fewer")
+        if self._record.admits_only_known and not self._shared.replica.state.plate_list.entries:
+            found = (*found, "the list of known plates is empty, so every car is denied")
+        return (*found, "the lot is closed at every gate") if self._record.is_closed() else found
+
+    # --- reading -------------------------------------------------------------------
+
+    def settings(self) -> SettingList:
+        """All settings, except the title, the modes and names of gates and the rules for known
+        plates if they were never set. There must be a lot."""
+        gates = range(1, self._record.gates + 1)
+        keys = (key(gate) for key in (gate_key, gate_name_key) for gate in gates)
+        touched = [key for key in keys if self._record.setting_event(key)]
+        rules = (key for key, rule in RULES.items() if rule.is_always_listed or self._source(key))
+        ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *rules)
+        groups = (self._group_row(group) for group, _ in self._record.group_spaces)
+        rows = (*(self._row(key) for key in (*ordinary, *touched)), *groups)
+        counted = self._record.setting_event(COUNTED)
+        if counted is not None:
+            rows += (self._written_row("counted-by-hand", self._record.hand_count.cars, counted),)
+        return SettingList(rows)
+
+    def _group_row(self, group: str) -> SettingRow:
+        record = self._record
+        event = record.setting_event(group_register(group))
+        assert event is not None
+        return self._written_row(shown_group(group), record.spaces_of(group), event)
+
+    def _source(self, key: str) -> Event | None:
+        """The event since which this setting has its value."""
+        record = self._record
+        event = record.setting_event(key)
+        if key == STAY_HOURS:
+            return event or record.setting_event(ESTIMATING)
+        return event or (record.founding_event() if key in FOUNDING_KEYS else None)
+
+    def _row(self, key: str) -> SettingRow:
+        event = self._source(key)
+        if event is None:
+            return SettingRow(shown(key), self._value(key), None, None, None, "")
+        return self._written_row(shown(key), self._value(key), event)
+
+    def _written_row(self, name: str, value: int | str, event: Event) -> SettingRow:
+        body = event.body
+        old, reason = (body.old, body.reason) if isinstance(body, Setting) else (None, "founded")
+        by = self._record.name_of(event.origin)
+        return SettingRow(name, value, old, by, physical_ms(event.time), reason)
+
+    def _value(self, key: str) -> int | str:
+        return value_of(self._record, key)
+
+    @property
+    def _record(self) -> LotMetadata:
+        return self._shared.replica.state.metadata
+
+
+def shown(key: str) -> str:
+    """A register's key as people type and read it."""
+    if key in THRESHOLD_KEYS:
+        return Thresholds._fields[THRESHOLD_KEYS.index(key)].replace("_", "-")
+    if key in RULES:
+        return RULES[key].name
+    if named_gate_of(key) is not None:
+        return key.replace("name", "gate-name-")
+    return key if key in FOUNDING_KEYS else key.replace("gate", "gate-")

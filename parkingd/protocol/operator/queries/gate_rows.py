@@ -1,0 +1,100 @@
+"""The rows of the `gates` table, and the warnings about gates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import PHASE_RELEASED, is_balanced
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.outcomes import GateRow
+from parkingd.protocol.cluster.gates.claims import Claims
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.context.node_context import NodeContext
+
+SERVED: Final = "served"
+MOVING: Final = "moving"
+UNOWNED: Final = "unowned"
+CONTESTED: Final = "contested"
+
+FAILOVER_MS: Final = 3_000
+"""A start or a failover leaves a gate unowned for less than this, and needs no operator."""
+
+_WARNINGS: Final = {UNOWNED: WarningKind.GATES_UNOWNED, CONTESTED: WarningKind.GATES_CONTESTED}
+
+
+class GateRows:
+    """The gates as one node sees them."""
+
+    def __init__(self, shared: NodeContext, claims: Claims, gates: Gates) -> None:
+        self._shared = shared
+        self._claims = claims
+        self._gates = gates
+        self._since_ms: dict[int, int] = {}
+        """Unowned or contested gate -> when `warnings` first saw that, in monotonic ms."""
+
+    def rows(self, now: Now) -> tuple[GateRow, ...]:
+        """One row for each gate, in numerical order; empty without a lot."""
+        if not self._shared.has_lot:
+            return ()
+        live = self._gates.live(now)
+        contenders = enumerate(self._gates.contenders(now), 1)
+        return tuple([self._row(gate, names, live) for gate, names in contenders])
+
+    def _row(self, gate: int, names: tuple[str, ...], live: dict[str, int]) -> GateRow:
+        record = self._shared.replica.state.metadata
+        claim = self._claims.greatest(gate)
+        if claim is not None and claim.phase != PHASE_RELEASED and not names:
+            names = (claim.owner,) if claim.owner in self._shared.heard_by_others else ()
+        owner, state, target = _served_by(claim, names, live)
+        return GateRow(
+            gate,
+            owner,
+            0 if claim is None else claim.epoch,
+            state,
+            names,
+            target,
+            record.mode(gate),
+            record.mode_reason(gate),
+            record.gate_name(gate),
+        )
+
+    def are_balanced(self, now: Now) -> bool:
+        """Whether every gate is served, and no move is pending. A member that cannot serve yet
+        counts too, because it will receive gates."""
+        rows = self.rows(now)
+        members = *self._claims.up(), *self._shared.members.alive()
+        names = {self._shared.settings.name, *(it.name for it in members)}
+        owners = {it.gate: it.owner for it in rows if it.state == SERVED and it.owner in names}
+        return 0 < len(owners) == len(rows) and is_balanced(owners, names)
+
+    def warnings(self, rows: Sequence[GateRow], now: Now) -> Iterator[NodeWarning]:
+        """The warnings about gates that have not had exactly one owner for `FAILOVER_MS`. ``rows``:
+        what `rows` returns now."""
+        faulty = (row.gate for row in rows if row.state in _WARNINGS)
+        self._since_ms = {gate: self._since_ms.get(gate, now.mono_ms) for gate in faulty}
+        due = {gate for gate, ms in self._since_ms.items() if now.mono_ms - ms >= FAILOVER_MS}
+        for state, kind in _WARNINGS.items():
+            if gates := tuple(row.gate for row in rows if row.state == state and row.gate in due):
+                yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
+
+
+def _served_by(
+    claim: Claim | None, names: tuple[str, ...], live: dict[str, int]
+) -> tuple[str | None, str, str | None]:
+    """(owner, state, target) of a gate. ``claim``: the greatest claim to it; ``names``: the nodes
+    that serve it now; ``live``: the nodes that may have gates."""
+    if len(names) > 1:
+        owner = claim.owner if claim is not None and claim.owner in names else names[0]
+        return owner, CONTESTED, None
+    if names:
+        return names[0], SERVED, None
+    if claim is not None and claim.phase == PHASE_RELEASED and claim.target in live:
+        return None, MOVING, claim.target
+    return None, UNOWNED, None
+
+
+def _listed(gates: tuple[int, ...]) -> dict[str, Value]:
+    return {"gates_word": "gate" if len(gates) == 1 else "gates", "gates": gates}

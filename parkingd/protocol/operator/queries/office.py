@@ -1,0 +1,147 @@
+"""What `office` and `search` show from the node's memory. The daemon adds the journal's part."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from itertools import islice
+from typing import Final, NamedTuple
+
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.records import EXTRA_RAW
+from parkingd.core.lot.registers import gate_key
+from parkingd.core.plates.normalization import differs_from_key, is_unreadable, without_region
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, Severity
+from parkingd.protocol.api.outcomes import DeviceList, GateList, Lot, MemberRow, PlateList
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.endpoints import OFFICE_SLOT
+from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch, ranked
+from parkingd.protocol.operator.known_plates import KnownPlates
+from parkingd.protocol.operator.queries.gate_rows import GateRows
+from parkingd.protocol.operator.queries.reports import Reports
+from parkingd.protocol.wire.messages import DeviceState
+
+OFFICE: Final = "office"
+"""The kind of the device report whose ``sender`` is the URL of its node's office."""
+
+FOUND_MAX: Final = 1_000
+"""The plates of one match that a search takes from memory, because lanes wait meanwhile. The
+journal contributes the most recent ones in any case."""
+
+
+class LaneFacts(NamedTuple):
+    """What the office shows of a gate, in addition to its row of `gates`."""
+
+    direction: str | None
+    has_barrier: bool
+    mode_by: str | None
+    mode_since_ms: int | None
+
+
+class OfficeView(NamedTuple):
+    """The present state of the car park."""
+
+    lot: Lot | None
+    gates: GateList
+    lanes: list[LaneFacts]
+    """One for each gate."""
+    devices: DeviceList
+    warnings: list[NodeWarning]
+    members: list[tuple[MemberRow, str | None]]
+    """With the URL of each office."""
+
+
+class PlateFacts(NamedTuple):
+    """What the record has about one plate."""
+
+    since_ms: int | None
+    """When its latest stay began; None: it is not inside."""
+    text: str | None
+    listed: PlateList
+    """Its entry, if it has one."""
+    is_gone: bool
+    """It has a stay, but none that counts."""
+
+
+class OfficeQueries:
+    """Read-only, except for `publish`. Nothing here needs a quorum."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        reports: Reports,
+        gates: GateRows,
+        devices: Overview,
+        exchange: ReportExchange,
+        has_barrier: Callable[[int], bool],
+    ) -> None:
+        self._shared = shared
+        self._reports = reports
+        self._gates = gates
+        self._devices = devices
+        self._exchange = exchange
+        self._has_barrier = has_barrier
+        self._known = KnownPlates(shared)
+
+    @property
+    def is_disk_stalling(self) -> bool:
+        """Whether a read of the journal may take seconds, or never end."""
+        return self._shared.replica.is_stalling
+
+    def publish(self, url: str, now: Now) -> None:
+        """Tell the members where this node serves the office."""
+        self._exchange.put(OFFICE_SLOT, DeviceState(OFFICE, "", True, sender=url), now)
+
+    def view(self, now: Now) -> OfficeView:
+        """The state now."""
+        reports, rows = self._reports, self._gates.rows(now)
+        held = (it.report for it in self._exchange.current_reports())
+        urls = {it.node: it.state.sender for it in held if it.state.kind == OFFICE}
+        return OfficeView(
+            reports.lot(now) if self._shared.has_lot else None,
+            GateList(rows),
+            [self._lane(row.gate) for row in rows],
+            self._devices.devices(now),
+            [it for it in reports.warnings(rows, now) if it.kind.severity > Severity.INFO],
+            [(it, urls.get(it.name)) for it in reports.members(now).items],
+        )
+
+    def _lane(self, gate: int) -> LaneFacts:
+        record = self._shared.replica.state.metadata
+        lane, event = record.devices.gates.get(gate), record.setting_event(gate_key(gate))
+        by = since_ms = None
+        if event is not None and isinstance(event.body, Setting):
+            by, since_ms = event.body.by or record.name_of(event.origin), physical_ms(event.time)
+        return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
+
+    def search(self, text: str, seen_ms: Mapping[str, int]) -> list[tuple[str, str]]:
+        """The plates that match ``text``, and how, the best first. ``seen_ms``: the plates that
+        the journal has found, and when each was last at a gate."""
+        state, search = self._shared.replica.state, PlateSearch(text)
+        found = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
+        times_ms = {it: stay_since_ms(stay) for it in found for stay in state.stays.seen(it)}
+        times_ms |= seen_ms
+        found = {it: how for it, how in found.items() if it in times_ms and not is_unreadable(it)}
+        listed = _matches(search, state.plate_list.texts)
+        for key in found:
+            listed.pop(without_region(key), None)
+        found |= listed
+        return [(key, found[key]) for key in ranked(found, times_ms)]
+
+    def plate(self, key: str) -> PlateFacts:
+        """What the record has about this plate key."""
+        stays = self._shared.replica.state.stays.seen(key)
+        texts = (extra[EXTRA_RAW] for *_, extra in stays if extra is not None)
+        text = next((it for it in texts if it and differs_from_key(it, key)), None)
+        since_ms = max(map(stay_since_ms, stays), default=None)
+        is_gone = bool(stays) and not self._shared.replica.state.count.counted(key)
+        return PlateFacts(since_ms, text, self._known.entry(key), is_gone)
+
+
+def _matches(search: PlateSearch, keys: Iterable[str]) -> dict[str, str]:
+    lines = "\n".join(keys)
+    return {key: it for it in MATCHES for key in islice(search.find(lines, it), FOUND_MAX)}

@@ -1,0 +1,1 @@
+"""Records what cameras, imports and corrections say about cars."""

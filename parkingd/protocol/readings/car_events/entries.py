@@ -1,0 +1,222 @@
+"""Mints the events for entries and exits, for every kind of request.
+
+An entry or exit that is reported later, by an import or an operator, is backdated. An entry from
+before the car's last exit thus does not revive the car, and an exit ends no later stay.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
+from parkingd.core.count.visits import kept_marks, since_note
+from parkingd.core.events.kinds import (
+    MATCHED_CONFLICT,
+    MATCHED_EXACT,
+    Enter,
+    Event,
+    Exit,
+)
+from parkingd.core.events.records import (
+    CAUSE,
+    Mark,
+    Stay,
+    dot_of,
+    is_of_removal,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
+from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.readings.car_events.plate_keys import other_keys
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.values.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
+from parkingd.protocol.wire.plain_entries import NewCar
+
+
+def backdated_time(
+    reported_ms: int | None, physical_ms: int, *, is_exit: bool = False
+) -> HybridTime | None:
+    """The hybrid time for ``reported_ms``; None if that is absent or not before ``physical_ms``.
+
+    Within one millisecond an exit sorts after an entry, because imported lists round their times.
+    """
+    if reported_ms is None or reported_ms >= physical_ms:
+        return None
+    return hybrid.from_ms(reported_ms + is_exit) - is_exit
+
+
+def is_before(record: Stay | Mark, at: HybridTime | None, latest: HybridTime) -> bool:
+    """Whether the record precedes an event at this time; None: now. A time after ``latest`` came
+    from a wrong clock and says nothing, so such a record counts as earlier."""
+    return at is None or not at < time_of(record) <= latest
+
+
+def mint_entry(
+    replica: Replica,
+    plate: str,
+    text: str,
+    gate: int,
+    request: bytes | None,
+    *,
+    physical_ms: int,
+    at: HybridTime | None = None,
+    since_ms: int | None = None,
+    flags: int = 0,
+    latest: HybridTime = HYBRID_MAX,
+    spared: tuple[Stay | Mark, ...] = (),
+) -> Event:
+    """Record that this car came in. The event closes the earlier stays of the plate that are known
+    here. ``text``: the plate as it was given; ``at``: when the car came, if that was earlier;
+    ``since_ms``: the time to display instead of the time of the event; ``latest``: see
+    `is_before`; ``spared``: records that the event leaves open."""
+    stays = replica.state.stays
+    known = stays.stays_of(plate)
+    requests: tuple[bytes, ...] = ()
+    if known:  # Rare: the car is already inside.
+        known = tuple([s for s in known if is_before(s, at, latest) and s not in spared])
+        requests = tuple([it for it in ended_without_exit(replica.state, known) if it != request])
+    raw = text if text != plate else None
+    body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
+    event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
+    if requests:
+        replica.mint(removals.merge(plate, request, requests), physical_ms)
+    return event
+
+
+class NewCars:
+    """Collects the entries of cars that are not inside, and mints them as one batch."""
+
+    def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
+        self._replica = replica
+        self._flags = flags
+        self._usual_extra = shared_extra((None, None, flags))
+        self._physical_ms = physical_ms
+        self._now = hybrid.from_ms(physical_ms)
+        self._gates = replica.state.metadata.gates
+        self._entries: dict[str, NewCar] = {}
+        self._requests: set[bytes] = set()
+        self._times: list[HybridTime | None] = []
+
+    def key_of(
+        self, text: str, gate: int, request: bytes, at: HybridTime | None = None
+    ) -> str | None:
+        """The key of this plate if its car is outside, its request is new, and the gate exists.
+        ``at``: when the car came; None: now."""
+        time = self._now if at is None else at
+        plate = normalise_plate(text) if text.isascii() else None
+        if (
+            plate is None
+            or not 1 <= gate <= self._gates
+            or plate in self._entries
+            or request in self._requests
+            or plate in UNREAD_WORDS
+            or not self._replica.state.stays.is_outside(plate, request, time)
+        ):
+            return None
+        return plate
+
+    def add(
+        self,
+        plate: str,
+        text: str,
+        gate: int,
+        request: bytes,
+        at: HybridTime | None = None,
+        since_ms: int | None = None,
+    ) -> None:
+        """Add an entry that `key_of` accepted. The arguments are those of `mint_entry`."""
+        extra = self._usual_extra
+        if text != plate or since_ms is not None:
+            extra = (text if text != plate else None, since_ms, self._flags)
+        self._entries[plate] = plate, gate, request, extra
+        self._requests.add(request)
+        self._times.append(at)
+
+    def record(self) -> Sequence[Stay]:
+        """Mint the collected entries. Returns the stays of these cars."""
+        if not self._entries:
+            return ()
+        cars = list(self._entries.values())
+        stays = self._replica.mint_entries(cars, self._times, self._physical_ms)
+        self._entries, self._requests, self._times = {}, set(), []
+        return stays
+
+
+def mint_exit(
+    replica: Replica,
+    plate: str,
+    text: str,
+    gate: int,
+    request: bytes | None,
+    *,
+    physical_ms: int,
+    at: HybridTime | None = None,
+    since_ms: int | None = None,
+    misread: Stay | None = None,
+    latest: HybridTime = HYBRID_MAX,
+    is_provisional: bool = False,
+    slow_until: HybridTime = 0,
+    spared: tuple[Stay | Mark, ...] = (),
+) -> tuple[Event, Exit]:
+    """Record that this car left, which ends every earlier stay. ``text``, ``at``, ``latest`` and
+    ``spared`` are as for an entry; ``since_ms``: when the car came, if the exit reports that.
+    ``misread``: a stay that was recorded as an entry but was really this exit.
+    ``is_provisional``: clock repair may move this exit before other exits, so it replaces none.
+    ``slow_until``: a backdated exit closes no record before this time: see `slow_times`."""
+    stays = replica.state.stays
+    visible = [stay for stay in stays.visible(plate) if stay is not misread]
+    inside = [stay for stay in visible if is_before(stay, at, latest)]
+
+    def is_ended(record: Stay | Mark) -> bool:
+        is_doubtful = time_of(record) < slow_until or record in spared
+        return at is None or (not is_doubtful and is_before(record, at, latest))
+
+    known = tuple(filter(is_ended, stays.stays_of(plate)))
+    replaceable = () if is_provisional else stays.marks_of(plate)
+    marks = [m for m in replaceable if not is_of_removal(m) and is_ended(m)]
+    causes = dict.fromkeys(stays.causes_of(known))
+    for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
+        causes.update(dict.fromkeys(known_causes))
+    if replica.state.metadata.is_likely:
+        kept = kept_marks(stays, plate, hybrid.latest_of(physical_ms))
+        marks = [it for it in marks if it not in kept]
+    for other in other_keys(stays, plate):
+        twins = filter(is_ended, stays.visible(other))
+        causes.update(dict.fromkeys(map(stay_cause, twins)))
+    matched = min(len(inside), MATCHED_CONFLICT)
+    if inside:
+        since_ms = stay_since_ms(max(inside, key=time_of))
+    elif since_ms is not None:
+        matched = MATCHED_EXACT
+    body = Exit(
+        plate,
+        gate if gate <= GATES_MAX else 0,  # 0: the gate number is out of range
+        request,
+        (*open_dots(known), *map(dot_of, marks))[:COVERS_MAX],
+        tuple(causes)[:CAUSES_MAX],
+        matched,
+        since_ms,
+        text if text != plate else None,
+    )
+    return (replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)), body
+
+
+def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
+    """The ids of the requests that created these stays, for a removal. Another node may have
+    recorded one of these requests too."""
+    return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
+
+
+def ended_without_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
+    """`requests_of` for the stays of a car whose exit was missed: see `core.count.visits`."""
+    notes = (since_note(known),) if known and state.metadata.is_likely else ()
+    return (*notes, *requests_of(state.stays, known))[:CAUSES_MAX]
+
+
+def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:
+    """The dots that an event names to close these stays, within its limit."""
+    return tuple([(origin, seq) for seq, origin, *_ in stays[:COVERS_MAX]])

@@ -1,0 +1,56 @@
+"""Shrinks the difference of a count by hand as its cars become known: see `core.lot.hand_count`.
+
+Only `count listed` uses the difference. `count likely` derives its number from the count itself.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.events.kinds import Removal, Setting
+from parkingd.core.events.records import EFFECT_TIME, Stay, time_of
+from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.readings.car_events.legs import derived_id
+
+
+def note_unmatched_exit(
+    shared: NodeContext, request: bytes, plate: str, at: HybridTime, now: Now
+) -> None:
+    """Note an exit that matched no car. Its car may be one that only the count knew."""
+    count = shared.replica.state.metadata.hand_count
+    if count.difference > 0 and at > count.time:
+        _write(shared, removals.remembered_id(plate, _counted_id(request)), now)
+        _write(shared, count.adjusted(-1), now)
+
+
+def note_settled(shared: NodeContext, request: bytes, now: Now) -> None:
+    """Note that this unmatched exit was settled or withdrawn."""
+    requests, count = shared.replica.state.stays.requests, shared.replica.state.metadata.hand_count
+    if (effect := requests.get(request)) is not None:
+        is_before_count = effect[EFFECT_TIME] <= count.time
+        if count.difference < 0 if is_before_count else _counted_id(request) in requests:
+            _write(shared, count.adjusted(1), now)
+
+
+def note_already_left(shared: NodeContext, stays: tuple[Stay, ...], now: Now) -> None:
+    """Note that the car of these stays entered again, or that an operator removed it."""
+    count = shared.replica.state.metadata.hand_count
+    if count.difference < 0:
+        _write(shared, count.adjusted(sum(time_of(stay) <= count.time for stay in stays)), now)
+
+
+def note_change(shared: NodeContext, now: Now) -> None:
+    """Note that a request may have changed the number of cars."""
+    state = shared.replica.state
+    if state.metadata.hand_count.difference < 0:
+        _write(shared, state.metadata.hand_count.floor(state.recorded), now)
+
+
+def _counted_id(request: bytes) -> bytes:
+    """The request id that says that the exit of this request has lowered the difference."""
+    return derived_id(request, "counted")
+
+
+def _write(shared: NodeContext, body: Removal | Setting | None, now: Now) -> None:
+    if body is not None:
+        shared.replica.mint(body, shared.event_time_ms(now))

@@ -1,0 +1,135 @@
+"""Near matches: readings that are like a listed plate (docs/howto-known-plates.md#misread-plates).
+
+By the setting ``near-match``, a reading that is like exactly one listed plate is recorded under
+that plate, and its event keeps the reading. Whatever the setting, a response names the denied
+plates that a reading is like, and so does the journal.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from parkingd.core.cars.stays import VERB_REREAD
+from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
+from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
+from parkingd.core.plates.normalization import (
+    UNREADABLE,
+    is_unreadable,
+    may_be_same_car,
+    misread_key,
+    normalise_plate,
+    without_region,
+)
+from parkingd.core.plates.similarity import EDIT_COST, folded, plate_distance
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api import other_plates
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events.plate_keys import key_of
+from parkingd.protocol.values.lines import LIKE
+
+NAMED_MAX: Final = 3
+"""How many similar plates of one sort a response names."""
+
+
+def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entry: bool) -> str:
+    """The key under which a reading with this key is recorded."""
+    state = shared.replica.state
+    if not _was_ever_set(state):
+        return key
+    stays, is_listed = state.stays, bool(state.plate_list.entries_matching(key))
+    effect = None if request is None else stays.request_effect(request)
+    if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
+        first = effect[EFFECT_PLATE]
+        is_match = not is_listed and first in state.plate_list.similar_plates(key)
+        if first == key or is_match or _was_counted_as(state, request, key, first):
+            return first
+    matches = () if is_listed else _matches(state, key)
+    if len(matches) != 1 or stays.visible(key):
+        return key
+    listed = key_of(shared, matches[0]) or key
+    return listed if is_entry or stays.visible(listed) or stays.marks_of(listed) else key
+
+
+def _was_ever_set(state: LotState) -> bool:
+    return state.metadata.setting_event(NEAR_MATCH) is not None
+
+
+def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: str) -> bool:
+    """Whether this request has recorded this reading under this other key. Only a stay keeps its
+    reading. Without a stay, the request may have had any reading that is like the key."""
+    if request is None or (effect := state.stays.request_effect(request)) is None:
+        return False
+    extras = [stay[EXTRA] for stay in state.stays.stays_of_cause(request) if stay[PLATE] == key]
+    if not extras and effect[EFFECT_PLATE] == key:
+        return bool(plate_distance(without_region(reading), without_region(key)))
+    misread = (misread_key(extra[EXTRA_RAW] or key, key) for extra in extras if extra)
+    return any(it is not None and may_be_same_car(it, reading) for it in misread)
+
+
+def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) -> bool:
+    """Whether this request was a second reading of a look-alike, which needs no list."""
+    effect = None if request is None else state.stays.request_effect(request)
+    if effect is None or effect[EFFECT_VERB] != VERB_REREAD:
+        return False
+    return folded(reading) == folded(effect[EFFECT_PLATE])
+
+
+def may_be_named(state: LotState, key: str) -> bool:
+    """False if the list has no effect on the key and the response of a `track`."""
+    return bool(state.plate_list.similar_plates(key, only_denied=state.metadata.near_match == OFF))
+
+
+def near_match_warnings(
+    state: LotState, text: str, key: str, request: bytes | None
+) -> tuple[str, ...]:
+    """The warning that this reading counts as the listed plate with this key, if it does. Every
+    response with that key needs it: see `other_plates.near_match_in`."""
+    if not _was_ever_set(state):
+        return ()
+    reading = normalise_plate(text) or UNREADABLE
+    if may_be_same_car(reading, key):
+        return ()
+    is_counted = state.plate_list.entries_matching(key) or (
+        _was_counted_as(state, request, reading, key)
+        and not _is_look_alike_reread(state, request, reading)
+    )
+    return (other_plates.counted_as(reading, key),) if is_counted else ()
+
+
+def likeness_warnings(
+    shared: NodeContext, text: str, key: str, gate: int | None, now: Now, *, is_denied: bool = False
+) -> tuple[str, ...]:
+    """The warnings that name the listed plates which a reading is like, other than its key.
+    ``gate``: the journal gets a line for each such plate; None: it has them from an earlier
+    reading. ``is_denied``: the car was denied, so every similar listed plate is of interest."""
+    state = shared.replica.state
+    plates = state.plate_list
+    if not plates.entries or is_unreadable(key):
+        return ()
+    now_ms, reading = shared.clock.cluster_time_ms(now), misread_key(text, key) or key
+    if plates.find(reading, now_ms) is not None:
+        return ()
+    denied = [
+        it for it in plates.similar_plates(reading, only_denied=True) if plates.denies(it, now_ms)
+    ]
+    listed = (
+        () if reading != key else plates.similar_plates(key) if is_denied else _matches(state, key)
+    )
+    warnings: tuple[str, ...] = ()
+    for access, alike in (("deny", denied), ("allow", [it for it in listed if it not in denied])):
+        named = [it for it in alike if it != key][:NAMED_MAX]
+        if named:
+            warnings += (other_plates.is_like(reading, named, are_denied=alike is denied),)
+        note = partial(shared.journal.note, "similar_plate", now, plate=reading, gate=gate)
+        for plate in named if gate is not None else ():
+            shared.replies.when_decided(partial(note, detail=((LIKE, plate), ("access", access))))
+    return warnings
+
+
+def _matches(state: LotState, key: str) -> list[str]:
+    """The listed plates that the setting takes for this reading."""
+    setting = state.metadata.near_match
+    alike = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
+    return [plate for plate, cost in alike.items() if setting != LOOK_ALIKES or cost < EDIT_COST]

@@ -1,0 +1,175 @@
+"""The meanings of a `Removal`, each with its constructor, and the readers that recognise them.
+
+The event has three independent effects: it ends the stays in ``covers``, closes the requests in
+``causes`` on every node, and remembers the id in ``request``. No field says why. So some meanings
+show only in the event that the same node has minted just before or after the removal. A caller must
+mint such a pair without another event in between.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from hashlib import blake2b
+
+from parkingd.core.cars.stays import VERB_REREAD, Stays
+from parkingd.core.cars.unmatched import settling_request
+from parkingd.core.count.visits import since_note
+from parkingd.core.events.kinds import WITHDRAWN_ENTRY, WITHDRAWN_EXIT, Removal
+from parkingd.core.events.records import (
+    CAUSES,
+    EFFECT_PLATE,
+    EFFECT_VERB,
+    GATE,
+    NOTE_PREFIX,
+    ORIGIN,
+    PLATE,
+    SEQ,
+    SINCE,
+    Mark,
+    RequestEffect,
+    Stay,
+    dot_of,
+    effect_dot,
+)
+from parkingd.core.plates.normalization import UNREADABLE
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot
+from parkingd.protocol.values.limits import CAUSES_MAX
+
+# --- removals that end stays -------------------------------------------------------
+
+
+def by_operator(
+    plate: str, request: bytes | None, dots: tuple[Dot, ...], causes: tuple[bytes, ...], reason: str
+) -> Removal:
+    """An operator removes a car that is not inside."""
+    return Removal(plate, request, dots, causes, reason)
+
+
+def expiry(plate: str, dot: Dot, causes: tuple[bytes, ...]) -> Removal:
+    """Ends a stay that has not counted for as long as the journal is kept."""
+    return Removal(plate, None, (dot,), causes, "probably gone")
+
+
+def settlement(
+    plate: str,
+    exit_request: bytes,
+    dots: tuple[Dot, ...] = (),
+    causes: tuple[bytes, ...] = (),
+    reason: str = "",
+) -> Removal:
+    """Settles an unmatched exit, and ends the stays that its car had under this plate."""
+    return Removal(plate, settling_request(exit_request), dots, causes, reason)
+
+
+def discard(plate: str, dots: tuple[Dot, ...]) -> Removal:
+    """Ends exactly these stays. Their requests stay open, so a retry elsewhere still counts."""
+    return Removal(plate, None, dots)
+
+
+def closing(plate: str, requests: tuple[bytes, ...], dots: tuple[Dot, ...] = ()) -> Removal:
+    """Ends these stays, and whatever any node has recorded for these requests."""
+    return Removal(plate, None, dots, requests)
+
+
+def merge(
+    plate: str, successor: bytes | None, requests: Sequence[bytes], dots: tuple[Dot, ...] = ()
+) -> Removal:
+    """A `closing` after which the stay of ``successor`` represents the car: see `successors`."""
+    return closing(plate, merged_into(successor, requests), dots)
+
+
+def entry_withdrawal(
+    stay: Stay, request: bytes, dots: tuple[Dot, ...], causes: tuple[bytes, ...]
+) -> Removal:
+    """A gate takes back an entry that it had reported."""
+    return Removal(stay[PLATE], request, dots, causes, "", WITHDRAWN_ENTRY, stay[GATE])
+
+
+def exit_withdrawal(
+    mark: Mark, request: bytes, dots: tuple[Dot, ...], causes: tuple[bytes, ...]
+) -> Removal:
+    """A gate takes back an exit that it had reported."""
+    return Removal(mark[PLATE], request, dots, causes, "", WITHDRAWN_EXIT, mark[GATE], mark[SINCE])
+
+
+def advance_withdrawal(plate: str, request: bytes, leg: bytes) -> Removal:
+    """Closes a leg that a delayed message may still record, because its car has backed out."""
+    return Removal(plate, request, (), (leg,))
+
+
+# --- removals that remember something -------------------------------------------------------
+
+
+def remembered_id(plate: str, request: bytes) -> Removal:
+    """Makes every node remember this request id, and changes no car."""
+    return Removal(plate, request)
+
+
+def second_entry_reading(plate: str, request: bytes, successor: bytes | None = None) -> Removal:
+    """Remembers a request that has read an entering car again, and closes it, because another node
+    may have recorded it as an entry."""
+    return Removal(plate, request, (), merged_into(successor, (request,)))
+
+
+def remembered_revision(revision: int, request: bytes) -> Removal:
+    """Remembers the revision of a passage's message, in the place of a plate: see `revision_of`."""
+    return Removal(str(revision), request)
+
+
+def visit_note(plate: str, ended: Sequence[Stay]) -> Removal:
+    """Gives the unmatched exit of this plate the start of its stay: see `core.count.visits`."""
+    return Removal(plate, None, (), (since_note(ended),))
+
+
+def fence() -> Removal:
+    """An event without effect, which only occupies a position of the agreed log."""
+    return Removal(UNREADABLE, None)
+
+
+def merged_into(successor: bytes | None, requests: Sequence[bytes]) -> tuple[bytes, ...]:
+    """The causes of the removal that merges these requests. None: the successor has no id."""
+    if successor is None or not requests:
+        return tuple(requests)
+    return *requests[: CAUSES_MAX - 1], successor_note(successor)
+
+
+def successor_note(successor: bytes) -> bytes:
+    """The note by which a merge names this request: see `NOTE_PREFIX`."""
+    size = REQUEST_ID_BYTES - len(NOTE_PREFIX)
+    return NOTE_PREFIX + blake2b(successor, digest_size=size).digest()
+
+
+# --- readers -------------------------------------------------------
+
+
+def note_of(mark: Mark) -> bytes | None:
+    """The note that ends the causes of this removal. For a `merge`, it is a `successor_note`."""
+    last = mark[CAUSES][-1]
+    return last if last.startswith(NOTE_PREFIX) else None
+
+
+def replacing_entry(mark: Mark) -> Dot:
+    """The dot of the entry that has replaced the stays which this `merge` closes, if an entry has.
+    It is the event before the merge."""
+    return mark[ORIGIN], mark[SEQ] - 1
+
+
+def is_exit_recorded_again(mark: Mark, reading: RequestEffect) -> bool:
+    """Whether this second reading has recorded the exit again. The exit is then the event after
+    the reading's `remembered_id`."""
+    return effect_dot(reading) == (mark[ORIGIN], mark[SEQ] - 1)
+
+
+def correcting_reading(stays: Stays, plate: str, correction: Dot) -> bytes | None:
+    """The request of the second reading that has caused this correction, if any. Its
+    `second_entry_reading` is the event before the correction: see `WaitingCars.read_again`."""
+    origin, seq = correction
+    marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
+    effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
+    return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
+
+
+def revision_of(effect: RequestEffect) -> int | None:
+    """The revision in the effect of a `remembered_revision`."""
+    text = effect[EFFECT_PLATE]
+    return int(text) if text.isdecimal() else None

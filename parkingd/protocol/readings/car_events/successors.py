@@ -1,0 +1,82 @@
+"""Merges of two requests into one car, and the cycles that concurrent merges can form.
+
+A node merges a request into another for a second reading, for simultaneous readings, and for an
+entry that replaces a stay. It closes the request with a removal. The other request is the
+*successor*, whose stay represents the car from then on. Nodes that lack each other's events may
+choose opposite successors. Then every request is closed, although the car has not left.
+
+So the removal of a merge names its successor, in a note: see `removals.merge`.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.cars.stays import Stays, is_corrected
+from parkingd.core.events.records import (
+    CAUSES,
+    NOTE_PREFIX,
+    PLATE,
+    Mark,
+    dot_of,
+    effect_dot,
+    is_of_removal,
+)
+from parkingd.protocol.readings.car_events import removals
+
+
+def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
+    """The requests of this car that are closed only by merges into each other, successors first. An
+    exit, a correction or any other removal of a successor breaks the cycle."""
+    closers = _closers(stays, plate)
+    successors = _successors(stays, closers)
+    merged: dict[bytes | None, list[bytes]] = {}
+    for request, marks in closers.items():
+        is_ended = len(marks) < stays.closing_count(request) or any(
+            map(is_corrected, stays.stays_of_cause(request))
+        )
+        for mark in marks:
+            merged.setdefault(None if is_ended else successors.get(mark), []).append(request)
+    ended = merged.pop(None, [])
+    for request in ended:
+        ended.extend(merged.pop(request, ()))
+    return sorted(closers.keys() - set(ended), key=lambda it: (it not in merged, it))
+
+
+def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
+    """Request -> the removals that close it. A second reading may have a look-alike plate, so the
+    search includes the plates under which other nodes have recorded these requests."""
+    closers: dict[bytes, list[Mark]] = {}
+    plates = [stays.slot_key(plate)]
+    for each in plates:
+        for mark in filter(is_of_removal, stays.marks_of(each)):
+            for request in (it for it in mark[CAUSES] if not it.startswith(NOTE_PREFIX)):
+                closers.setdefault(request, []).append(mark)
+                others = (stays.slot_key(it[PLATE]) for it in stays.stays_of_cause(request))
+                plates.extend(it for it in others if it not in plates)
+    return closers
+
+
+def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, bytes]:
+    """The successor of each removal that merges into one of these closed requests.
+
+    Older versions name no successor. Their replacing entry is the event before the removal. Their
+    second reading belongs to the stay that the same request has replaced at another node.
+    """
+    names = {removals.successor_note(it): it for it in closers}
+    entries = {dot_of(stay): it for it in closers for stay in stays.stays_of_cause(it)}
+    successors: dict[Mark, bytes] = {}
+    replaced: dict[bytes, bytes] = {}
+    second_readings: dict[Mark, bytes] = {}
+    for request, marks in closers.items():
+        effect = stays.requests.get(request)
+        for mark in marks:
+            if (note := removals.note_of(mark)) is not None:
+                successor = names.get(note)
+            else:
+                successor = entries.get(removals.replacing_entry(mark))
+                if effect and effect_dot(effect) == dot_of(mark):
+                    second_readings[mark] = request
+            if successor is not None and successor not in mark[CAUSES]:
+                successors[mark], replaced[successor] = successor, request
+    return successors | {
+        mark: replaced[it] for mark, it in second_readings.items() if it in replaced
+    }

@@ -1,0 +1,48 @@
+"""Which times may still be moved forward by clock repair.
+
+A slow clock makes an entry look older than it is, until its node restamps it. A backdated exit that
+closed such a record could end a later visit of the car for good. So the exit leaves it open and
+only hides it by its time, and the restamped record is then ordered correctly. A backdated entry
+leaves it open too, until `late_readings` can order the two.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from parkingd.core.cars.stays import is_imported, stay_since_ms
+from parkingd.core.events.records import Stay, time_of
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.clock.offsets import REPAIR_DELAY_MS
+from parkingd.protocol.context.node_context import NodeContext
+
+
+def latest_slow_time(shared: NodeContext, now: Now) -> HybridTime:
+    """The latest time that a slow clock may have stamped: the clock of a member or the cluster
+    time, also before a recent jump. 0: no such clock is known."""
+    offsets_ms: list[int] = []
+    for member in shared.members.all():
+        offsets_ms += member.possible_offsets_ms(shared.resumed_ms)
+        offsets_ms += member.corrected_offsets_ms(now.mono_ms - REPAIR_DELAY_MS)
+    current_ms = shared.event_time_ms(now) - now.mono_ms
+    for period, following in pairwise(shared.clock_offsets.periods):
+        if now.mono_ms - following.since_ms < REPAIR_DELAY_MS:
+            offsets_ms.append(period.offset_ms)
+    slow_ms = [it for it in offsets_ms if it < current_ms - hybrid.AHEAD_MS_MAX]
+    if not slow_ms:
+        return 0
+    return hybrid.from_ms(max(0, now.mono_ms + max(slow_ms)) + shared.settings.clock_spread_ms_max)
+
+
+def slow_stays(shared: NodeContext, plate: str, slow_until: HybridTime) -> tuple[Stay, ...]:
+    """The stays that a backdated entry must leave open. ``slow_until``: `latest_slow_time`."""
+    if not slow_until or shared.is_strong:  # In that mode, etcd has ordered the records.
+        return ()
+    stays = shared.replica.state.stays.stays_of(plate)
+    return tuple(it for it in stays if time_of(it) < slow_until and not has_time_of_row(it))
+
+
+def has_time_of_row(stay: Stay) -> bool:
+    """Whether this stay is imported, with the time that its row gave."""
+    return is_imported(stay) and stay_since_ms(stay) <= hybrid.physical_ms(time_of(stay))

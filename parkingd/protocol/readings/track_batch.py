@@ -1,0 +1,64 @@
+"""Fast path for a batch of `track` requests: ordinary entries are minted together.
+
+An ordinary entry closes no stay, is not a duplicate reading and gets no warning, so `recording` has
+nothing to decide about it. Every other request goes through `recording`, in order. The events and
+responses are the same as if the requests had arrived one by one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from parkingd.core.time.hybrid import COUNTER_BITS
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import Track
+from parkingd.protocol.api.outcomes import Entry, Outcome
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events.entries import NewCars
+from parkingd.protocol.readings.car_events.near_matches import may_be_named
+from parkingd.protocol.readings.passage_recording import PassageRecording
+from parkingd.protocol.readings.recording import LATE_MS
+from parkingd.protocol.readings.rereads import Rereads
+
+
+def track_batch(
+    shared: NodeContext,
+    recording: PassageRecording,
+    rereads: Rereads,
+    batch: Sequence[Track],
+    now: Now,
+) -> list[Outcome]:
+    """Decide and mint. The caller sends the returned responses once the events are on disk."""
+    new = NewCars(shared.replica, shared.event_time_ms(now))
+    recent_ms = now.mono_ms - LATE_MS
+    state = shared.replica.state
+    has_list = bool(state.plate_list.entries)
+    outcomes: list[Outcome] = []
+    for command in batch:
+        text, gate, request = command.plate, command.gate, command.request
+        is_now = command.time_ms is None and (
+            command.asked_ms is None or command.asked_ms >= recent_ms
+        )
+        if (
+            is_now
+            and request is not None
+            and command.passage is None
+            and command.view is None
+            and (plate := new.key_of(text, gate, request)) is not None
+            and not (has_list and may_be_named(state, plate))
+            and rereads.note_if_distinct(plate, gate, now)
+        ):
+            new.add(plate, text, gate, request)
+        else:
+            outcomes += _recorded(new)
+            outcome = recording.perform(command, now)
+            assert outcome is not None, "a batch has no drafts"
+            outcomes.append(outcome)
+    return outcomes + _recorded(new)
+
+
+def _recorded(new: NewCars) -> list[Outcome]:
+    return [
+        Entry(plate, gate, (origin, seq), time >> COUNTER_BITS)
+        for seq, origin, time, plate, gate, _, _ in new.record()
+    ]

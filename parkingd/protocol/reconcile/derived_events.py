@@ -1,0 +1,112 @@
+"""Events that follow from the state and the time, and that no request causes.
+
+A lot can become full or cease to be, because stays and the entries of known plates expire. Exits at
+two nodes can together take a count by hand below zero. And a stay that has long been probably gone
+is removed, because its plate is personal data. The live node with the lowest replica id checks all
+this once a second, and writes the events for all.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from parkingd.core.events.kinds import Removal, Setting
+from parkingd.core.events.records import dot_of
+from parkingd.core.lot.hand_count import ESTIMATING
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.readings.car_events.entries import ended_without_exit
+
+ATTEMPT_MS: Final = 3_000
+"""Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
+
+REMOVALS_MAX: Final = 100
+"""The stays that are removed in one second."""
+
+
+class DerivedEvents:
+    """Writes the derived events."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        consensus: Consensus,
+        may_mint: Callable[[Now], bool],
+        may_lack_events: Callable[[], bool],
+    ) -> None:
+        self._shared = shared
+        self._consensus = consensus
+        self._may_mint = may_mint
+        self._may_lack_events = may_lack_events
+
+    def tick(self, now: Now) -> None:
+        """Write the events that are due. Call this once a second."""
+        shared = self._shared
+        state = shared.replica.state
+        if not shared.has_lot or not (
+            state.is_fullness_polled
+            or state.metadata.rule(COUNT) == LIKELY
+            or state.metadata.hand_count.difference
+        ):
+            return
+        own = shared.replica_id
+        is_lowest = all(member.replica > own for member in shared.peers_in_lot())
+        if not is_lowest or not self._may_mint(now) or self._consensus.refusal() is not None:
+            return
+        if not self._changes(now):
+            return
+        if shared.is_strong:
+            request = Request(self._write, lambda _: None, now.mono_ms + ATTEMPT_MS)
+            self._consensus.submit(request, now)
+        else:
+            self._write(now)
+
+    def _changes(self, now: Now) -> list[Setting | Removal]:
+        state = self._shared.replica.state
+        floor = state.metadata.hand_count.floor(state.recorded)
+        changes: list[Setting | Removal] = [] if floor is None else [floor]
+        if state.metadata.has_groups:
+            groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
+            wanted = zip(HELD_KEYS, state.open_fullness(groups), state.metadata.held, strict=True)
+            changes += [Setting(key, int(new), None) for key, new, old in wanted if new != old]
+        if state.metadata.is_likely:
+            writes = state.fullness_writes(state.metadata.held)
+            changes += [Setting(key, int(holds), None) for key, holds in writes]
+            changes += self._removals(now)
+        elif not self._may_lack_events():
+            changes += estimating.after_upgrade(self._shared, now)
+        return changes
+
+    def _removals(self, now: Now) -> Iterator[Removal]:
+        """The removals of the stays that have not counted for as long as the journal is kept."""
+        shared, state = self._shared, self._shared.replica.state
+        before = from_ms(max(0, shared.clock.expiry_time_ms(now) - shared.settings.journal_ms))
+        gone = state.count.gone_before(before) if shared.common_level() >= LEVEL_OF_EXPIRY else []
+        if not gone or before < _counting_since(state.metadata):
+            return
+        for visit in gone[:REMOVALS_MAX]:
+            known = tuple(it for it in state.stays.stays_of(visit.plate) if dot_of(it) == visit.dot)
+            causes = ended_without_exit(state, known)
+            yield removals.expiry(visit.plate, visit.dot, causes)
+
+    def _write(self, now: Now) -> None:
+        shared = self._shared
+        shared.replies.when_decided(lambda: None)
+        for body in self._changes(now):
+            shared.replica.mint(body, shared.event_time_ms(now))
+
+
+def _counting_since(metadata: LotMetadata) -> HybridTime:
+    """Since when stays stop counting as they do now. So neither an upgrade nor a change of the
+    settings removes a stay at once."""
+    events = filter(None, map(metadata.setting_event, (COUNT, STAY_HOURS, ESTIMATING)))
+    return max(it.time for it in events)

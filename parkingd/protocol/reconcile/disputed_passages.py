@@ -1,0 +1,141 @@
+"""Repair for a passage whose messages were handled by nodes that lacked each other's events.
+
+Every node that sees one of these stays removes it:
+
+  - A stay that one node has corrected while another has withdrawn it. A corrected stay outlives a
+    removal that did not know it. An exit that hides the stay may be withdrawn later.
+  - A stay beside that of a later leg of its passage. The search needs only the two stays, because a
+    merge of lots or a lost disk may have dropped the event that ended the earlier leg.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from itertools import islice
+from typing import Final
+
+from parkingd.core.cars.stays import Stays, is_corrected, stay_since_ms
+from parkingd.core.events.kinds import Correction, Enter, Removal
+from parkingd.core.events.records import CAUSE, EFFECT_PLATE, PLATE, Stay, stay_cause
+from parkingd.core.plates.similarity import plate_distance
+from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.readings.car_events.entries import open_dots
+from parkingd.protocol.readings.car_events.legs import (
+    ending_id,
+    id_of,
+    is_later_leg,
+    is_withdrawn,
+    next_leg_id,
+)
+from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
+
+SEARCHED_MAX: Final = 1_000
+"""The stays that one tick examines. If halved, a large lot counts such a car twice for twice as
+long. If doubled, each tick of a busy node delays its requests longer."""
+
+
+class DisputedPassages:
+    """Finds the stays that another message of their passage has outdated, and removes them."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+        self._unchecked: dict[bytes, None] | None = None
+        """The causes that may have been withdrawn; None: all."""
+        self._search: Iterator[list[Stay]] = iter(())
+        self._searched_sum = 0
+        """The checksum of the stays when the last search began."""
+        self._may_have_later_legs = True
+        """False once a search has found no stay of a later leg. The other nodes search for the
+        later legs that this node records."""
+
+    def on_events(self, events: Events) -> None:
+        """Note the entries of another node."""
+        if isinstance(events, PlainEntries):
+            causes = [stay[CAUSE] for stay in events.stays]
+        else:
+            causes = [body.cause for *_, body in events if isinstance(body, Enter | Correction)]
+        if any(map(is_later_leg, filter(None, causes))):
+            self._may_have_later_legs = True
+
+    def on_event(self, body: Removal | Correction) -> None:
+        """Note an event of another node."""
+        if self._unchecked is None:
+            return
+        if isinstance(body, Correction):
+            self._unchecked[body.cause] = None
+        elif body.request is not None:
+            self._unchecked |= dict.fromkeys(body.causes)
+
+    def check_all(self) -> None:
+        """Check all causes, because a snapshot may have brought such events."""
+        self._unchecked, self._may_have_later_legs = None, True
+
+    def tick(self, now: Now) -> None:
+        """Call this once a second."""
+        shared = self._shared
+        if shared.is_strong or not self._may_mint(now):
+            return
+        stays = shared.replica.state.stays
+        for stay in (*self._withdrawn(stays), *self._replaced(stays)):
+            removal = removals.discard(stay[PLATE], open_dots((stay,)))
+            shared.replica.mint(removal, shared.event_time_ms(now))
+
+    def _withdrawn(self, stays: Stays) -> list[Stay]:
+        causes, self._unchecked = self._unchecked, {}
+        if causes is None:
+            causes = dict.fromkeys(map(id_of, stays.removed_stays()))
+        return [
+            stay
+            for cause in causes
+            for stay in stays.stays_of_cause(cause)
+            if is_withdrawn(stays, stay) and (is_corrected(stay) or stays.visible(stay[PLATE]))
+        ]
+
+    def _replaced(self, stays: Stays) -> list[Stay]:
+        """Continue the search, or begin another if the stays have changed."""
+        steps = list(islice(self._search, SEARCHED_MAX))
+        if not steps and self._may_have_later_legs and stays.stays_sum != self._searched_sum:
+            self._search, self._searched_sum = self._steps(stays), stays.stays_sum
+            steps = list(islice(self._search, SEARCHED_MAX))
+        return [
+            copy
+            for found in steps
+            if found and all(it in stays.seen(it[PLATE]) for it in found)
+            for copy in stays.stays_of_cause(stay_cause(found[0]))
+        ]
+
+    def _steps(self, stays: Stays) -> Iterator[list[Stay]]:
+        """One step for each stay examined: that stay and the one that replaces it, or nothing."""
+        self._may_have_later_legs = False
+        later: dict[bytes, list[Stay]] = {}
+        for stay in stays.all_visible():
+            if is_later_leg(leg := stay_cause(stay)):
+                later.setdefault(leg[:-1], []).append(stay)
+                self._may_have_later_legs = True
+            yield []
+        for stay in stays.all_visible() if later else ():
+            following = next_leg_id(stay_cause(stay))
+            pairs = (
+                [stay, other]
+                for other in later.get(following[:-1], ())
+                if stay_cause(other) >= following and _is_same_car(stays, stay, other)
+            )
+            yield next(pairs, [])
+
+
+def _is_same_car(stays: Stays, stay: Stay, later: Stay) -> bool:
+    """Whether the stay of a later leg is not another car with a reused id. Times may be wrong, so
+    it is enough that all legs from one stay to the other have similar plates."""
+    if abs(stay_since_ms(later) - stay_since_ms(stay)) < PASSAGE_MS:
+        return True
+    plates, leg = [later[PLATE]], stay_cause(stay)
+    while (leg := next_leg_id(leg)) != stay_cause(later):
+        effect = stays.request_effect(leg) or stays.requests.get(ending_id(leg))
+        if effect is None:
+            return False
+        plates.append(effect[EFFECT_PLATE])
+    return all(plate_distance(stay[PLATE], it) is not None for it in plates)

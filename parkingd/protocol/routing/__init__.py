@@ -1,0 +1,1 @@
+"""Gets each request to the part, or the member, that performs it."""

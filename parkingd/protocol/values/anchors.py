@@ -1,0 +1,74 @@
+"""Anchors keep the occupancy of the past from drifting away from the record.
+
+A report computes the occupancy backwards from the cars that are inside now, so one wrong verdict
+would shift every earlier peak. A node therefore compares the cars inside with the sum of the
+counted changes. Their difference, the *drift*, is equal on all nodes that have the lines of their
+record, and a late line leaves it unchanged. When it changes, the node stores it as the anchor of
+the current quarter. A reader adds the change between two anchors to the quarter of the second.
+
+An anchor is an absolute value. So two nodes that find the same error correct it once, and the next
+anchor undoes a wrong one.
+
+Under `count likely` the drift changes all day, because stays stop counting without a line. The
+anchor then also says how much of the change came before the peak of its quarter.
+
+Counts expire, so the start of the sum moves once in an epoch, and that changes the drift. An anchor
+therefore has one drift for each of the next epochs as well. A later anchor is compared with the
+drift that has the same start as its own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from itertools import accumulate, pairwise
+from typing import Final
+
+from parkingd.protocol.values.past import Anchor
+
+EPOCH_QUARTERS: Final = 32 * 96
+
+EPOCHS_SUMMED: Final = 11
+"""The earlier epochs in the sum. With more, expired counts would change it. With fewer, an error in
+the lines of a member that was away for long would stay undetected."""
+
+
+def sum_start(quarter: int) -> int:
+    """The first quarter of the sum for an anchor of this quarter."""
+    return (quarter // EPOCH_QUARTERS - EPOCHS_SUMMED) * EPOCH_QUARTERS
+
+
+def epochs_between(earlier: int, later: int) -> int:
+    """How often the start of the sum moves between these two quarters."""
+    return later // EPOCH_QUARTERS - earlier // EPOCH_QUARTERS
+
+
+def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
+    """The drift for this epoch and for the next ones. ``changes``: of each epoch in the sum."""
+    return tuple(accumulate(changes[:-1], initial=inside - sum(changes)))
+
+
+def drifts_in(anchor: Anchor) -> tuple[int, ...]:
+    """The drifts that this anchor has stored, beginning with that of its own epoch."""
+    return anchor[1], *anchor[3 : 3 + EPOCHS_SUMMED]
+
+
+def before_peak(anchor: Anchor, correction: int) -> int:
+    """The part of this anchor's correction that applies to the peak of its quarter. It is clamped,
+    because a node that has just started or caught up has not seen the true peak."""
+    excess = anchor[3 + EPOCHS_SUMMED :]
+    return sorted((0, correction + excess[0], correction))[1] if excess else 0
+
+
+def horizon(quarter: int) -> int:
+    """The last quarter whose anchor can be compared with one of this quarter."""
+    return (quarter // EPOCH_QUARTERS + EPOCHS_SUMMED + 1) * EPOCH_QUARTERS - 1
+
+
+def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:
+    """Quarter -> the change in occupancy that its lines lack. ``anchors``: ascending by quarter."""
+    return {
+        quarter: drift - expected
+        for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors)
+        for expected in drifts_in(earlier)[epochs_between(previous, quarter) :][:1]
+        if drift != expected and not is_baseline
+    }

@@ -1,0 +1,196 @@
+"""The values of the shared past, and the queries that a store answers about it.
+
+A *shared line* is a journal line that reports an event, or a denial. Outside the store it is an
+`Occurrence` with ``seq`` 0, identified by ``replica`` and ``event``. A denial has no dot, so its
+``event`` is the negated seq that it has at its origin.
+
+Time is divided into quarters of an hour, numbered since 1970. Two nodes compare one digest for each
+quarter, then one for each group of its lines, and copy the groups that differ.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple, TypeAlias
+
+from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
+
+SUMMARIES_MAX: Final = 500
+"""Quarters in one `Changes`."""
+PAGE_LINES_MAX: Final = 500
+PAGE_PARTS_MAX: Final = 100
+
+Position: TypeAlias = tuple[int, int]
+"""A place in one node's journal: the time and the row number of a line."""
+
+Group: TypeAlias = tuple[ReplicaId, bool, int]
+"""An origin, whether the lines are its denials or its events, and their digest (63 bits)."""
+
+Summary: TypeAlias = tuple[int, int]
+"""A quarter, and the digest of its lines and counts (63 bits)."""
+
+
+Anchor: TypeAlias = tuple[int, ...]
+"""The wall time of a comparison with the record, the drift that it found, 1 for a baseline, which
+corrects nothing, and the drifts for later epochs. Under `count likely` a last number says by how
+much the drift was greater at the peak of the quarter. See `anchors`."""
+
+
+class Census(NamedTuple):
+    """The number of cars inside at a wall time."""
+
+    at_ms: int
+    inside: int
+    peak: int | None = None
+    """Under `count likely`, the greatest number so far in that quarter."""
+
+
+class QuarterCounts(NamedTuple):
+    """The counts of one quarter. They contain no plate, and outlive its lines."""
+
+    lines: int = 0
+    """The number of shared lines, including repeats."""
+    more: int = 0
+    """The net change in occupancy."""
+    rise: int = 0
+    """The highest occupancy, relative to the start of the quarter."""
+    gates: tuple[tuple[int, ...], ...] = ()
+    """Gate, entries, exits, denied, stays and their seconds; ascending by gate."""
+    is_closed: bool = False
+    """The counts include lines that this node lacks, so the quarter cannot be counted again."""
+    anchor: Anchor | None = None
+
+
+class ListChanges(NamedTuple):
+    """Asks for the quarters that changed after this change number; 0: for all."""
+
+    after: int
+
+
+class Changes(NamedTuple):
+    """The answer to `ListChanges`. With `SUMMARIES_MAX` quarters, more may follow ``upto``."""
+
+    upto: int
+    quarters: tuple[Summary, ...]
+
+
+class Compare(NamedTuple):
+    """Asks which of another node's quarters differ here."""
+
+    quarters: tuple[Summary, ...]
+    oldest_ms: int
+    """Lines from before this wall time have expired."""
+
+
+class Want(NamedTuple):
+    """A quarter that differs."""
+
+    quarter: int
+    groups: tuple[Group, ...] | None
+    """The groups that the asking node has. None: it wants only the counts."""
+    after: Position | None = None
+    """The ``next`` of the previous part of this quarter."""
+
+
+class Wants(NamedTuple):
+    """The answer to `Compare`, oldest first."""
+
+    wants: tuple[Want, ...]
+
+
+class ReadPage(NamedTuple):
+    """Asks for the lines and counts that another node wants."""
+
+    wants: tuple[Want, ...]
+    lines_max: int = PAGE_LINES_MAX
+
+
+class Part(NamedTuple):
+    """The counts of a quarter, and lines of its groups that differ."""
+
+    quarter: int
+    counts: QuarterCounts
+    lines: tuple[Occurrence, ...]
+    next: Position | None
+    """None: the quarter is complete."""
+
+
+class Page(NamedTuple):
+    """The answer to `ReadPage`: one part for each of the first wants. Only the last part may be
+    incomplete."""
+
+    parts: tuple[Part, ...]
+
+
+class TakePage(NamedTuple):
+    """Stores another node's page. Every event that this node had applied must have been submitted
+    to the store before, or the event would get a second line."""
+
+    parts: tuple[Part, ...]
+    oldest_ms: int
+    erased: ErasedLines
+    """Every erasure that this node knows."""
+
+
+class Taken(NamedTuple):
+    """The answer to `TakePage`."""
+
+    lines: int
+    """The number of new lines."""
+
+
+PastKey: TypeAlias = tuple[int, ReplicaId, int]
+"""The time, origin and number of a shared line. Every node orders its lines by this key."""
+
+
+class ReadPast(NamedTuple):
+    """Asks for shared lines, own ones and copies, without repeats."""
+
+    filter: LineFilter
+    limit: int
+    gate: int | None = None
+    after: PastKey | None = None
+    """The ``next`` of the previous slice."""
+    is_newest_first: bool = True
+    only_copies: bool = False
+    """Only the lines that this node's own journal lacks."""
+
+
+class PastSlice(NamedTuple):
+    """The answer to `ReadPast`. The lines have their corrected times."""
+
+    lines: tuple[Occurrence, ...]
+    next: PastKey | None
+    """None: no further line matches."""
+
+
+class FindPlates(NamedTuple):
+    """Asks for the latest line at a gate of each plate that matches: see `plate_search`. The answer
+    is a `PastSlice` with the best ``limit`` plates, and one more."""
+
+    text: str
+    limit: int
+    since_ms: int
+
+
+class ReadLatest(NamedTuple):
+    """Asks for the latest cars of each gate, the latest changes by people, and today's counts."""
+
+    midnight_ms: int
+
+
+class Latest(NamedTuple):
+    """The answer to `ReadLatest`."""
+
+    lines: tuple[Occurrence, ...]
+    """Newest first."""
+    failed: frozenset[str]
+    """The latest request ids for which a barrier has not opened, as hex digits."""
+    counts: list[list[int]]
+    """Each begins with quarter, gate, entries and exits."""
+
+
+PastQuery: TypeAlias = (
+    ListChanges | Compare | ReadPage | TakePage | ReadPast | FindPlates | ReadLatest
+)
+PastAnswer: TypeAlias = Changes | Wants | Page | Taken | PastSlice | Latest

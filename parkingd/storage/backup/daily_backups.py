@@ -1,0 +1,198 @@
+"""Daily backups into the folder of ``--backup-dir``.
+
+The store makes and verifies a copy in the data directory. A thread of this module moves it to the
+folder and reads it back, so a slow or hanging folder delays no commit.
+
+An index in the folder lists the backups of one node and lot, in the order in which they were made.
+It is the whole schedule, so a restart changes nothing, and a wrong clock cannot reorder it.
+
+Invariants: only files in the index are deleted, and only after a newer backup was verified. A name
+enters the index before its file exists, so a crash leaves no file that is never deleted.
+"""
+
+from __future__ import annotations
+
+import calendar
+import contextlib
+import filecmp
+import logging
+import os
+import shutil
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.errors import StorageError
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.storage.disk.data_dir import DATABASE_FILE, fsync_directory
+from parkingd.storage.disk.files import SPARE_BYTES, remove_database
+
+KEPT: Final = 7
+INTERVAL_S: Final = 24 * 3600
+AHEAD_S_MAX: Final = 3600
+"""A backup that is dated further ahead was made under another clock, and is not a recent one."""
+OVERDUE_MS: Final = 3_600_000
+LOOK_MS: Final = 10_000
+"""The interval at which the folder is inspected. That writes nothing."""
+RECOPY_MS: Final = 900_000
+"""The pause after an attempt that has copied the database. It limits the wear of the disk."""
+
+_STAMP: Final = "%Y%m%dT%H%M%SZ"
+
+_log = logging.getLogger("parkingd")
+
+
+class DailyBackups:
+    """The daily backups of one node. Call its methods from one thread."""
+
+    def __init__(
+        self, folder: Path, data_dir: Path, node: str, copy_to: Callable[[Path], None]
+    ) -> None:
+        """``copy_to`` writes a verified copy of the database, or raises StorageError. It is called
+        from another thread, and may block."""
+        self.folder = folder
+        self._database = data_dir / DATABASE_FILE
+        self._staged = data_dir / f"{DATABASE_FILE}.backup"
+        self._node = node
+        self._copy_to = copy_to
+        self.times_s: tuple[int, ...] = ()
+        """The Unix times of the backups in the folder, in the order in which they were made."""
+        self.failure: str | None = None
+        """Why the last attempt failed; None if it did not."""
+        self._thread: threading.Thread | None = None
+        self._next_ms = 0
+        self._was_whole = False
+        self._due_ms: int | None = None
+        """Since when a backup is due."""
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether the folder is being inspected or written."""
+        return self._thread is not None and self._thread.is_alive()
+
+    def poll(self, now: Now, lot: str | None, *, is_whole: bool) -> tuple[NodeWarning, ...]:
+        """Begin a backup if one is due, and return the warnings. Does not block.
+
+        ``is_whole``: the node has its whole record. Copies of less must not displace older backups.
+        """
+        if is_whole and not self._was_whole:
+            self._next_ms = now.mono_ms
+        self._was_whole = is_whole
+        if lot is not None and not self.is_busy and now.mono_ms >= self._next_ms:
+            self._next_ms = now.mono_ms + LOOK_MS
+            self._thread = threading.Thread(
+                target=self._attempt, args=(now, lot, is_whole), name="daily-backup", daemon=True
+            )
+            self._thread.start()
+        if not self._is_due(now):
+            self._due_ms = None
+        elif self._due_ms is None:
+            self._due_ms = now.mono_ms
+        if (reason := self.failure) is not None:
+            return (WarningKind.BACKUP_FAILED.of(folder=str(self.folder), reason=reason),)
+        if self._due_ms is not None and now.mono_ms - self._due_ms >= OVERDUE_MS:
+            return (WarningKind.BACKUP_OVERDUE.of(folder=str(self.folder)),)
+        return ()
+
+    def _is_due(self, now: Now) -> bool:
+        return not any(-AHEAD_S_MAX < now.wall_ms / 1000 - it < INTERVAL_S for it in self.times_s)
+
+    def _attempt(self, now: Now, lot: str, is_whole: bool) -> None:
+        index = self.folder / f".{self._node}.{lot}.index"
+        try:
+            self._remove_staged()
+            names = self._read(index)
+            if is_whole and self._is_due(now):
+                self._back_up(now, index, names)
+                names = self._read(index)
+            for name in names[:-KEPT]:
+                (self.folder / name).unlink()
+            if len(names) > KEPT:
+                _write_index(index, self._read(index))
+            self.failure = None
+        except (OSError, StorageError) as error:
+            self.failure = getattr(error, "strerror", None) or str(error)
+        with contextlib.suppress(OSError):
+            self._remove_staged()
+
+    def _remove_staged(self) -> None:
+        for path in (self._staged, _partial(self._staged)):
+            remove_database(path)
+
+    def _read(self, index: Path) -> list[str]:
+        """The names of the backups that exist. Removes what an interrupted attempt has left."""
+        found: dict[str, int] = {}
+        lines = []
+        with contextlib.suppress(FileNotFoundError):
+            lines = index.read_text("ascii", "replace").split()
+        for name in lines:
+            with contextlib.suppress(ValueError):
+                at_s = calendar.timegm(time.strptime(name, f"{self._node}-{_STAMP}.db"))
+                if os.path.lexists(partial := _partial(self.folder / name)):
+                    partial.unlink()
+                if (self.folder / name).is_file():
+                    found[name] = at_s
+        self.times_s = tuple(found.values())
+        return list(found)
+
+    def _back_up(self, now: Now, index: Path, names: list[str]) -> None:
+        stamp = time.strftime(_STAMP, time.gmtime(now.wall_ms // 1000))
+        path = self.folder / f"{self._node}-{stamp}.db"
+        self.folder.mkdir(0o700, parents=True, exist_ok=True)
+        if os.path.lexists(path):
+            raise StorageError(f"{path.name} exists")
+        size = self._database.stat().st_size
+        copies = 2 if self.folder.stat().st_dev == self._database.stat().st_dev else 1
+        _require_space(self.folder, size * copies)
+        _require_space(self._database.parent, size)
+        _write_index(index, [*names, path.name])
+        self._next_ms = now.mono_ms + RECOPY_MS
+        self._copy_to(self._staged)
+        _transfer(self._staged, path)
+        _log.info("backup_made", extra={"values": {"file": str(path)}})
+        self._next_ms = now.mono_ms + LOOK_MS
+
+
+def _partial(path: Path) -> Path:
+    return path.with_name(f"{path.name}.partial")
+
+
+def _private(path: str, flags: int) -> int:
+    return os.open(path, flags | os.O_NOFOLLOW, 0o600)
+
+
+def _require_space(folder: Path, size: int) -> None:
+    """A backup must not fill a disk that the node or the system may need."""
+    if shutil.disk_usage(folder).free < size + SPARE_BYTES:
+        needed_mb = (size + SPARE_BYTES) // 1_000_000 + 1
+        raise StorageError(f"the disk of {folder} has less than {needed_mb} MB free")
+
+
+def _write_index(index: Path, names: list[str]) -> None:
+    with open(_partial(index), "w", encoding="ascii", opener=_private) as file:
+        file.writelines(f"{name}\n" for name in names)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(_partial(index), index)
+    fsync_directory(index.parent)
+
+
+def _transfer(source: Path, path: Path) -> None:
+    """Copy the file. It gets its name only after it was read back from the disk."""
+    partial = _partial(path)
+    try:
+        with source.open("rb") as original, open(partial, "xb", opener=_private) as copy:
+            shutil.copyfileobj(original, copy)
+            copy.flush()
+            os.fsync(copy.fileno())
+            if hasattr(os, "posix_fadvise"):
+                os.posix_fadvise(copy.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        if not filecmp.cmp(source, partial, shallow=False):
+            raise StorageError("the copy differs from what was written")
+        os.rename(partial, path)
+    finally:
+        partial.unlink(missing_ok=True)
+    fsync_directory(path.parent)

@@ -1,0 +1,1 @@
+"""Recovery from a damaged, copied or rolled-back database."""

@@ -1,0 +1,1 @@
+"""The data directory, failures and latency of the disk, and the basics of SQLite."""

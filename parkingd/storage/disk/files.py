@@ -1,0 +1,81 @@
+"""The files beside a database: its replacement under construction, and damaged predecessors.
+
+A WAL must never be applied to another database: a database is renamed before its side files, and
+orphaned side files are removed. The reverse order could leave an older state under the same id.
+Every function raises OSError.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Final
+
+from parkingd.storage.disk.data_dir import fsync_directory
+
+SIDE_FILES: Final = ("-wal", "-shm", "-journal")
+"""The suffixes of the files that SQLite keeps beside a database."""
+
+SPARE_BYTES: Final = 50_000_000
+"""A disk with less free space is almost full."""
+
+DAMAGED_FILES_MAX: Final = 3
+"""Damaged databases that are kept. A failing card would otherwise fill itself with them."""
+
+
+def next_path(path: Path) -> Path:
+    """Where the replacement of this database is built."""
+    return path.with_name(path.name + ".next")
+
+
+def remove_database(path: Path) -> None:
+    """Remove a database and its side files, if they exist."""
+    for suffix in ("", *SIDE_FILES):
+        path.with_name(path.name + suffix).unlink(missing_ok=True)
+
+
+def recover_replacement(path: Path) -> None:
+    """Finish or undo a replacement that was interrupted. The replacement is complete before the
+    database is set aside."""
+    successor = next_path(path)
+    if path.exists():
+        remove_database(successor)
+        return
+    remove_database(path)
+    if successor.exists():
+        os.rename(successor, path)
+    fsync_directory(path.parent)
+
+
+def make_room_for_damaged(path: Path) -> Path:
+    """Remove the oldest damaged databases, and return the name for the next one."""
+    numbers = _numbers(path, "corrupt")
+    for number in numbers[: 1 - DAMAGED_FILES_MAX]:
+        remove_database(_aside(path, "corrupt", number))
+    return _aside(path, "corrupt", max(numbers, default=0) + 1)
+
+
+def replace_damaged(path: Path, aside: Path) -> None:
+    """Rename the database to ``aside``, and put its closed replacement in its place."""
+    os.rename(path, aside)
+    fsync_directory(path.parent)
+    for suffix in SIDE_FILES:
+        side = path.with_name(path.name + suffix)
+        if side.exists():
+            os.rename(side, aside.with_name(aside.name + suffix))
+    recover_replacement(path)
+
+
+def set_aside_databases(path: Path, label: str) -> list[Path]:
+    """The databases that were set aside under this label, oldest first."""
+    return [_aside(path, label, number) for number in _numbers(path, label)]
+
+
+def _aside(path: Path, label: str, number: int) -> Path:
+    return path.with_name(f"{path.name}.{label}-{number}")
+
+
+def _numbers(path: Path, label: str) -> list[int]:
+    name = re.compile(rf"{re.escape(path.name)}\.{label}-([1-9][0-9]*)")
+    return sorted(int(m[1]) for each in os.listdir(path.parent) if (m := name.fullmatch(each)))

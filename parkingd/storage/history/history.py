@@ -1,0 +1,314 @@
+"""The journal and the counts of one database, as the shared past: see `protocol.values.past`.
+
+`History` has no thread and no clock, so the simulator runs it on a database in memory. Its methods
+need an open transaction, and raise sqlite3.Error. Long work is returned as `Steps`.
+
+Invariants: an event has one shared line; no copy is older than the retention period; no line has a
+plate that was erased.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Sequence
+from typing import Final, TypeVar, assert_never
+
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.api.event_types import QUARTER_MS, RECOUNTED
+from parkingd.protocol.context.journal import MORE
+from parkingd.protocol.values import past as values
+from parkingd.protocol.values.lines import MovedLines, Occurrence
+from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
+from parkingd.storage.disk.columns import signed, unsigned
+from parkingd.storage.history import journal_table, shared_lines
+from parkingd.storage.history.copies import Copies
+from parkingd.storage.history.counter import UNJUDGED_SCHEMA, Counter, Steps
+from parkingd.storage.history.counts_table import (
+    COUNTS_SCHEMA,
+    Counts,
+    Quarter,
+    Quarters,
+    counted_seq,
+    first_kept,
+    put_counted_seq,
+)
+from parkingd.storage.history.office_lines import LatestLines, find_plates
+from parkingd.storage.history.past_search import read_past
+from parkingd.storage.history.shared_lines import (
+    DENIAL_TYPES,
+    FIRST_COPY,
+    IS_SHARED,
+    line_of,
+    occurrence_of,
+    position_of,
+)
+
+_T = TypeVar("_T")
+
+HISTORY_SCHEMA: Final = (*COUNTS_SCHEMA, *shared_lines.INDEXES, UNJUDGED_SCHEMA)
+"""What a journal needs to be shared. The statements are idempotent."""
+
+LATEST_STEPS: Final = 8
+"""The steps of counting before one `ReadLatest`. The next one continues the pass."""
+
+
+def run_steps(steps: Steps[_T]) -> _T:
+    """Run all steps at once."""
+    try:
+        while True:
+            next(steps)
+    except StopIteration as end:
+        result: _T = end.value
+        return result
+
+
+class MemoryDatabase(sqlite3.Connection):
+    """A database without a file. It has nothing to save, so its owner need not close it."""
+
+    def __init__(self) -> None:
+        super().__init__(":memory:", isolation_level=None, check_same_thread=False)
+
+    def __del__(self) -> None:
+        self.close()
+
+
+class History:
+    """Used by one thread at a time."""
+
+    def __init__(self, connection: sqlite3.Connection) -> None:
+        self.connection = connection
+        self._quarters = Quarters(connection)
+        self._counter = Counter(connection, self._quarters)
+        self._copies = Copies(connection, self._quarters, self._counter)
+        self._latest = LatestLines(connection)
+        self._last_latest: tuple[tuple[values.ReadLatest, int], values.Latest] | None = None
+        """The last answer, which is valid for its query until the database changes."""
+        self._before_latest: Steps[None] | None = None
+        self._before_expiry: Steps[None] | None = None
+        self.overdue_ms: int | None = None
+        """Journal lines from before this wall time remain to be deleted."""
+        self._expired_quarter: int | None = None
+        self._lacks_draft = False
+        """Counts that `ListChanges` may have listed were discarded."""
+
+    @property
+    def must_commit(self) -> bool:
+        """Whether the open transaction has more than counting that the next query would repeat."""
+        return self._counter.must_commit
+
+    @must_commit.setter
+    def must_commit(self, value: bool) -> None:
+        self._counter.must_commit = value
+
+    @classmethod
+    def in_memory(cls) -> History:
+        """An empty history without a file."""
+        connection = MemoryDatabase()
+        meta = "CREATE TABLE meta (key TEXT PRIMARY KEY, value BLOB)"
+        for statement in (meta, *journal_table.JOURNAL_SCHEMA, *HISTORY_SCHEMA):
+            connection.execute(statement)
+        return cls(connection)
+
+    def apply(self, batch: Persist) -> None:
+        """Apply the journal's part of a batch, to its end. For a database in memory."""
+        for line in batch.journal:
+            journal_table.insert_lines(self.connection, [line], is_indexed=False)
+        self.update(batch)
+        run_steps(self.finish_expiry())
+
+    def run(self, query: PastQuery) -> PastAnswer:
+        """`answer`, to its end."""
+        return run_steps(self.answer(query))
+
+    def run_counts(self, since_ms: int) -> Counts:
+        """`counts`, to its end."""
+        return run_steps(self.counts(since_ms))
+
+    # --- changes of this node ------------------------------------------------------------
+
+    def update(self, batch: Persist) -> None:
+        """Correct, erase and expire lines as this batch says. If it says any of these, its own
+        lines must have been inserted."""
+        self._counter.census = batch.census
+        for moved in batch.journal_moved:
+            self._move(moved)
+        for erased in batch.journal_erased:
+            self._counter.erased.add(erased)
+            journal_table.erase_lines(self.connection, erased, self._before_erasure)
+        if (before_ms := batch.journal_before) is not None:
+            self.overdue_ms = before_ms
+            quarter, self._expired_quarter = self._expired_quarter, before_ms // QUARTER_MS
+            if quarter != self._expired_quarter or self._has_lines_before(before_ms):
+                self.expire(before_ms)  # Otherwise `finish_expiry` only counts, in a draft.
+
+    def _has_lines_before(self, before_ms: int) -> bool:
+        sql = "SELECT 1 FROM journal WHERE at_ms < ?"
+        return self.connection.execute(sql, (before_ms,)).fetchone() is not None
+
+    def on_draft_discarded(self) -> None:
+        """A transaction without `must_commit` was rolled back."""
+        self._quarters.roll_back()
+        self._before_expiry = self._before_latest = self._last_latest = None
+        self._counter.new_copies.clear()
+        self._lacks_draft = True
+
+    def roll_back(self) -> None:
+        """A transaction was rolled back."""
+        self.on_draft_discarded()
+        self._latest = LatestLines(self.connection)
+        self._counter.census = None
+
+    def adopt(self) -> None:
+        """Judge and count all lines again, in the background: an older version has written the
+        file, or it was rebuilt."""
+        shared_lines.index_plates(self.connection, 1)
+        self._quarters.adopt()
+        if not counted_seq(self.connection):  # Version 0.1.0. Counting is faster than judging.
+            put_counted_seq(self.connection, journal_table.greatest_seq(self.connection))
+            sql = f"SELECT DISTINCT at_ms / {QUARTER_MS} FROM journal"
+            self._quarters.mark_dirty(it for (it,) in self.connection.execute(sql))
+        self.connection.execute(
+            "INSERT OR IGNORE INTO unjudged SELECT seq FROM journal WHERE seq <= ?",
+            (counted_seq(self.connection),),
+        )
+
+    def _move(self, moved: MovedLines) -> None:
+        where, parameters = journal_table.moved_condition(moved)
+        sql = f"SELECT DISTINCT at_ms / {QUARTER_MS} FROM journal WHERE {where} AND {IS_SHARED}"
+        self._quarters.mark_dirty(it for (it,) in self.connection.execute(sql, parameters))
+        journal_table.move_lines(self.connection, moved)
+        sql = f"INSERT OR IGNORE INTO unjudged SELECT seq FROM journal WHERE {where}"
+        self.connection.execute(sql, parameters)
+
+    def _before_erasure(self, lines: Sequence[Occurrence]) -> None:
+        shared = [it for it in lines if it.event is not None or it.type in DENIAL_TYPES]
+        self._counter.judge_finally(list(map(line_of, shared)))
+
+    def expire(self, before_ms: int) -> None:
+        """One step of counting all lines, and then deleting those from before this wall time.
+        `overdue_ms` is set if another step is needed."""
+        self.overdue_ms = before_ms
+        self._before_expiry = self._before_expiry or self._counter.catch_up()
+        if next(self._before_expiry, True) is None:
+            return
+        self._before_expiry = None
+        if self._counter.has_backlog:
+            return
+        self._counter.oldest_ms = before_ms
+        self._quarters.expire(before_ms)
+        # The lines of a quarter that has changed during the pass wait for the next one.
+        dirty = self._quarters.next_dirty()
+        until_ms = before_ms if dirty is None else min(before_ms, dirty * QUARTER_MS)
+        counted = counted_seq(self.connection)
+        quarters, has_more = journal_table.expire_lines(self.connection, until_ms, counted)
+        self.must_commit |= bool(quarters)
+        for quarter in quarters:
+            if quarter >= first_kept(before_ms):
+                self._quarters.close(quarter)
+        if not has_more and until_ms == before_ms:
+            self.overdue_ms = None
+
+    def finish_expiry(self) -> Steps[None]:
+        """Delete the lines from before `overdue_ms`."""
+        while self.overdue_ms is not None:
+            self.expire(self.overdue_ms)
+            yield
+
+    # --- queries -------------------------------------------------------------------------
+
+    def counts(self, since_ms: int) -> Steps[Counts]:
+        """The counts since this wall time, with all lines that were stored before."""
+        yield from self._counter.catch_up()
+        return self._quarters.read(since_ms)
+
+    def answer(self, query: PastQuery) -> Steps[PastAnswer]:
+        """The answer to this query, with all lines that were stored before. A page has the counts
+        of the last `ListChanges`, so that a long copy does not count the newest cars each time.
+        The office does not wait until an import is counted."""
+        if isinstance(query, values.ListChanges | values.Compare | values.ReadPast):
+            yield from self._counter.catch_up()
+        match query:
+            case values.TakePage():
+                taken = yield from self._copies.take(query)
+                self.must_commit = True
+                return taken
+            case values.ListChanges(after=after):
+                return values.Changes(*self._quarters.changed_after(after, values.SUMMARIES_MAX))
+            case values.Compare():
+                return (yield from self._compare(query))
+            case values.ReadPage():
+                return (yield from self._read_page(query))
+            case values.ReadPast():
+                return (yield from read_past(self.connection, query))
+            case values.FindPlates():
+                return (yield from find_plates(self.connection, query))
+            case values.ReadLatest():
+                return (yield from self._read_latest(query))
+            case _:
+                assert_never(query)
+
+    def _read_latest(self, query: values.ReadLatest) -> Steps[values.Latest]:
+        for _ in range(LATEST_STEPS):
+            steps, self._before_latest = self._before_latest or self._counter.catch_up(), None
+            if next(steps, True) is not None:
+                break
+            self._before_latest = steps
+            yield
+        self.must_commit |= self._before_latest is not None
+        key = query, self.connection.total_changes
+        if self._last_latest is None or self._last_latest[0] != key:
+            lines, failed = yield from self._latest.read()
+            counts = self._quarters.read(query.midnight_ms).gates
+            self._last_latest = key, values.Latest(lines, failed, counts)
+        return self._last_latest[1]
+
+    def _compare(self, query: values.Compare) -> Steps[values.Wants]:
+        wants = []
+        for quarter in self._quarters.differing(query.quarters):
+            if (quarter + 1) * QUARTER_MS > query.oldest_ms:
+                groups = self._quarters.get(quarter).groups
+                wants.append(Want(quarter, tuple([(unsigned(a), b, c) for a, b, c in groups])))
+                yield from self._counter.yield_if_due(1)
+            elif quarter >= first_kept(query.oldest_ms):
+                wants.append(Want(quarter, None))
+        return values.Wants(tuple(wants))
+
+    def _read_page(self, query: values.ReadPage) -> Steps[values.Page]:
+        if self._lacks_draft:
+            yield from self._counter.catch_up()
+            self._lacks_draft = False
+        parts: list[Part] = []
+        room = min(query.lines_max, values.PAGE_LINES_MAX)
+        for want in query.wants[: values.PAGE_PARTS_MAX]:
+            stored = self._quarters.get(want.quarter)
+            if parts and stored.groups and want.groups == () and stored.counts.lines > room:
+                break  # A quarter that arrives whole is cheaper to store.
+            part = yield from self._read_part(want, stored, room)
+            parts.append(part)
+            room -= len(part.lines)
+            if part.next is not None or room <= 0:
+                break
+        self.must_commit = True  # The member relies on these counts.
+        return values.Page(tuple(parts))
+
+    def _read_part(self, want: Want, stored: Quarter, room: int) -> Steps[Part]:
+        begins_ms = want.quarter * QUARTER_MS
+        known = {(signed(origin), *rest) for origin, *rest in want.groups or ()}
+        differing = {it[:2] for it in stored.groups if want.groups is not None and it not in known}
+        found: list[Occurrence] = []
+        after = max(want.after or (0, FIRST_COPY), (begins_ms, FIRST_COPY))
+        while differing:
+            lines = shared_lines.select_after(
+                self.connection, after, begins_ms + QUARTER_MS, values.PAGE_LINES_MAX
+            )
+            for line in lines:
+                if (line.replica, line.number < 0) in differing:
+                    if len(found) == room:
+                        return Part(want.quarter, stored.counts, tuple(found), after)
+                    found.append(occurrence_of(line, 0, () if line.type == RECOUNTED else (MORE,)))
+                after = position_of(line)
+            yield from self._counter.yield_if_due(len(lines) // 4)
+            if len(lines) < values.PAGE_LINES_MAX:
+                break
+        yield from self._counter.yield_if_due(1)
+        return Part(want.quarter, stored.counts, tuple(found), None)

@@ -1,0 +1,134 @@
+"""Reads the journal for the office: the latest lines of each gate, and the search for plates.
+
+Neither has an index in the database, which every entry would have to maintain. Both raise
+sqlite3.Error.
+"""
+
+from __future__ import annotations
+
+import json
+import sqlite3
+from collections import defaultdict
+from collections.abc import Iterator
+from heapq import nlargest
+from itertools import chain, starmap
+from operator import itemgetter
+from typing import Any, Final
+
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.protocol.api.event_types import AT_GATE
+from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch
+from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.past import FindPlates, PastSlice
+from parkingd.storage.disk.failures import decoding
+from parkingd.storage.disk.statements import Value
+from parkingd.storage.history.counter import Steps
+from parkingd.storage.history.past_search import shown
+from parkingd.storage.history.shared_lines import FIRST_COPY, IS_REPEAT, IS_SHARED, select
+
+BLOCK_LINES: Final = 4_096
+"""Lines that one step scans: 1 to 5 ms."""
+
+KEPT: Final = 16
+"""Lines that are remembered of each list. Some may still turn out to be repeats."""
+
+_IS_SHOWN: Final = f"{IS_SHARED} AND NOT {IS_REPEAT}"
+_LIST: Final = f"""CASE WHEN type = 'barrier_failed' THEN -gate WHEN NOT ({_IS_SHOWN}) THEN NULL
+    WHEN type IN {AT_GATE} THEN nullif(gate, 0)
+    WHEN instr(detail, '"by":') AND NOT instr(type, '_withdrawn') THEN 0 END"""
+"""The list of a line: the cars of a gate, the failures of its barrier, or the changes by people."""
+_OF_SEQS: Final = "seq IN (SELECT value FROM json_each(?))"
+_PLATES: Final = """SELECT max(at_ms), group_concat(plate, '\n') FROM journal
+    WHERE seq BETWEEN ? AND ?"""
+_CARS: Final = f"""seq BETWEEN ? AND ? AND plate IN (SELECT value FROM json_each(?))
+    AND at_ms >= ? AND type IN {AT_GATE} AND {_IS_SHOWN}"""
+
+
+class LatestLines:
+    """Remembers the seqs of the latest lines, and scans each line once. It holds no plate, so
+    erasure and expiry need not tell it."""
+
+    def __init__(self, connection: sqlite3.Connection) -> None:
+        self._connection = connection
+        self._scanned = [0, FIRST_COPY]
+        self._lists: defaultdict[int, list[tuple[int, int]]] = defaultdict(list)
+
+    def read(self) -> Steps[tuple[tuple[Occurrence, ...], frozenset[str]]]:
+        """The latest lines, newest first, and the request ids for which a barrier has failed."""
+        connection, ranges = self._connection, _seq_ranges(self._connection)
+        for (first, last), scanned in zip(ranges, self._scanned, strict=True):
+            for block in _blocks(max(first, scanned + 1), last):
+                self._scan(*block)
+                yield
+        self._scanned = [last for _, last in ranges]
+        seqs = json.dumps([seq for kept in self._lists.values() for _, seq in kept])
+        failed = _rows(connection, "hex(request)", f"{_OF_SEQS} AND type = 'barrier_failed'", seqs)
+        return _lines(connection, seqs), frozenset(request.lower() for (request,) in failed)
+
+    def _scan(self, first: int, last: int) -> None:
+        """A car is skipped early if its gate has enough later ones, as most cars of a long journal
+        are."""
+        lists = self._lists
+        full = (f"WHEN {key} THEN {it[0][0]}" for key, it in lists.items() if len(it) == KEPT)
+        where = f"""seq BETWEEN ? AND ? AND (at_ms >= CASE gate WHEN 0 THEN 0 {" ".join(full)}
+            ELSE 0 END OR instr(detail, '"by":')) AND {_LIST} IS NOT NULL"""
+        rows = _rows(self._connection, f"{_LIST}, at_ms, seq", where, first, last)
+        for key, at_ms, seq in rows:
+            lists[key].append((at_ms, seq))
+        for kept in lists.values():
+            kept[:] = sorted(set(kept))[-KEPT:]
+
+
+def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[PastSlice]:
+    """Read the plates of all lines, block by block. Then search the blocks, the newest first, and
+    fetch only those lines that can improve the result."""
+    blocks = []
+    for first, last in chain.from_iterable(starmap(_blocks, _seq_ranges(connection))):
+        with decoding("a line of the journal"):
+            newest_ms, plates = connection.execute(_PLATES, (first, last)).fetchone()
+        blocks += [(newest_ms, first, last, plates)] if plates else []
+        yield
+    search, count = PlateSearch(query.text), query.limit + 1
+    blocks.sort(reverse=True)
+    seqs: list[int] = []
+    for match in MATCHES:
+        latest: dict[str, tuple[int, int]] = {}
+        for newest_ms, first, last, plates in blocks:
+            final = {plate for plate, (at_ms, _) in latest.items() if at_ms >= newest_ms}
+            if len(seqs) + len(final) >= count:
+                break
+            found = (it for it in search.find(plates, match) if it not in final)
+            if wanted := [it for it in found if not is_unreadable(it)]:
+                values = first, last, json.dumps(wanted), query.since_ms
+                for plate, at_ms, seq in _rows(connection, "plate, at_ms, seq", _CARS, *values):
+                    latest[plate] = max(latest.get(plate, (0, 0)), (at_ms, seq))
+                latest = dict(nlargest(count - len(seqs), latest.items(), key=itemgetter(1)))
+            yield
+        seqs += (seq for _, seq in latest.values())
+    return PastSlice(_lines(connection, json.dumps(seqs)), None)
+
+
+def _seq_ranges(connection: sqlite3.Connection) -> list[tuple[int, int]]:
+    """The first and last seq of this node's own lines, and of the copies."""
+    found = []
+    for where, before in (("seq > 0", 0), ("seq < 0", FIRST_COPY)):
+        ends = (f"(SELECT {end}(seq) FROM journal WHERE {where})" for end in ("min", "max"))
+        first, last = connection.execute(f"SELECT {', '.join(ends)}").fetchone()
+        found.append((first or before + 1, last or before))
+    return found
+
+
+def _blocks(first: int, last: int) -> Iterator[tuple[int, int]]:
+    """These seqs in ranges of `BLOCK_LINES`, the last first."""
+    for end in range(last, first - 1, -BLOCK_LINES):
+        yield max(first, end - BLOCK_LINES + 1), end
+
+
+def _rows(connection: sqlite3.Connection, columns: str, where: str, *values: Value) -> list[Any]:
+    sql = f"SELECT json_group_array(json_array({columns})) FROM journal NOT INDEXED WHERE {where}"
+    with decoding("a line of the journal"):
+        return list(json.loads(connection.execute(sql, values).fetchone()[0]))
+
+
+def _lines(connection: sqlite3.Connection, seqs: str) -> tuple[Occurrence, ...]:
+    return tuple(map(shown, select(connection, f"{_OF_SEQS} AND NOT {IS_REPEAT}", seqs)[::-1]))

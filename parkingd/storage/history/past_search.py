@@ -1,0 +1,75 @@
+"""Reads the shared past for people: own lines and copies, by their corrected times."""
+
+from __future__ import annotations
+
+import sqlite3
+from typing import Final
+
+from parkingd.protocol.api.event_types import RECOUNTED
+from parkingd.protocol.context.journal import MORE
+from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, Line, stored_verdict
+from parkingd.protocol.values.lines import AHEAD, MOVED, Occurrence
+from parkingd.protocol.values.past import PastSlice, ReadPast
+from parkingd.storage.disk.columns import signed, unsigned
+from parkingd.storage.history import journal_table
+from parkingd.storage.history.counter import Steps
+from parkingd.storage.history.shared_lines import IS_REPEAT, NUMBER, occurrence_of, select
+
+SCANNED_MAX: Final = 4_000
+FOUND_MAX: Final = 500
+"""Lines that one step scans, and that it returns: each about 4 ms."""
+
+_KEY: Final = ("at_ms", "replica", NUMBER)
+_HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
+
+
+def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlice]:
+    """Scan the journal by time until the limit is reached. Raises sqlite3.Error."""
+    is_back = query.is_newest_first
+    beyond, direction = ("<", "DESC") if is_back else (">", "ASC")
+    conditions, parameters = journal_table.filter_conditions(connection, query.filter)
+    conditions += [f"NOT {IS_REPEAT}", *["+seq < 0"] * query.only_copies]
+    if query.gate is not None:
+        conditions.append("gate = ?")
+        parameters.append(query.gate)
+    conditions += [f"({', '.join(_KEY)}) {beyond} (?, ?, ?)", "at_ms BETWEEN ? AND ?"]
+    where, order = " AND ".join(conditions), ", ".join(f"{it} {direction}" for it in _KEY)
+    since_ms, until_ms = query.filter.since_ms or 0, query.filter.until_ms
+    until_ms = journal_table.TIME_MS_MAX if until_ms is None else until_ms
+    start_ms, end_ms = (until_ms, since_ms) if is_back else (since_ms - 1, until_ms)
+    at_ms, origin, number = query.after or (start_ms, 0, 0)
+    after = at_ms, signed(origin), number
+    found: list[Line] = []
+    while True:
+        count = min(FOUND_MAX, query.limit + 1 - len(found))
+        bound = connection.execute(
+            f"SELECT at_ms FROM journal WHERE at_ms {beyond} ? ORDER BY at_ms {direction}"
+            f" LIMIT 1 OFFSET {SCANNED_MAX}",
+            (at_ms,),
+        ).fetchone()
+        is_last = bound is None or (bound[0] <= end_ms if is_back else bound[0] >= end_ms)
+        span = sorted((at_ms, end_ms if is_last else bound[0]))
+        rest = f"ORDER BY {order} LIMIT {count}"
+        lines = select(connection, where, *parameters, *after, *span, rest=rest)
+        found += sorted(lines, key=_key, reverse=is_back)
+        after = _key(found[-1]) if found else after
+        if len(found) > query.limit:
+            at_ms, origin, number = _key(found[query.limit - 1])
+            return PastSlice(tuple(map(shown, found[:-1])), (at_ms, unsigned(origin), number))
+        if len(lines) < count and is_last:
+            return PastSlice(tuple(map(shown, found)), None)
+        at_ms = after[0] if len(lines) == count else bound[0]
+        yield
+
+
+def _key(line: Line) -> tuple[int, int, int]:
+    return line.at_ms, line.replica, line.number
+
+
+def shown(line: Line) -> Occurrence:
+    """The line without the details that differ between nodes."""
+    if line.plate is None and line.type in JUDGED_TYPES:
+        line = line._replace(request="")  # An event that arrived after an erasure still has it.
+    if line.type == RECOUNTED and (verdict := stored_verdict(line)) is not None:
+        return occurrence_of(line._replace(detail=line.detail | {MORE: verdict.more}), 0, _HIDDEN)
+    return occurrence_of(line, 0, (*_HIDDEN, MORE))

@@ -1,0 +1,339 @@
+"""The shared lines in the journal table: this node's own, and copies of other nodes' lines.
+
+Copies are numbered upwards from `FIRST_COPY`, so no reader that follows the seqs meets one.
+Versions 0.1.0 and 0.2.0 ignore them too, but maintain the indexes and delete expired copies.
+
+Every query returns its lines as one JSON text, because fetching each row would release and
+reacquire the GIL (see `statements`). Every function raises sqlite3.Error.
+"""
+
+from __future__ import annotations
+
+import json
+import sqlite3
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from operator import itemgetter
+from typing import Final, TypeVar, cast
+
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
+from parkingd.protocol.history.past.released import CONFLICT, kept_verdicts
+from parkingd.protocol.history.past.verdicts import (
+    JUDGED_TYPES,
+    REPEAT_LINES,
+    REPEAT_MS,
+    STATE_TYPES,
+    VERDICT,
+    Line,
+    LineVerdict,
+    plates_of,
+    replay_ms,
+)
+from parkingd.protocol.values.lines import AFTER, DENIAL_SUMMARY, LOCAL, WAS, Occurrence
+from parkingd.protocol.values.past import Position
+from parkingd.storage.disk.columns import signed, unsigned
+from parkingd.storage.disk.failures import decoding
+from parkingd.storage.disk.statements import Value
+
+_Row = TypeVar("_Row", Line, Occurrence)
+
+FIRST_COPY: Final = -(1 << 62)
+
+PERIOD_MS: Final = 4 * 24 * 3_600_000
+"""The index on plates is ordered by period first, so that new lines share few pages."""
+PERIODS_REACHED: Final = 8
+"""A verdict may depend on a line that is this many periods older."""
+
+UNINDEXED_SUFFIX: Final = " "
+"""A flag in the column ``detail``: whitespace after the JSON object, which parsers ignore. A new
+own line has it until it is judged, and stays out of the indexes on plates and denials meanwhile.
+Otherwise each car would write one more page, at a random place."""
+_IS_INDEXED: Final = "detail GLOB '*}'"
+"""The line lacks `UNINDEXED_SUFFIX`. Stored partial indexes contain this exact condition."""
+
+DUPLICATE: Final = "duplicate"
+"""The detail key of a second line for one event, which a node writes if it applies the event again
+after damage."""
+
+DENIAL_TYPES: Final = (DENIED, DENIAL_SUMMARY)
+NUMBER: Final = "ifnull(event, -seq)"
+IS_SHARED: Final = (
+    f"replica IS NOT NULL AND (event IS NOT NULL OR type IN {DENIAL_TYPES})"
+    f""" AND NOT instr(detail, '"{LOCAL}":') AND NOT instr(detail, '"{DUPLICATE}":')"""
+)
+IS_REPEAT: Final = f"""instr(detail, '"{VERDICT}":"0')"""
+
+_AFTER: Final = f"ifnull(CAST(json_extract(detail, '$.{AFTER}') AS INTEGER), 0)"
+_AT: Final = f"CASE type WHEN 'corrected' THEN at_ms - max(0, min(at_ms, {_AFTER})) ELSE at_ms END"
+"""See `verdicts.replay_ms`."""
+_PERIOD: Final = f"{_AT} / {PERIOD_MS}"
+_WAS: Final = f"json_extract(detail, '$.{WAS}')"
+_IS_JUDGED: Final = f"{_IS_INDEXED} AND event > 0 AND plate IS NOT NULL AND (" + (
+    " OR ".join(f"+type = '{it}'" for it in JUDGED_TYPES) + ")"
+)
+"""With ``IN``, SQLite would build a temporary table for every inserted row."""
+_IS_DENIAL: Final = (
+    f"""+type = '{DENIED}' AND {_IS_INDEXED} AND request IS NOT NULL"""
+    f""" AND NOT instr(detail, '"{LOCAL}":')"""
+)
+
+INDEXES: Final = (
+    "CREATE INDEX IF NOT EXISTS journal_dot ON journal (replica, event, at_ms)"
+    " WHERE event IS NOT NULL",
+    f"CREATE INDEX IF NOT EXISTS journal_plate ON journal ({_PERIOD}, plate, {_AT})"
+    f" WHERE {_IS_JUDGED}",
+    f"CREATE INDEX IF NOT EXISTS journal_was ON journal ({_WAS}, {_AT}) WHERE type = 'corrected'",
+    f"CREATE INDEX IF NOT EXISTS journal_denial ON journal (request, at_ms) WHERE {_IS_DENIAL}",
+)
+
+_LINE: Final = (
+    f"json_array(seq, at_ms, type, plate, gate, member, replica, {NUMBER}, reason, hex(request),"
+    " json(detail))"
+)
+
+
+def _of_plate(periods: str, where: str) -> str:
+    return (
+        f"FROM journal INDEXED BY journal_plate WHERE {_PERIOD} IN ({periods})"
+        f" AND plate = asked AND {_IS_JUDGED} AND {where}"
+    )
+
+
+def _periods(first: str, last: str) -> str:
+    return (
+        f"WITH RECURSIVE period(n) AS (SELECT {first} UNION ALL"
+        f" SELECT n + 1 FROM period WHERE n < {last}) SELECT n FROM period"
+    )
+
+
+_FIRST_PERIOD: Final = (
+    f"SELECT {_PERIOD} FROM journal INDEXED BY journal_plate WHERE {_IS_JUDGED}"
+    f" ORDER BY {_PERIOD} LIMIT 1"
+)
+"""Not the period of the oldest line: a correction may be replayed before that."""
+_EARLIER: Final = _periods(f"max(?2 - {PERIODS_REACHED}, ({_FIRST_PERIOD}))", "?2")
+_LATER: Final = _periods(
+    "?2", f"min(?2 + {PERIODS_REACHED}, (SELECT max(at_ms) FROM journal) / {PERIOD_MS})"
+)
+_NEWEST_FIRST: Final = f"ORDER BY {_PERIOD} DESC, {_AT} DESC"
+_SETS_STATE: Final = (
+    f"type IN {STATE_TYPES} AND NOT {IS_REPEAT} AND (type != 'removed' OR request IS NOT NULL)"
+)
+_PREVIOUS: Final = _of_plate(_EARLIER, f"{_AT} < since AND {_SETS_STATE}")
+_RECENT: Final = _of_plate("?2, ?2 - 1", f"{_AT} BETWEEN since - {REPEAT_MS} AND since - 1")
+_AT_SINCE: Final = _of_plate("?2", f"{_AT} = since")
+_NEXT: Final = _of_plate(_LATER, f"{_AT} > until")
+_SPAN: Final = _of_plate("period", f"{_AT} BETWEEN first AND last")
+_REPLACED: Final = (
+    f"FROM journal INDEXED BY journal_was WHERE type = 'corrected' AND {_WAS} = asked"
+)
+"""The corrections that have replaced the plate. They too say that its car is not inside."""
+_SPANS: Final = f"""
+SELECT json_group_array(json_array(asked,
+    min(coalesce((SELECT {_AT} {_PREVIOUS} {_NEWEST_FIRST} LIMIT 1), (SELECT max({_AT}) {_REPLACED}
+        AND {_AT} BETWEEN (?2 - {PERIODS_REACHED}) * {PERIOD_MS} AND since - 1), since),
+        ifnull((SELECT min(at)
+        FROM (SELECT {_AT} AS at {_RECENT} {_NEWEST_FIRST} LIMIT {REPEAT_LINES})), since)),
+    ifnull((SELECT max(at)
+        FROM (SELECT {_AT} AS at, seq {_NEXT} ORDER BY {_PERIOD}, {_AT} LIMIT {REPEAT_LINES})
+        WHERE ?3 IS NULL OR seq <= ?3 AND seq NOT IN unjudged), until),
+    (SELECT count(*) + total(type = 'removed' OR instr(detail, '"{VERDICT}"')) < 2 {_AT_SINCE})
+        AND NOT EXISTS (SELECT 1 {_REPLACED} AND {_AT} = since)))
+FROM (SELECT json_extract(value, '$[0]') AS asked, json_extract(value, '$[1]') AS since,
+    json_extract(value, '$[2]') AS until FROM json_each(?1) LIMIT -1 OFFSET 0)"""
+"""For each [plate, since, until] of one period: the times of the first line that those lines depend
+on and of the last line that depends on them, and whether ``since`` has only one usual line."""
+
+_LINES_OF_SPANS: Final = f"""
+seq IN (WITH span AS (SELECT json_extract(value, '$[0]') AS asked,
+        json_extract(value, '$[1]') AS first, json_extract(value, '$[2]') AS last,
+        json_extract(value, '$[3]') AS period FROM json_each(?) LIMIT -1 OFFSET 0)
+    SELECT seq {_SPAN.replace("FROM", "FROM span CROSS JOIN", 1)}
+    UNION ALL SELECT seq {_REPLACED.replace("FROM", "FROM span CROSS JOIN", 1)}
+    AND {_AT} BETWEEN first AND last)"""
+
+_ORIGINS_OF_RANGES: Final = """
+SELECT json_group_array(json_extract(value, '$[0]')) FROM json_each(?) WHERE EXISTS (
+    SELECT 1 FROM journal INDEXED BY journal_dot WHERE replica = json_extract(value, '$[0]')
+    AND event BETWEEN json_extract(value, '$[1]') AND json_extract(value, '$[2]'))"""
+"""The origins of those [origin, first, last] that have a stored line. A node that fills its journal
+has none, and saves a lookup for each line."""
+
+_VERSIONS: Final = """
+seq IN (SELECT seq FROM json_each(?1) CROSS JOIN journal INDEXED BY journal_dot
+        WHERE replica = json_extract(value, '$[0]') AND event = json_extract(value, '$[1]')
+    UNION ALL SELECT -json_extract(value, '$[1]') FROM json_each(?1)
+        WHERE json_extract(value, '$[1]') < 0)"""
+
+_DENIALS_OF_REQUESTS: Final = f"""
+seq IN (WITH asked AS (SELECT request AS id, min(at_ms) AS first, max(at_ms) AS last FROM journal
+        WHERE seq IN (SELECT value FROM json_each(?)) GROUP BY request)
+    SELECT seq FROM asked CROSS JOIN journal INDEXED BY journal_denial WHERE request = id
+    AND at_ms BETWEEN first - {REPEAT_MS} AND last + {REPEAT_MS}
+    AND {_IS_DENIAL} AND NOT {IS_REPEAT})"""
+
+position_of: Final[Callable[[Line], Position]] = itemgetter(1, 0)
+"""The position of a line for `select_after`."""
+
+
+def select(
+    connection: sqlite3.Connection, where: str, *values: Value, rest: str = ""
+) -> list[Line]:
+    """The shared lines that meet this SQL condition, ascending by time and seq."""
+    rows = f"SELECT * FROM journal WHERE {where} AND {IS_SHARED} {rest}"
+    with decoding("a line of the journal"):
+        sql = f"SELECT json_group_array({_LINE}) FROM ({rows})"
+        (text,) = connection.execute(sql, values).fetchone()
+        return list(map(Line._make, sorted(json.loads(text), key=position_of)))
+
+
+def keep_released_counts(connection: sqlite3.Connection) -> None:
+    """Store the `released.kept_verdicts` of a journal that has never been replayed."""
+    sql = f"""SELECT {_LINE} FROM journal WHERE type IN {(*JUDGED_TYPES, CONFLICT)}
+        AND (plate IS NULL OR plate IN (SELECT plate FROM journal WHERE type = '{CONFLICT}'
+            OR instr(detail, '"{CONFLICT}"') OR type = 'removed')) AND json_valid(detail)
+        ORDER BY seq"""
+    with decoding("a line of the journal"):
+        lines = (Line._make(json.loads(text)) for (text,) in connection.execute(sql))
+        put_verdicts(connection, list(kept_verdicts(lines)))
+
+
+def select_after(
+    connection: sqlite3.Connection, after: Position, until_ms: int, limit: int
+) -> list[Line]:
+    """The next ``limit`` shared lines after this position, from before ``until_ms``."""
+    rest = f"ORDER BY at_ms, seq LIMIT {limit}"
+    first = select(connection, "at_ms = ? AND seq > ? AND at_ms < ?", *after, until_ms, rest=rest)
+    rest = f"ORDER BY at_ms, seq LIMIT {limit - len(first)}"
+    return first + select(connection, "at_ms > ? AND at_ms < ?", after[0], until_ms, rest=rest)
+
+
+def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) -> int:
+    """The number of lines of this period, shared or not."""
+    sql = "SELECT count(*) FROM journal WHERE at_ms >= ? AND at_ms < ?"
+    return int(connection.execute(sql, (since_ms, until_ms)).fetchone()[0])
+
+
+def lacks_plate(connection: sqlite3.Connection, at_ms: int) -> bool:
+    """Whether a judged line of this time has lost its plate."""
+    sql = (
+        f"SELECT 1 FROM journal WHERE at_ms = ? AND plate IS NULL AND type IN {tuple(JUDGED_TYPES)}"
+    )
+    return connection.execute(sql, (at_ms,)).fetchone() is not None
+
+
+def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) -> int:
+    """The number of shared lines of this quarter: copies, and own lines up to this seq."""
+    where = f"at_ms >= ? AND at_ms < ? AND +seq <= ? AND {IS_SHARED}"
+    values = quarter * QUARTER_MS, (quarter + 1) * QUARTER_MS, upto
+    return int(
+        connection.execute(f"SELECT count(*) FROM journal WHERE {where}", values).fetchone()[0]
+    )
+
+
+def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:
+    """The counted denials that may repeat one among these stored lines, or that it may repeat."""
+    seqs = [it.seq for it in lines if it.type == DENIED]
+    return select(connection, _DENIALS_OF_REQUESTS, json.dumps(seqs)) if seqs else []
+
+
+def versions_of(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:
+    """The stored lines that may have the identity of one of these."""
+    numbers: dict[int, list[int]] = defaultdict(list)
+    denials = []
+    for line in lines:
+        if line.number < 0:
+            denials.append((line.replica, line.number))
+        else:
+            numbers[line.replica].append(line.number)
+    ranges = json.dumps([(origin, min(each), max(each)) for origin, each in numbers.items()])
+    origins = json.loads(connection.execute(_ORIGINS_OF_RANGES, (ranges,)).fetchone()[0])
+    asked = denials + [(origin, number) for origin in origins for number in numbers[origin]]
+    return select(connection, _VERSIONS, json.dumps(asked)) if asked else []
+
+
+def neighbours(
+    connection: sqlite3.Connection,
+    period: int,
+    spans: Mapping[str, Sequence[int]],
+    upto: int | None,
+) -> dict[str, list[Line]]:
+    """The lines that `verdicts.judge` needs for each plate, if its lines from the first to the last
+    of these times have changed. All times are of one period.
+
+    With ``upto``, later lines are left out if they will be judged anyway: those above this seq, and
+    those in the table ``unjudged``.
+    """
+    asked = json.dumps([(plate, *span) for plate, span in sorted(spans.items())])
+    (text,) = connection.execute(_SPANS, (asked, period, upto)).fetchone()
+    bounds = {  # The only line of a plate has the default verdict.
+        plate: (first, last)
+        for plate, first, last, is_usual in json.loads(text)
+        if first < last or not is_usual
+    }
+    ranges = [
+        (plate, first, last, each)
+        for plate, (first, last) in bounds.items()
+        for each in range(first // PERIOD_MS, last // PERIOD_MS + 1)
+    ]
+    found: dict[str, list[Line]] = defaultdict(list)
+    for line in select(connection, _LINES_OF_SPANS, json.dumps(ranges)):
+        for plate in plates_of(line):
+            if plate in bounds and bounds[plate][0] <= replay_ms(line) <= bounds[plate][1]:
+                found[plate].append(line)
+    return found
+
+
+def put_verdicts(
+    connection: sqlite3.Connection, verdicts: Sequence[tuple[Line, LineVerdict | None]]
+) -> None:
+    """Store or remove the verdicts of these lines."""
+    patches = [(line.seq, {VERDICT: verdict and verdict.text}) for line, verdict in verdicts]
+    sql = "UPDATE journal SET detail = json_patch(detail, ?) WHERE seq = ?"
+    connection.executemany(sql, [(json.dumps(patch), seq) for seq, patch in patches])
+
+
+def index_plates(connection: sqlite3.Connection, first: int, last: int = -FIRST_COPY) -> None:
+    """Remove `UNINDEXED_SUFFIX` from the own lines with these seqs."""
+    sql = "UPDATE journal SET detail = rtrim(detail) WHERE seq BETWEEN ? AND ? AND detail GLOB ?"
+    connection.execute(sql, (first, last, f"*{UNINDEXED_SUFFIX}"))
+
+
+def hide_duplicates(connection: sqlite3.Connection, first: int, last: int) -> None:
+    """Mark those of these own lines whose event has a copy or an earlier line."""
+    connection.execute(
+        f"UPDATE journal AS own SET detail = json_set(detail, '$.{DUPLICATE}', 1)"
+        " WHERE seq BETWEEN max(?, 1) AND ? AND EXISTS (SELECT 1 FROM journal"
+        " WHERE replica = own.replica AND event = own.event AND seq < own.seq)",
+        (first, last),
+    )
+
+
+def last_copy(connection: sqlite3.Connection) -> int:
+    """The seq of the newest copy, or `FIRST_COPY`."""
+    (seq,) = connection.execute("SELECT max(seq) FROM journal WHERE seq < 0").fetchone()
+    return int(seq or FIRST_COPY)
+
+
+def line_of(line: Occurrence) -> Line:
+    """The stored form of a line that has an origin."""
+    seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
+    id_, origin, number = (request or b"").hex().upper(), signed(replica or 0), event or -seq
+    details = cast("dict[str, str | int | None]", dict(detail))
+    return Line(seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, details)
+
+
+def renumbered(lines: Sequence[_Row], first: int) -> list[_Row]:
+    """These lines with consecutive seqs."""
+    return [line._replace(seq=seq) for seq, line in enumerate(lines, first)]
+
+
+def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occurrence:
+    """The inverse of `line_of`, with another seq and without some details."""
+    _, at_ms, type_, plate, gate, member, replica, number, reason, request, detail = line
+    id_, origin = bytes.fromhex(request) or None, unsigned(replica)
+    details = tuple(detail.items())
+    if not detail.keys().isdisjoint(without):
+        details = tuple([it for it in details if it[0] not in without])
+    event = None if seq == -number and seq > 0 else number
+    return Occurrence(seq, at_ms, type_, plate, gate, member, origin, event, reason, id_, details)

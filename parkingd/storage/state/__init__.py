@@ -1,0 +1,1 @@
+"""The database of the replicated state: its format, rows and checksums."""

@@ -1,0 +1,64 @@
+"""Reads some values of a database without changing it, even while a daemon holds it.
+
+SQLite cannot do that: a running daemon locks the file, and a reader that ignores the lock either
+misses the WAL or may remove it. So the small tables are read with `pages`.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.state.lot_state import LotState
+from parkingd.errors import WireError
+from parkingd.protocol.cluster.membership.address_book import unpack_address_book
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK, META_LOT_METADATA, load_meta
+from parkingd.protocol.wire.messages import Address
+from parkingd.storage.disk.data_dir import DATABASE_FILE, check_owner
+from parkingd.storage.state.database_format import FORMAT, TABLE_OF_0_3_0, refuse_newer_format
+from parkingd.storage.state.pages import read_tables
+
+
+def is_of_this_version(data_dir: Path) -> bool:
+    """Whether a database exists, and no earlier release was the last to open it."""
+    try:
+        version, tables = read_tables(data_dir / DATABASE_FILE, (TABLE_OF_0_3_0,))
+    except OSError:
+        return False
+    return version >= FORMAT and not tables
+
+
+def stored_addresses(data_dir: Path) -> list[Address]:
+    """The last known addresses of the members, as far as they can be read."""
+    try:
+        _, tables = read_tables(data_dir / DATABASE_FILE, ("meta",))
+    except OSError:
+        return []
+    packed = {row[0]: row[-1] for row in tables.get("meta", ())}.get(META_ADDRESS_BOOK)
+    book = unpack_address_book(packed) if isinstance(packed, bytes) else {}
+    return [entry.address for entry in book.values()]
+
+
+def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None:
+    """The stored lot; None if there is none, or if it is damaged, which a start repairs.
+
+    Raises ConfigError if the database has a newer format or belongs to another node.
+    """
+    path = data_dir / DATABASE_FILE
+    try:
+        version, tables = read_tables(path, ("store", "meta"))
+    except OSError:
+        return None
+    refuse_newer_format(path, version)
+    own, meta = ({row[0]: row[1] for row in tables.get(table, ())} for table in ("store", "meta"))
+    owner = str(own.get("cluster", cluster)), str(own.get("name", name))
+    check_owner(data_dir, owner, (cluster, name))
+    packed, state = meta.get(META_LOT_METADATA), LotState()
+    if not isinstance(packed, bytes):
+        return None
+    try:
+        load_meta({META_LOT_METADATA: packed}, state, EventLog())
+    except (WireError, ValueError):
+        return None
+    return None if state.metadata.founding() is None else state.metadata
