@@ -30,7 +30,7 @@ from parkingd.protocol.wire.messages import Run
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
-from tests.sim.disk import FakeDisk
+from tests.sim.engine.disk import FakeDisk
 
 WALL_MS = 1_790_000_000_000
 A, B = 7, REPLICA_MAX - 1

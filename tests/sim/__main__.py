@@ -28,14 +28,15 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, nullcontext
 from typing import Final, NamedTuple
 
-from tests.sim import faults, strong_mode
+from tests.sim import strong_mode
 from tests.sim.corpus import CAUGHT_BY, GATE_SEEDS, ONCE_FAILED
-from tests.sim.excuses import Tally
-from tests.sim.fault_kinds import KINDS
+from tests.sim.engine.trace import Trace
+from tests.sim.faults import plants as faults
+from tests.sim.faults.kinds import KINDS
 from tests.sim.options import Options, Tier
+from tests.sim.promises.excuses import Tally
 from tests.sim.run import CRASHED, PASSED, Result, run
 from tests.sim.tiers import draw, names_in
-from tests.sim.trace import Trace
 from tests.sim.worlds import WORLDS
 
 STRONG: Final = "strong"

@@ -1,7 +1,7 @@
 """``python -m tests.sim.compare COMMIT``: check that the working tree behaves like a commit.
 
 Both play the same seeds, each with its own simulator, and the parts of their digests are compared
-(see `tests.sim.digest`). Use it to prove that a refactoring changes no behaviour.
+(see `tests.sim.engine.digest`). Use it to prove that a refactoring changes no behaviour.
 
 Exit status: 0 if the digests are equal or only the messages for people differ, 1 otherwise.
 """
@@ -20,7 +20,7 @@ from typing import Final
 from tests import ROOT
 from tests.sim.__main__ import seeds_of
 from tests.sim.corpus import Seed
-from tests.sim.digest import MESSAGES, PARTS
+from tests.sim.engine.digest import MESSAGES, PARTS
 from tests.sim.options import Tier
 
 PLAY: Final = """

@@ -13,16 +13,16 @@ from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.api.effects import Reply
-from tests.sim.arrivals import LastArrivals
-from tests.sim.cluster import Cluster
-from tests.sim.excuses import Tally
-from tests.sim.final import FinalChecker, audit_roots, convergence, misassigned_gates
-from tests.sim.history import Violation
-from tests.sim.machine import Machine
-from tests.sim.nemesis import COMMAND_WAIT_MS, Nemesis
+from tests.sim.engine.cluster import Cluster
+from tests.sim.engine.machine import Machine
+from tests.sim.engine.trace import Trace
+from tests.sim.faults.nemesis import COMMAND_WAIT_MS, Nemesis
 from tests.sim.options import GAP_MS, HEAL_MS_MAX, Options
-from tests.sim.trace import Trace
-from tests.sim.workload import Workload
+from tests.sim.promises.excuses import Tally
+from tests.sim.safety.final import FinalChecker, audit_roots, convergence, misassigned_gates
+from tests.sim.safety.history import Violation
+from tests.sim.workloads.arrivals import LastArrivals
+from tests.sim.workloads.workload import Workload
 
 PASSED = 0
 CRASHED = 127
@@ -67,7 +67,7 @@ class Result:
     text: str
     subjects: tuple[str, ...]
     digest: dict[str, str]
-    """The hash of each part of `tests.sim.digest`."""
+    """The hash of each part of `tests.sim.engine.digest`."""
     virtual_ms: int
     nodes: int
     steps: int

@@ -8,7 +8,7 @@ import pytest
 
 from tests.sim import __main__ as command
 from tests.sim.corpus import CAUGHT_BY, ONCE_FAILED
-from tests.sim.faults import PLANTS
+from tests.sim.faults.plants import PLANTS
 from tests.sim.options import Tier
 from tests.sim.run import CRASHED, PASSED, UNSAFE, Result
 from tests.sim.tiers import names_in

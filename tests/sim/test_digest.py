@@ -8,7 +8,7 @@ from parkingd.protocol.api.effects import Persist, Reply
 from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.values.lines import Occurrence
 from tests.sim.compare import report
-from tests.sim.digest import PARTS, Digest
+from tests.sim.engine.digest import PARTS, Digest
 from tests.sim.options import Tier
 from tests.sim.run import run
 from tests.sim.tiers import draw

@@ -3,9 +3,9 @@
 import pytest
 
 from tests import ROOT
-from tests.sim.excuses import Excuse, Excuses
-from tests.sim.history import Violation
 from tests.sim.options import Tier
+from tests.sim.promises.excuses import Excuse, Excuses
+from tests.sim.safety.history import Violation
 
 PROMISES = ROOT / "docs" / "promises.md"
 

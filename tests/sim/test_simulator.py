@@ -19,16 +19,16 @@ from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 from parkingd.protocol.wire.messages import Delta, Heartbeat
 from parkingd.protocol.wire.messages import Run as WireRun
 from tests.sim import __main__ as command
-from tests.sim import faults
-from tests.sim.cluster import Cluster
 from tests.sim.corpus import CAUGHT_BY
-from tests.sim.history import History, Violation
-from tests.sim.machine import Machine
+from tests.sim.engine.cluster import Cluster
+from tests.sim.engine.machine import Machine
+from tests.sim.engine.trace import Trace
+from tests.sim.faults import plants as faults
 from tests.sim.options import Options, Tier
 from tests.sim.run import PASSED, UNSAFE, Run, run
+from tests.sim.safety.history import History, Violation
 from tests.sim.tiers import draw
-from tests.sim.trace import Trace
-from tests.sim.workload import Workload
+from tests.sim.workloads.workload import Workload
 
 A, B = 0xA, 0xB
 CAUSE = b"c" * 16

@@ -12,7 +12,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from typing import Final
 
-from tests.sim.fault_kinds import KINDS, ONLY_IN_STORMS
+from tests.sim.faults.kinds import KINDS, ONLY_IN_STORMS
 from tests.sim.options import Choice, Options, Streams, Tier
 from tests.sim.worlds import ALONE, WORLDS
 

@@ -48,8 +48,8 @@ from parkingd.protocol.node.node import Node
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
-from tests.sim.disk import FakeDisk, Image
-from tests.sim.etcd import FakeEtcd
+from tests.sim.engine.disk import FakeDisk, Image
+from tests.sim.engine.etcd import FakeEtcd
 from tests.support.checkpoint import Checkpoint
 
 CLUSTER = "scripted"

@@ -14,7 +14,7 @@ from parkingd.protocol.api.facts import Fact
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.store import SqliteStore
 from tests.polling import until
-from tests.sim.disk import Image
+from tests.sim.engine.disk import Image
 from tests.unit.scripted import WALL_MS, Box, Stage
 
 SECTOR = 512

@@ -37,7 +37,7 @@ from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.messages import forgotten_refusal
 from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.properties.strategies import messages
-from tests.sim.disk import FakeDisk, Image
+from tests.sim.engine.disk import FakeDisk, Image
 from tests.unit.scripted import WALL_MS, Box, Stage
 
 PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)

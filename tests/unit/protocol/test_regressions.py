@@ -19,7 +19,7 @@ from parkingd.protocol.wire.messages import (
     forgotten_refusal,
 )
 from tests.properties.strategies import pack_record
-from tests.sim.disk import Image
+from tests.sim.engine.disk import Image
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.protocol.replication.joiner import a_joiner, header
 from tests.unit.scripted import WALL_MS, Box, Stage

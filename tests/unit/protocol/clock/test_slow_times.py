@@ -10,7 +10,7 @@ from parkingd.protocol.api.commands import Command, Correct, ImportRows, RecordE
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
 from parkingd.protocol.readings.car_events.row_ids import row_request
-from tests.sim.disk import Image
+from tests.sim.engine.disk import Image
 from tests.unit.protocol.clock.wrong_clocks import (
     HOUR_MS,
     REQUEST,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 
 from parkingd.core.events.records import PLATE
-from tests.sim.disk import FakeDisk
+from tests.sim.engine.disk import FakeDisk
 from tests.unit.scripted import Box
 
 HOUR_MS = 3_600_000

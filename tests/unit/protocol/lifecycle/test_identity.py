@@ -24,7 +24,7 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     Refused,
 )
-from tests.sim.disk import FakeDisk
+from tests.sim.engine.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import candidates, warns
 

@@ -9,7 +9,7 @@ from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
-from tests.sim.disk import Image
+from tests.sim.engine.disk import Image
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings, warns
 

@@ -1,0 +1,1 @@
+"""The simulated machines, disks, clocks and network."""

@@ -1,0 +1,1 @@
+"""The checkers that hold under any faults."""

@@ -1,0 +1,1 @@
+"""What cars, cameras and operators do."""

@@ -1,0 +1,275 @@
+"""Workload and checker for permits, near matches and lots that admit only known plates.
+
+The checker judges the journal line of each decision by a reference model of its own, from the
+events in the deciding node's context. It skips a line if the same batch changes what the decision
+depends on, because the order of the two is then not known. An exit under another plate counts only
+if its line precedes that of the decision.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+from zoneinfo import ZoneInfo
+
+from parkingd.core.cars.unmatched import likely_exit
+from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
+from parkingd.core.events.records import RequestEffect, effect_dot
+from parkingd.core.events.terms import Terms
+from parkingd.core.plates.similarity import folded
+from parkingd.protocol.api.commands import (
+    AskToEnter,
+    Command,
+    ListPlate,
+    RecordExit,
+    SetGroupSpaces,
+    SetRule,
+    UnlistPlate,
+)
+from parkingd.protocol.api.list_arguments import ListRow
+from parkingd.protocol.readings.waiting_cars import UNREADABLE_MS
+from tests.sim.engine.clock import EPOCH_MS
+from tests.sim.safety.checkers import is_joining
+from tests.sim.safety.history import Violation, covers_of
+
+if TYPE_CHECKING:
+    from parkingd.protocol.api.effects import Persist
+    from parkingd.protocol.values.lines import Occurrence
+    from tests.sim.engine.machine import Machine
+    from tests.sim.workloads.workload import Workload
+
+PLATES = ("PKW4470", "PKW4477", "LRY3935", "VAN7788", "HUT9461")
+"""The first two are alike."""
+
+READINGS = {
+    "PKW447O": (("PKW4470",), ("PKW4477",)),
+    "LRY393S": (("LRY3935",), ()),
+    "VAN778": ((), ("VAN7788",)),
+}
+"""A misreading -> the plates that differ from it in look-alikes, and those an edit away."""
+
+ZONES = ("Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3", "Pacific/Auckland NZST-12NZDT,M9.5.0,M4.1.0/3")
+DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
+
+REREAD_MS = 11_000
+"""The default of `reread-seconds`, with a margin for clocks that drift."""
+
+BY_THE_LIST = ("plate_denied", "unknown_plate", "permit_in_use")
+CHANGES = ("listed", "unlisted", "setting", "snapshot_joined")
+
+
+def _local(terms: Terms, at_ms: int) -> datetime:
+    return datetime.fromtimestamp(at_ms / 1_000, ZoneInfo(terms.zone.split()[0]))
+
+
+def _is_over(entry: Listing, at_ms: int) -> bool:
+    return entry.until is not None and at_ms >= entry.until
+
+
+def _applies(entry: Listing, at_ms: int) -> bool:
+    terms = entry.terms
+    if _is_over(entry, at_ms) or at_ms < (terms.from_ms or 0):
+        return False
+    if not terms.hours:
+        return True
+    local, (start, end) = _local(terms, at_ms), terms.hours.split("-")
+    time = f"{local:%H:%M}"
+    is_within = start <= time < end if start < end else time >= start or time < end
+    began = local - timedelta(days=time < start)
+    return is_within and terms.days in ("", DAYS[began.weekday()])
+
+
+class Permits:
+    """Sells permits, changes the rules, and sends the cars of the permits to the gates."""
+
+    def __init__(self, workload: Workload) -> None:
+        self._workload = workload
+        self._denied: dict[tuple[int, int | None, str], dict[str, int]] = {}
+        """(machine, gate, folded plate) -> when it last denied each such plate."""
+        self._rng = workload.cluster.streams.stream("permits")
+        self._seen_ms: dict[tuple[int, int | None, str | None], int] = {}
+        """(machine, gate, plate) -> when that machine last had a line about it."""
+
+    def begin(self, every_ms: int) -> None:
+        """Schedule requests at this mean interval."""
+        if every_ms and not self._workload.cluster.options.is_storm:
+            self._workload.cluster.checkers.on_persist = self._check
+        if every_ms:
+            self._workload.cluster.at(4_000, self._act, every_ms)
+
+    def _act(self, every_ms: int) -> None:
+        workload, cluster, rng = self._workload, self._workload.cluster, self._rng
+        if not workload.is_over:
+            workload.ask(self._command(), lambda _: None)
+            delay_ms = 1 + int(rng.expovariate(1 / every_ms))
+            cluster.at(cluster.time_ms + delay_ms, self._act, every_ms)
+
+    def _command(self) -> Command:
+        rng, options = self._rng, self._workload.cluster.options
+        plate, reading = rng.choice(PLATES), rng.choice((*PLATES, *READINGS))
+        gate, request = rng.randrange(options.gates) + 1, rng.randbytes(16)
+        # The ordinary cars are all alike, so a near match would mix up those that are listed.
+        near = "off" if options.list_every_ms else rng.choice(("off", "look-alikes", "on", "on"))
+        weights: dict[Command, int] = {
+            AskToEnter(reading, gate, request): 10,
+            RecordExit(reading, gate, request): 8,
+            ListPlate(self._row(plate)): 5,
+            UnlistPlate(plate): 1,
+            SetRule("admit", rng.choice(("all", "known", "known")), request): 1,
+            SetRule("nearmatch", near, request): 1,
+            SetGroupSpaces("permits", rng.randrange(3), request): 1,
+        }
+        return rng.choices(list(weights), list(weights.values()))[0]
+
+    def _row(self, plate: str) -> ListRow:
+        """An entry that often begins or ends while the simulation runs."""
+        rng, now_ms = self._rng, EPOCH_MS + self._workload.cluster.time_ms
+        from_ms = now_ms + rng.randrange(10_000) if rng.random() < 0.2 else None
+        until_ms = now_ms + rng.randrange(10_000, 40_000) if rng.random() < 0.2 else None
+        terms = Terms(from_ms, permit=rng.choice(("", "A", "A", "a", "B")))
+        if rng.random() < 0.4:
+            terms = terms._replace(zone=rng.choice(ZONES))
+            edge = _local(terms, now_ms + 30_000)
+            start, end = sorted((edge, edge + timedelta(hours=rng.choice((-23, -1, 1, 23)))))
+            days = rng.choice(("", DAYS[start.weekday()], DAYS[edge.weekday()]))
+            terms = terms._replace(days=days, hours=f"{start:%H:%M}-{end:%H:%M}")
+        return ListRow(1, plate, rng.random() < 0.1, until_ms, "permits", "", terms)
+
+    # --- the checker -----------------------------------------------------------------------------
+
+    def _check(self, machine: Machine, batches: tuple[Persist, ...]) -> None:
+        """Check the decision among the new lines of this node's journal."""
+        relevant = [
+            line
+            for batch in batches
+            for line in batch.journal
+            if line.type in CHANGES
+            or (line.plate in (*PLATES, *READINGS) and line.type != "similar_plate")
+        ]
+        follows_denial = [self._follows_denial(machine, line) for line in relevant]
+        time_ms = self._workload.cluster.time_ms
+        self._seen_ms |= {(machine.index, it.gate, it.plate): time_ms for it in relevant}
+        if len(relevant) != 1 or machine.node is None or is_joining(machine.node):
+            return
+        (line,) = relevant
+        if line.type == "admitted" and line.replica == machine.replica:
+            outcome = "ok"
+        elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full"):
+            outcome = line.reason
+        else:
+            return
+        model = _Model(self._workload, machine, line, batches)
+        keys = model.keys(str(dict(line.detail).get("read_as", line.plate)))
+        # The time of an event may be ahead of the clock by which the node decided.
+        now_ms = machine.node._shared.clock.cluster_time_ms(
+            machine.clock.now(self._workload.cluster.time_ms)
+        )
+        plate, times_ms = str(line.plate), (line.at_ms, now_ms)
+        expected = {it for at_ms in times_ms for it in model.outcomes(plate, at_ms)}
+        # A second reading is denied if the look-alike that is at the gate would be.
+        for first in READINGS.get(plate, ((), ()))[0]:
+            if (
+                time_ms - self._seen_ms.get((machine.index, line.gate, first), -REREAD_MS)
+                < REREAD_MS
+            ):
+                reasons = {it for at_ms in times_ms for it in model.outcomes(first, at_ms)}
+                expected |= reasons.intersection(BY_THE_LIST)
+        if any(follows_denial):
+            expected.add("plate_denied")
+        if line.plate not in keys or outcome not in expected:
+            text = f"{machine.name} decides {outcome} for {line.plate}"
+            raise Violation("known plates", f"{text}, not {sorted(expected)} for {keys}")
+
+    def _follows_denial(self, machine: Machine, line: Occurrence) -> bool:
+        """Whether this denial may be that of a look-alike which the gate has just denied."""
+        if line.reason != "plate_denied" or line.plate is None:
+            return False
+        time_ms, place = self._workload.cluster.time_ms, (machine.index, line.gate)
+        before = self._denied.setdefault((*place, folded(line.plate)), {})
+        before[line.plate] = time_ms
+        return any(it != line.plate and time_ms - ms <= UNREADABLE_MS for it, ms in before.items())
+
+
+class _Model:
+    """The list, the settings and the cars inside that a node had when it made a decision."""
+
+    def __init__(
+        self, workload: Workload, machine: Machine, line: Occurrence, batches: tuple[Persist, ...]
+    ) -> None:
+        assert machine.node is not None
+        self._state, self._line, self._batches = machine.node.state, line, batches
+        self._history = history = workload.cluster.checkers.history
+        self._entries: dict[str, Listing] = {}
+        self._settings: dict[str, int | str] = {}
+        context = self._state.context
+        changes = (it for it in history.events.values() if isinstance(it.body, Listing | Setting))
+        for event in sorted(changes, key=lambda it: (it.time, it.origin, it.seq)):
+            if history.holds(context, event.origin, event.seq):
+                self._apply(event)
+
+    def _apply(self, event: Event) -> None:
+        body = event.body
+        is_covered = self._history.is_covered(self._state.context, (event.origin, event.seq))
+        if isinstance(body, Setting):
+            self._settings[body.key] = body.value
+        elif isinstance(body, Listing) and body.access != ACCESS_NONE and not is_covered:
+            self._entries[body.plate] = body
+
+    def _is_inside(self, plate: str) -> bool:
+        own = self._line.replica, self._line.event
+        return bool(self._history.visible(self._state.context, plate) - {own})
+
+    def keys(self, reading: str) -> list[str]:
+        """The plates under which the reading may be recorded."""
+        look_alikes, edited = READINGS.get(reading, ((), ()))
+        if reading in PLATES[:2] and reading not in self._entries:
+            edited = PLATES[:2]
+        near = {"look-alikes": look_alikes, "on": look_alikes + edited}
+        alike = near.get(str(self._settings.get("nearmatch")), ())
+        listed = [it for it in alike if it in self._entries]
+        # Under the policy forgiving, an admission replaces the stay of a car that is inside.
+        own = self._history.events.get((self._line.replica, self._line.event))
+        if own is not None and self._line.plate == reading and covers_of(own):
+            return [reading]
+        return listed if len(listed) == 1 and not self._is_inside(reading) else [reading]
+
+    def outcomes(self, plate: str, at_ms: int) -> set[str]:
+        """The reasons that a decision at this time may have."""
+        by_space = {"ok", "full"}
+        entry = self._entries.get(plate)
+        if self._settings.get(f"gate{self._line.gate}") == "open":
+            return {"ok"}
+        is_valid = entry is not None and _applies(entry, at_ms)
+        if entry is not None and is_valid and entry.access == ACCESS_DENIED:
+            return {"plate_denied"}
+        if self._settings.get("admit") != "known":
+            return by_space
+        if entry is None or not is_valid:
+            return {"unknown_plate"}
+        users = [
+            other
+            for other, it in self._entries.items()
+            if it.terms.permit.upper() == entry.terms.permit.upper() != ""
+            and it.access != ACCESS_DENIED
+            and not _is_over(it, at_ms)
+            and other != plate
+            and self._is_inside(other)
+        ]
+        if not users:
+            return by_space
+        requests, visible = self._earlier_requests(), self._state.stays.visible
+        if all(likely_exit(requests, visible(it)) for it in users):
+            return by_space  # They have probably left under a misread plate.
+        return {"permit_in_use"}
+
+    def _earlier_requests(self) -> dict[bytes, RequestEffect]:
+        """The remembered requests, without those that took effect after the decision: their line
+        follows its line, or their event follows its event."""
+        own = self._line
+        lines = (it for batch in self._batches for it in batch.journal if it.seq > own.seq)
+        later = {(it.replica, it.event) for it in lines}
+        if own.type == "admitted" and own.replica is not None and own.event is not None:
+            last = self._history.highest[own.replica]
+            later.update((own.replica, seq) for seq in range(own.event + 1, last + 1))
+        requests = self._state.stays.requests
+        return {request: it for request, it in requests.items() if effect_dot(it) not in later}
