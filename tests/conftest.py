@@ -19,8 +19,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests.daemon.harness import Cluster, Daemon
-from tests.unit.scripted import Stage
+from tests.support.harness import Cluster, Daemon
+from tests.support.scripted import Stage
 
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.

@@ -61,7 +61,7 @@ class ListAnswer(Answer, Generic[T]):
         return self.items[place]
 
 
-# --- generated from parkingd.protocol.api.outcomes by python -m tests.docs: do not edit
+# --- generated from parkingd.protocol.api.outcomes by python -m tools.docs: do not edit
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,8 +6,8 @@ import shutil
 
 import pytest
 
-from tests.daemon.harness import Cluster
 from tests.support.api import Api, status
+from tests.support.harness import Cluster
 
 
 @pytest.mark.slow

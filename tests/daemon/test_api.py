@@ -23,12 +23,12 @@ from parkingd.web.api.capacity import Capacity
 from parkingd.web.api.openapi import STATUS_OF_CODE
 from parkingd.web.api.service import BODY_BYTES_MAX
 from parkingd.web.api.verbs import VERBS
-from tests.adapters.ops_stage import Client
-from tests.certificates import make_certificate
-from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
-from tests.polling import until
 from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, blocks, tokens
+from tests.support.certificates import make_certificate
+from tests.support.harness import TIMEOUT_S, Cluster, Daemon
 from tests.support.http import NO_RESPONSE
+from tests.support.ops_stage import Client
+from tests.support.polling import until
 
 
 @pytest.fixture(scope="module")

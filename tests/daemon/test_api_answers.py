@@ -19,11 +19,11 @@ from parkingd.client.answers import Report, answer_of
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.verbs import PATH_VERBS
-from tests.daemon.harness import Cluster, Daemon, agree
-from tests.polling import until
-from tests.schemas import DOCUMENT, errors
 from tests.support.api import CAMERAS, Api, tokens
+from tests.support.harness import Cluster, Daemon, agree
 from tests.support.ops import get
+from tests.support.polling import until
+from tests.support.schemas import DOCUMENT, errors
 
 MARK = "ZQX"
 LONG_AGO = (datetime.now(UTC) - timedelta(days=2)).strftime("%Y-%m-%dT%H:%M:%SZ")

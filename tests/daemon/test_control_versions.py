@@ -1,6 +1,6 @@
 """Compatibility between parkingd-ctl and daemons of different versions on one machine.
 
-``tests/golden/control-1.txt`` was recorded from the daemon and parkingd-ctl of version 0.1.0: each
+``tests/support/golden/control-1.txt`` was recorded from the daemon and parkingd-ctl of version 0.1.0: each
 command line after ``$``, the frames of its requests after ``>`` and of the replies after ``<``, its
 exit status after ``=`` and its output. The meaning of these frames must never change.
 """
@@ -17,9 +17,9 @@ import zmq
 
 from parkingd.formats.control.control_wire import Request
 from parkingd.system.rundir import control_socket_path
-from tests.adapters.stand_in import StandIn
-from tests.daemon.harness import Cluster, ctl_plain
 from tests.support.golden_control import STORY, Frame, Recorded, reads_like
+from tests.support.harness import Cluster, ctl_plain
+from tests.support.stand_in import StandIn
 
 
 def without_warning_lines(body: Frame) -> Frame:

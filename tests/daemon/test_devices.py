@@ -6,9 +6,9 @@ import pytest
 
 import parkingd
 from parkingd.devices.barriers.stand_in import StandInRelay
-from tests.daemon.harness import Cluster
-from tests.polling import until
 from tests.support.api import Api, tokens
+from tests.support.harness import Cluster
+from tests.support.polling import until
 
 PASSWORD = "hunter2-hunter2"
 FILE = f"""

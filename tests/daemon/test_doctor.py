@@ -6,9 +6,9 @@ import json
 import re
 import socket
 
-from tests.daemon.harness import Cluster, findings
-from tests.polling import until
 from tests.support.api import TOKENS, Api, tokens
+from tests.support.harness import Cluster, findings
+from tests.support.polling import until
 
 PLATE = "zq7314"
 """Also a valid name, host, group and file name."""

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import Daemon
-from tests.polling import until
+from tests.support.harness import Daemon
+from tests.support.polling import until
 
 
 @pytest.mark.slow

@@ -8,8 +8,8 @@ import pytest
 
 from parkingd.web.office.browser_rules import POLICY
 from parkingd.web.office.session_paths import SESSION_PATHS
-from tests.daemon.harness import Cluster, Daemon
-from tests.daemon.office_client import PASSWORD, Page, link_for, signed_in
+from tests.support.harness import Cluster, Daemon
+from tests.support.office_client import PASSWORD, Page, link_for, signed_in
 
 
 @pytest.fixture(scope="module")

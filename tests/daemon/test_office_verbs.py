@@ -9,9 +9,9 @@ import pytest
 from parkingd.client import answers
 from parkingd.client.answers import answer_of
 from parkingd.web.api.answer_schemas import reference
-from tests.daemon.harness import Cluster, Daemon
-from tests.polling import until
-from tests.schemas import errors
+from tests.support.harness import Cluster, Daemon
+from tests.support.polling import until
+from tests.support.schemas import errors
 
 
 def cars(daemon: Daemon) -> list[tuple[str, str | None]]:

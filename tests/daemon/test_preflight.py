@@ -21,7 +21,7 @@ from parkingd.peers.secrets.invitation import Invitation
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.pages import read_tables
-from tests.polling import until
+from tests.support.polling import until
 
 COOKIE = "0123456789abcdef"
 API = 'api = "0.0.0.0:9745"\napi_tokens = "~/tokens"\n'

@@ -12,8 +12,8 @@ import pytest
 
 import parkingd
 from tests import ROOT
-from tests.daemon.harness import Cluster
-from tests.polling import until
+from tests.support.harness import Cluster
+from tests.support.polling import until
 
 PAGE = ROOT / "docs/howto-python.md"
 

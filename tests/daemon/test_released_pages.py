@@ -1,6 +1,6 @@
 """Monitoring and scripts that were written for version 0.1.0 keep working.
 
-``tests/golden/0.1.0/ops.json`` has what a daemon of 0.1.0 served over HTTP after some traffic, and
+``tests/support/golden/0.1.0/ops.json`` has what a daemon of 0.1.0 served over HTTP after some traffic, and
 the variables that ``parkingd-ctl watch`` gave to a command.
 """
 
@@ -15,14 +15,14 @@ import zmq
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests import ROOT
-from tests.daemon.harness import Cluster, Daemon
-from tests.polling import until
 from tests.support.golden_control import reads_like
+from tests.support.harness import Cluster, Daemon
 from tests.support.ops import get
-from tests.trouble.impostor import Impostor
+from tests.support.polling import until
+from tests.system.trouble.impostor import Impostor
 
 COOKIE: Final = "the cookie of this test"
-GOLDEN: Final = ROOT / "tests/golden/0.1.0/ops.json"
+GOLDEN: Final = ROOT / "tests/support/golden/0.1.0/ops.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
 
 

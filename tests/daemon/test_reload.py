@@ -3,10 +3,10 @@
 import signal
 import ssl
 
-from tests.certificates import make_certificate
-from tests.daemon.harness import TIMEOUT_S
-from tests.polling import until
 from tests.support.api import TOKENS, Api, tokens
+from tests.support.certificates import make_certificate
+from tests.support.harness import TIMEOUT_S
+from tests.support.polling import until
 
 
 def reload(daemon):

@@ -12,8 +12,8 @@ import zmq
 
 from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
 from parkingd.system.clock import boot_ms
-from tests.daemon.harness import Cluster, Daemon, agree, ctl_plain
-from tests.polling import until
+from tests.support.harness import Cluster, Daemon, agree, ctl_plain
+from tests.support.polling import until
 
 Trio = tuple[Daemon, ...]
 

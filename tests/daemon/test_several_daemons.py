@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from tests.daemon.harness import Answer, Cluster, agree, ctl_plain
+from tests.support.harness import Answer, Cluster, agree, ctl_plain
 
 pytestmark = pytest.mark.slow
 

@@ -1,6 +1,6 @@
 """This version opens a data directory written by version 0.1.0 without losing data.
 
-``tests/golden/0.1.0`` holds two directories and the responses of their nodes before shutdown. Gary
+``tests/support/golden/0.1.0`` holds two directories and the responses of their nodes before shutdown. Gary
 was stopped normally. Diane lost power during a merge: it had given up its own lot for an older one
 but had not joined that one yet, so its cars are still waiting to be recorded again.
 """
@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, agree
-from tests.daemon.samples import Sample, is_in
+from tests.support.harness import Cluster, Daemon, agree
+from tests.support.samples import Sample, is_in
 
 SAMPLE = Sample("0.1.0")
 SAID = SAMPLE.answers

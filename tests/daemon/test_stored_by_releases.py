@@ -2,8 +2,8 @@
 
 The samples ``local`` have a list of known plates, a group with its own spaces, plates with a region
 and a forgotten plate. The sample ``cameras`` has devices, a token, an account, and a count that was
-corrected by misread exits and by hand. `tests.upgrade.make_samples` has their histories, and
-`tests.strong.test_stored_by_releases` opens the first in the admission mode strong.
+corrected by misread exits and by hand. `tests.system.upgrade.make_samples` has their histories, and
+`tests.system.strong.test_stored_by_releases` opens the first in the admission mode strong.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ import json
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, agree
-from tests.daemon.samples import (
+from tests.support.harness import Cluster, Daemon, agree
+from tests.support.samples import (
     Sample,
     assert_decides_by_the_record,
     assert_has_the_record,

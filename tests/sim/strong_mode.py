@@ -37,7 +37,7 @@ from parkingd.protocol.api.settings import STRONG, NodeSettings
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.routing.exit_queue import CLOCK_WAIT_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
-from tests.unit.scripted import Box, Stage
+from tests.support.scripted import Box, Stage
 
 NAMES = ("a", "b", "c")
 SPACES = 4

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from parkingd.protocol.api.commands import ROLES
-from tests.daemon.harness import Cluster, Daemon
+from tests.support.harness import Cluster, Daemon
 from tests.support.http import Connection
 
 TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}

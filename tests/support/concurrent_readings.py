@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.unit.scripted import Box, Stage
+from tests.support.scripted import Box, Stage
 
 
 def play(script: str, *, is_member_down: bool = False) -> tuple[Stage, list[Box]]:

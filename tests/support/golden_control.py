@@ -10,7 +10,7 @@ import msgpack
 
 from tests import ROOT
 
-GOLDEN = ROOT / "tests/golden" / "control-1.txt"
+GOLDEN = ROOT / "tests/support/golden" / "control-1.txt"
 Frame = dict[str, Any]
 
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from http.client import HTTPConnection, HTTPException, HTTPMessage, HTTPResponse, HTTPSConnection
 from typing import Any, NamedTuple, Self
 
-from tests.polling import TIMEOUT_S
+from tests.support.polling import TIMEOUT_S
 
 NO_RESPONSE = (OSError, HTTPException)
 """What a request raises if it gets no complete response. No status raises anything."""

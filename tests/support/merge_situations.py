@@ -9,7 +9,7 @@ from typing import TypeAlias
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
 from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
-from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
+from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
 
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.daemon.harness import Daemon
+from tests.support.harness import Daemon
 from tests.support.http import Response, fetch
 
 LABELS = {

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Annotated
 
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
-from tests.docs.objects import kinds
+from tools.docs.objects import kinds
 
 SHOWN = [json.loads(body) for body in re.findall(r"```json\n(.*?)```", kinds(), re.DOTALL)]
 

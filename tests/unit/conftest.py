@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.unit.scripted import Box, Stage
+from tests.support.scripted import Box, Stage
 
 
 @pytest.fixture

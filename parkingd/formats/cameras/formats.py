@@ -1,6 +1,6 @@
 """The message formats of known camera products. `paths` explains paths and conditions.
 
-``tests/unit/adapters/cameras/samples.py`` has each kind of message, with the address of its source.
+``tests/unit/formats/cameras/samples.py`` has each kind of message, with the address of its source.
 """
 
 from __future__ import annotations

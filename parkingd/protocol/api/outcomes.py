@@ -1,7 +1,7 @@
 """Answers to commands: values, never exceptions. One class for each kind of JSON object.
 
 This is the only declaration of an answer. The JSON document has these fields in this order, written
-by the rules of `json_forms`, and ``python -m tests.docs`` generates the classes of
+by the rules of `json_forms`, and ``python -m tools.docs`` generates the classes of
 `parkingd.client.answers` from them. A field that is added to a released answer needs a default,
 which the Python client uses when an older daemon does not send the field.
 """

@@ -9,7 +9,7 @@ partition. The checks:
 
 A clone is a valid successor at a node that does not hear the original. The other checkers know one
 machine for each name, so such a node gets no frames from the clone. The scripted tests in
-``tests/unit/protocol/lifecycle/test_clones.py`` cover a clone that members have admitted.
+``tests/unit/protocol/identity/test_clones.py`` cover a clone that members have admitted.
 """
 
 from __future__ import annotations

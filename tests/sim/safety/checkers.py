@@ -46,7 +46,6 @@ from parkingd.protocol.api.effects import (
     StoredState,
 )
 from parkingd.protocol.wire import codec, messages
-from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.engine.trace import dot_text, event_text, short
 from tests.sim.promises.admissions import Acknowledged, AdmissionChecker
 from tests.sim.promises.deaths import DeathChecker
@@ -59,6 +58,7 @@ from tests.sim.promises.relays import Relay
 from tests.sim.safety.history import History, Violation
 from tests.sim.safety.journal_checker import JournalChecker
 from tests.sim.safety.merges import MergeChecker
+from tests.support.rows import LOG_DOT, ROW_DOT
 
 if TYPE_CHECKING:
     from parkingd.protocol.node.node import Node

@@ -39,7 +39,7 @@ class HandCounts:
         difference, and that the number hides no deficit."""
         state, history = node.state, self._workload.cluster.checkers.history
         if state.metadata.is_likely:
-            return  # The first camera has turned the estimate on, which `tests/month` judges.
+            return  # The first camera has turned the estimate on, which `tests/sim/month` judges.
         counts = [
             (event.time, event.origin, event.body.value)
             for dot, event in history.events.items()

@@ -14,7 +14,7 @@ from parkingd.cli.parkingd import help_page
 from parkingd.cli.session.ctl_session import EXIT_DONE
 from parkingd.cli.text.flag_parser import Example, FlagParser, HelpPage, as_text
 from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S
-from tests.docs.shell import typed
+from tools.docs.shell import typed
 
 PARSERS: dict[str, FlagParser] = {
     "parkingd": daemon_parser(),

@@ -16,7 +16,7 @@ from parkingd.core.events.records import Record
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
-from tests.unit.sites import Site, dot, dots, sites
+from tests.support.sites import Site, dot, dots, sites
 
 REQUEST = b"r" * 16
 

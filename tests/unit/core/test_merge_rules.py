@@ -1,6 +1,6 @@
 """Which settings win when two lots without a common event are merged.
 
-`tests/properties/test_merge_orders.py` plays every situation of `EXPECTED`.
+`tests/sim/properties/test_merge_orders.py` plays every situation of `EXPECTED`.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ import pytest
 
 from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
+from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 from tests.support.merge_situations import (
     CLOCKS,
     LANES,
@@ -26,7 +27,6 @@ from tests.support.merge_situations import (
     tried,
     warned,
 )
-from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 
 # --- the situations ------------------------------------------------------------------------------
 

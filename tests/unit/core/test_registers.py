@@ -10,7 +10,7 @@ from parkingd.core.events import kinds as ev
 from parkingd.core.lot.metadata import KNOWN_KEYS, LotMetadata
 from parkingd.core.lot.registers import GATES_MAX, HELD_KEYS, SPACES_MAX, Band, Thresholds, gate_of
 from parkingd.core.time.hybrid import from_ms
-from tests.properties.strategies import setting_values
+from tests.sim.properties.strategies import setting_values
 
 FOUND = ev.Event(1, 2, from_ms(10), ev.Found(bytes(16), 100, 4, "local"))
 

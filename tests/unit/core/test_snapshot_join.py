@@ -5,7 +5,7 @@ from __future__ import annotations
 from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_SEQ, TIME
 from parkingd.core.time.causal import CausalContext
-from tests.unit.sites import Site, dot, dots, sites
+from tests.support.sites import Site, dot, dots, sites
 
 
 def empty(site: Site, replica: int = 9, skew: int = 0) -> Site:

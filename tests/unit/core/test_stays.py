@@ -13,7 +13,7 @@ import pytest
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import PLATE, SEQ, TIME
 from parkingd.core.plates.normalization import unreadable_key
-from tests.unit.sites import Site, dot, dots, sites
+from tests.support.sites import Site, dot, dots, sites
 
 CAUSE = bytes(range(16))
 

@@ -14,7 +14,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests import ROOT
-from tests.programs import program_or_skip
+from tests.support.programs import program_or_skip
 
 GATE, SEARCH, SETUP = (ROOT / ".ci" / name for name in ("run", "search", "setup.sh"))
 TEST_FILES = {path.relative_to(ROOT) for path in (ROOT / "tests").rglob("test_*.py")}
@@ -68,13 +68,13 @@ def test_the_gate_runs_the_tests_that_the_readme_leaves_out() -> None:
 
 
 def test_every_program_among_the_tests_is_run_by_a_script() -> None:
-    """`tests.docs` checks nothing: it writes pages."""
+    """`tools.docs` checks nothing: it writes pages."""
     programs = {
         ".".join(path.parent.relative_to(ROOT).parts)
         for path in (ROOT / "tests").rglob("__main__.py")
     }
     called = set(re.findall(r"-m (tests[\w.]+)", code_of(GATE) + code_of(SEARCH)))
-    assert called == programs - {"tests.docs"}
+    assert called == programs - {"tools.docs"}
 
 
 @pytest.mark.parametrize("script", [GATE, SEARCH], ids=lambda script: script.name)

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from parkingd.client import answers
-from tests.docs.client_answers import RELEASED, classes
 from tests.support.sample_documents import Survey
+from tools.docs.client_answers import RELEASED, classes
 
 
 def declaration(field: Field[Any]) -> str:

@@ -27,11 +27,11 @@ from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.disk.data_dir import IDENTITY_FORMAT
 from parkingd.storage.state.database_format import FORMAT
 from tests import ROOT
-from tests.certificates import make_certificate
-from tests.docs.pages import MADE
-from tests.docs.shell import calls
-from tests.programs import program_or_skip
+from tests.support.certificates import make_certificate
 from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
+from tests.support.programs import program_or_skip
+from tools.docs.pages import MADE
+from tools.docs.shell import calls
 
 README = ROOT / "README.md"
 ARCHITECTURE = ROOT / "docs/architecture.md"
@@ -110,7 +110,9 @@ def test_a_documented_shell_script_parses(page: Path, script: str) -> None:
 def test_a_documented_daemon_command_is_valid(
     arguments: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if arguments and arguments[0] in PARSERS:  # Only tests/deploy/test_install.py runs these.
+    if (
+        arguments and arguments[0] in PARSERS
+    ):  # Only tests/system/deploy/test_install.py runs these.
         assert PARSERS[arguments[0]]().parse_known_args(arguments[1:])[1] == []
         return
     monkeypatch.setenv("HOME", str(tmp_path))
@@ -196,8 +198,8 @@ def test_the_configuration_that_the_reference_shows_can_be_loaded(tmp_path: Path
 
 @pytest.mark.parametrize("path", MADE)
 def test_generated_files_are_current(path: str) -> None:
-    """If this fails, run `python -m tests.docs`."""
-    assert text_of(ROOT / path) == MADE[path](), "not current: run python -m tests.docs"
+    """If this fails, run `python -m tools.docs`."""
+    assert text_of(ROOT / path) == MADE[path](), "not current: run python -m tools.docs"
 
 
 def test_the_index_links_every_page() -> None:

@@ -12,9 +12,9 @@ from prometheus_client.core import Metric
 from parkingd.web.ops.health import DEGRADATIONS
 from parkingd.web.ops.metrics import families
 from tests import ROOT
-from tests.adapters.ops_stage import OpsOnStage
 from tests.support.ops import LABELS
-from tests.unit.scripted import Stage
+from tests.support.ops_stage import OpsOnStage
+from tests.support.scripted import Stage
 
 DOCS = ROOT / "docs"
 ALERTS = DOCS / "monitoring/alerts.yaml"
@@ -131,7 +131,7 @@ def test_the_page_names_every_degradation() -> None:
 
 
 def test_the_picture_shows_every_panel_and_no_other() -> None:
-    """When the dashboard changes, redraw the picture with tests/deploy/picture.py."""
+    """When the dashboard changes, redraw the picture with tests/system/deploy/picture.py."""
     bold = r'font-weight="bold">(.*?)</text>'
     shown = [unescape(title) for title in re.findall(bold, PICTURE.read_text())]
     assert shown == [panel["title"] for panel in json.loads(DASHBOARD.read_text())["panels"]]

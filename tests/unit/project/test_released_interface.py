@@ -1,6 +1,6 @@
 """The public interface of version 0.1.0 still exists.
 
-``tests/golden/0.1.0/interface.json`` was made by the program of 0.1.0: the configuration that it
+``tests/support/golden/0.1.0/interface.json`` was made by the program of 0.1.0: the configuration that it
 read from a file, from variables and from flags; the flags and examples of each command; the codes
 of errors with their exit statuses; the types of events; the values of the chart.
 ``tests/daemon/test_released_pages.py`` does the same for a running daemon.
@@ -27,7 +27,7 @@ from parkingd.cli.text.flag_parser import HelpPage
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from tests import ROOT
 
-GOLDEN: Final = ROOT / "tests/golden/0.1.0/interface.json"
+GOLDEN: Final = ROOT / "tests/support/golden/0.1.0/interface.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
 SETTINGS: Final[dict[str, Any]] = RELEASED["settings"]
 FLAG: Final = re.compile(r"(?<![\w-])--?[a-z][\w-]*")

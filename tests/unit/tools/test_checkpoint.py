@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.unit.scripted import Stage
-from tests.unit.watching import ask_in, status
+from tests.support.scripted import Stage
+from tests.support.watching import ask_in, status
 
 
 def history(admission):

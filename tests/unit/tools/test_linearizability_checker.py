@@ -1,4 +1,4 @@
-"""The linearizability checker of `tests/strong` accepts valid histories and rejects others."""
+"""The linearizability checker of `tests/system/strong` accepts valid histories and rejects others."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from tests.strong.linear import Operation, after, first_wrong
+from tests.system.strong.linear import Operation, after, first_wrong
 
 A_IN = Operation("enter", "A", "admitted", 1, 4)
 

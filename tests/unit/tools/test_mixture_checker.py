@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.net.mixture.checker import Reading, check, is_certain
-from tests.net.mixture.history import Act, History, Line, Rollback
+from tests.system.net.mixture.checker import Reading, check, is_certain
+from tests.system.net.mixture.history import Act, History, Line, Rollback
 
 GATE = {"gate": 1, "state": "served", "owner": "anna", "claims": ["anna"]}
 

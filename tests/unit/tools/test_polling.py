@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from tests.polling import until, until_async
+from tests.support.polling import until, until_async
 
 
 def test_the_first_true_value_is_returned() -> None:

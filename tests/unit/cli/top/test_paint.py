@@ -14,7 +14,7 @@ from parkingd.cli.top.layout import Size, compose
 from parkingd.cli.top.model import Model, Moment
 from parkingd.cli.top.paint import BEGIN_UPDATE, END_UPDATE, Painter
 from parkingd.cli.top.ui import Ui
-from tests.emulator import Emulator
+from tests.support.emulator import Emulator
 
 SIZE = Size(120, 36)
 BYTES_PER_S_MAX = 2_048

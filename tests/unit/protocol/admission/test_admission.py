@@ -12,9 +12,8 @@ from parkingd.protocol.api.commands import Leave, ReadLot, SetMode, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, Lot
 from parkingd.protocol.wire.messages import Delta, EnterAnswer, EnterAsk, Pull, PullReply
-from tests.unit.protocol.steps import enter_soon, fill, gate_of
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import (
+from tests.support.scripted import Box, Stage
+from tests.support.watching import (
     REQUEST,
     ask_in,
     claim,
@@ -24,6 +23,7 @@ from tests.unit.watching import (
     wait_until,
     warns,
 )
+from tests.unit.protocol.steps import enter_soon, fill, gate_of
 
 
 def inside(*boxes: Box) -> set[int]:

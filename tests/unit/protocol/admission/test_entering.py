@@ -19,8 +19,8 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     Want,
 )
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import (
+from tests.support.scripted import Box, Stage
+from tests.support.watching import (
     REQUEST,
     ask_in,
     claim,

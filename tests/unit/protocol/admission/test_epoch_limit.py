@@ -8,8 +8,8 @@ from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
 from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, EPOCH_UNKNOWN_MAX
-from tests.unit.scripted import Box
-from tests.unit.watching import serves
+from tests.support.scripted import Box
+from tests.support.watching import serves
 
 
 @pytest.mark.parametrize("epoch", [EPOCH_UNKNOWN_MAX + 1, EPOCH_SEEN_MAX - 1, EPOCH_SEEN_MAX])

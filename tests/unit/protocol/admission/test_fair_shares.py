@@ -12,8 +12,8 @@ from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Lot
-from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
-from tests.unit.watching import ask_in, decision, serves, wait_until, warns
+from tests.support.scripted import PORT, PUB_PORT, Box, Stage
+from tests.support.watching import ask_in, decision, serves, wait_until, warns
 
 SPACES = 30
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.unit.counted_lot import CountedLot
+from tests.support.counted_lot import CountedLot
 
 
 @pytest.fixture(params=["local likely", "local listed", "strong listed", "strong likely"])

@@ -12,8 +12,8 @@ from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.cluster.membership import sightings
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
-from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
-from tests.unit.watching import REQUEST, ask_in, decision, serves, wait_until
+from tests.support.scripted import PORT, PUB_PORT, Box, Stage
+from tests.support.watching import REQUEST, ask_in, decision, serves, wait_until
 
 PROMISED_MS = 3_000
 

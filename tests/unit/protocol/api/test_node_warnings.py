@@ -10,7 +10,7 @@ import pytest
 
 import parkingd
 from parkingd.protocol.api.node_warnings import WarningKind
-from tests.docs.warning_table import placeholders
+from tools.docs.warning_table import placeholders
 
 PACKAGE = Path(parkingd.__file__).parent
 

@@ -14,9 +14,9 @@ from parkingd.protocol.clock.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
 from parkingd.protocol.routing.delegated_forms import request_of
 from parkingd.protocol.wire.messages import Heartbeat
+from tests.support.scripted import WALL_MS, Box, Stage
+from tests.support.watching import REQUEST, member
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
-from tests.unit.scripted import WALL_MS, Box, Stage
-from tests.unit.watching import REQUEST, member
 
 HOUR_MS = 3_600_000
 

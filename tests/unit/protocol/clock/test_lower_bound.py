@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from parkingd.protocol.api.settings import DAY_MS
-from tests.unit.scripted import Stage
+from tests.support.scripted import Stage
 
 
 def test_a_clock_that_is_years_ahead_at_each_boot_expires_no_exit() -> None:

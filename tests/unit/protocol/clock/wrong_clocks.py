@@ -6,8 +6,8 @@ from parkingd.core.cars.stays import stay_since_ms
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Entry
-from tests.unit.scripted import WALL_MS, Box, Stage
-from tests.unit.watching import warnings
+from tests.support.scripted import WALL_MS, Box, Stage
+from tests.support.watching import warnings
 
 HOUR_MS = 3_600_000
 REQUEST = b"r" * 16

@@ -38,10 +38,10 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Address
-from tests.rows import ROW_PLATE
+from tests.support.rows import ROW_PLATE
+from tests.support.scripted import Box, Stage
+from tests.support.watching import REQUEST, owners, status, warns
 from tests.unit.protocol.steps import silence
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import REQUEST, owners, status, warns
 
 
 def found(spaces: int = 3, *names: str) -> tuple[Stage, list[Box]]:

@@ -7,8 +7,8 @@ from typing import Any
 from parkingd.devices.file import read_file
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChangeList
-from tests.unit.scripted import Box
-from tests.unit.watching import status
+from tests.support.scripted import Box
+from tests.support.watching import status
 
 
 def command(file: str, **more: Any) -> ApplyDevices:

@@ -7,7 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from tests.unit.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
+from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
 
 EXACT, FORGIVING = ("listed", "soft"), ("likely", "forgiving")
 PLATES = ("KAPI314", "OLXY77", "ULAB99", "HHVW20", "MZT4711")

@@ -13,10 +13,10 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.devices import contacts
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
+from tests.support.scripted import Box, Stage
+from tests.support.watching import warns
 from tests.unit.protocol.devices.settings import faults
 from tests.unit.protocol.steps import renew
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warns
 
 CAMERA_HOST, OTHER_HOST = "10.9.0.1", "10.9.0.2"
 SPREAD_MS = 2_500

@@ -19,8 +19,8 @@ from parkingd.protocol.api.outcomes import (
     DeviceList,
     Failure,
 )
+from tests.support.scripted import Box, Stage
 from tests.unit.protocol.devices.settings import apply, command
-from tests.unit.scripted import Box, Stage
 
 SECRET = "hunter2"
 SIGN = '[signs.street]\nkind = "modbus"\nhost = "[::1]"\nregister = 7\n'

@@ -5,8 +5,8 @@ from __future__ import annotations
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
+from tests.support.scripted import Box, Stage
 from tests.unit.protocol.devices.settings import apply
-from tests.unit.scripted import Box, Stage
 
 FILE = """
 signs.street = { kind = "modbus", host = "sign", register = 0 }

@@ -10,7 +10,7 @@ from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, Pulse
 from parkingd.protocol.api.facts import BarrierAnswered
 from parkingd.protocol.api.outcomes import Decision, Exit
-from tests.unit.scripted import Box, Stage
+from tests.support.scripted import Box, Stage
 
 ID, OTHER_ID = b"1" * 16, b"2" * 16
 CAR = AskToEnter("KAPI314", 1, ID)

@@ -15,8 +15,8 @@ from parkingd.protocol.api.commands import ApplyDevices, DeviceTables, ReadCamer
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change, Failure
+from tests.support.scripted import Box, Stage
 from tests.unit.protocol.lanes.relay import Relay
-from tests.unit.scripted import Box, Stage
 
 IN, OUT, STREET, YARD = "gate-1", "gate-2", "gate-3", "gate-3-2"
 

@@ -19,8 +19,8 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.outcomes import Decision, Exit
 from parkingd.protocol.lanes.camera_lanes import TEXTS_MAX
 from parkingd.protocol.wire.messages import Opening
+from tests.support.scripted import Stage
 from tests.unit.protocol.lanes.site import IN, OUT, STREET, YARD, Site
-from tests.unit.scripted import Stage
 
 CAR, OTHER, UNREAD = "KAPI314", "MUXY907", "NO_PLATE"
 WAYS = {"forward": "in", "reverse": "out"}

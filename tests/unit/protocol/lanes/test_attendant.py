@@ -8,9 +8,9 @@ import pytest
 
 from parkingd.protocol.api.commands import LetIn, PulseGate
 from parkingd.protocol.api.outcomes import Change, Failure, Outcome
+from tests.support.scripted import Box
 from tests.unit.protocol.lanes.relay import ID, lane
 from tests.unit.protocol.steps import silence
-from tests.unit.scripted import Box
 
 LET_IN = LetIn("KAPI314", 1, ID, "ticket seen", by="anna")
 PULSE = PulseGate(1, ID, "ticket seen", by="anna")

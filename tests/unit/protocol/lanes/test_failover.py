@@ -9,8 +9,8 @@ from parkingd.control.calls import ANSWER_S
 from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.wire.messages import Opened, Opening
+from tests.support.watching import status
 from tests.unit.protocol.lanes.relay import CAR, ID, Command, barrier_of, lane
-from tests.unit.watching import status
 
 
 def test_without_a_fault_the_owner_sends_one_command() -> None:

@@ -34,6 +34,8 @@ from parkingd.protocol.wire.messages import (
     Passage,
     PullReply,
 )
+from tests.support.scripted import Box, Stage
+from tests.support.watching import status
 from tests.unit.protocol.lanes.relay import (
     ADD_BARRIER,
     CAR,
@@ -44,8 +46,6 @@ from tests.unit.protocol.lanes.relay import (
     barrier_of,
     lane,
 )
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import status
 
 EXIT = RecordExit("KAPI314", 1, OTHER_ID)
 

@@ -13,7 +13,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
-from tests.unit.scripted import Box, Packet, Stage
+from tests.support.scripted import Box, Packet, Stage
 
 PARTS = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
 CARS = 2 * CHUNK_RECORDS_MAX + 10

@@ -9,7 +9,7 @@ from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.wire.messages import Delta, PullReply
-from tests.unit.scripted import Box, Stage
+from tests.support.scripted import Box, Stage
 
 REQUEST = b"r" * 16
 OTHER = b"s" * 16

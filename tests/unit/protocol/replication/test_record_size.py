@@ -44,8 +44,8 @@ from parkingd.protocol.wire.messages import (
     Run,
     SnapshotHeader,
 )
-from tests.unit.scripted import Box, Stage, decoded
-from tests.unit.watching import warns
+from tests.support.scripted import Box, Stage, decoded
+from tests.support.watching import warns
 
 FAR: ReplicaId = 2**63
 """An origin of the greatest size on the wire."""

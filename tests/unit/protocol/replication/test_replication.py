@@ -18,7 +18,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     Want,
 )
-from tests.unit.scripted import Box, Packet, Stage
+from tests.support.scripted import Box, Packet, Stage
 
 
 def three_in_sync() -> tuple[Stage, Box, Box, Box]:

@@ -19,8 +19,8 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warns
+from tests.support.scripted import Box, Stage
+from tests.support.watching import warns
 
 # --- what is compared --------------------------------------------------------------------------
 

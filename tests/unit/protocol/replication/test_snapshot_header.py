@@ -14,8 +14,8 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
+from tests.support.scripted import Box, Stage
 from tests.unit.protocol.replication.joiner import a_joiner, deliver, header
-from tests.unit.scripted import Box, Stage
 
 HEADER_MS = 2_000
 """The default of `snapshot_header_ms`."""

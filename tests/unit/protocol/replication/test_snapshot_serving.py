@@ -16,8 +16,8 @@ from parkingd.protocol.wire.messages import (
     SnapshotHeader,
     SnapshotRequest,
 )
+from tests.support.scripted import Stage
 from tests.unit.protocol.replication.joiner import PARTS, a_joiner, header
-from tests.unit.scripted import Stage
 
 
 def test_a_snapshot_is_sent_even_if_the_requesters_join_event_is_unknown() -> None:

@@ -20,6 +20,8 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
+from tests.support.scripted import Box, Stage
+from tests.support.watching import wait_until
 from tests.unit.protocol.replication.joiner import (
     CARS,
     PARTS,
@@ -28,8 +30,6 @@ from tests.unit.protocol.replication.joiner import (
     header,
     import_many,
 )
-from tests.unit.scripted import Box, Stage
-from tests.unit.watching import wait_until
 
 
 def lagging_member() -> tuple[Stage, Box, Box, Dot]:

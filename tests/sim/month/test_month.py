@@ -1,0 +1,72 @@
+"""The first days of a small car park, on scripted nodes. The benchmark runs the whole month."""
+
+from __future__ import annotations
+
+from parkingd.devices.file import read_file
+from parkingd.protocol.api.commands import ApplyDevices, AskToEnter, ReadLot, RecordExit, SetRule
+from parkingd.protocol.api.outcomes import Change, DeviceChangeList, Exit, Lot
+from tests.sim.month.drivers import device_file, drive
+from tests.sim.month.traffic import CAMERAS, DAY, HOUR, passages
+from tests.support.scripted import Stage
+
+SPACES = 60
+
+
+class Nodes:
+    """Each gate reports to one node. The clock leaps between cars."""
+
+    def __init__(self, names, *settings, apart=(0, 0)):
+        self.stage, self.apart = Stage(), apart
+        self.boxes = self.stage.found(*names, spaces=SPACES)
+        for key, value in settings:
+            self.boxes[0].ask(SetRule(key, value, None), Change)
+        self.boxes[0].ask(ApplyDevices(read_file(device_file(SPACES), None)), DeviceChangeList)
+        self.zero_ms = self.stage.mono_ms
+        self.disagreements = []
+
+    def advance(self, time):
+        stage, self.time = self.stage, time
+        if (self.apart[0] <= time < self.apart[1]) != bool(stage.partitions):
+            if stage.partitions:
+                stage.heal()
+            else:
+                for box in self.boxes:
+                    stage.partition(box.name)
+            stage.pass_ms(40_000)
+        stage.mono_ms = max(stage.mono_ms, self.zero_ms + int(time * 1_000))
+        stage.pass_ms(1)
+
+    def read(self, plate, gate):
+        box = self.boxes[gate % len(self.boxes)]
+        handle = box.submit((AskToEnter if gate % 2 else RecordExit)(plate, gate, None))
+        while (answer := box.answer(handle)) is None:
+            self.stage.pass_ms(250)
+        return "ok" if isinstance(answer, Exit) else answer.reason
+
+    def inside(self):
+        self.stage.pass_ms(1_200)
+        counts = [box.ask(ReadLot(), Lot).inside for box in self.boxes]
+        self.disagreements += [self.time] * (len(set(counts)) > 1)
+        return counts[0]
+
+
+def test_the_count_stays_near_the_truth_without_any_setting():
+    result = drive(Nodes("a"), passages(1, SPACES, 10, CAMERAS["usual"]), SPACES)
+    assert result.mean_error(days=3) <= 3
+    assert set(result.wronged) <= {"full", "no_space"}
+    assert result.wronged_per_1000 <= 18
+
+
+def test_the_same_cameras_defeat_an_exact_count():
+    nodes = Nodes("a", ("count", "listed"), ("policy", "soft"))
+    result = drive(nodes, passages(1, SPACES, 4, CAMERAS["usual"]), SPACES)
+    assert result.mean_error(days=1) > 15
+    assert result.wronged_per_1000 > 50
+
+
+def test_three_nodes_agree_on_a_right_count_after_hours_apart():
+    begins, ends = DAY + 8 * HOUR, DAY + 14 * HOUR
+    nodes = Nodes("abc", apart=(begins, ends))
+    result = drive(nodes, passages(2, SPACES, 3, CAMERAS["usual"]), SPACES)
+    assert begins <= min(nodes.disagreements) < max(nodes.disagreements) < ends
+    assert result.mean_error(days=1) <= 4

@@ -1,0 +1,155 @@
+"""A reference model of the cars inside, and random scripts to compare the state with it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from hypothesis import strategies as st
+
+from parkingd.core.cars.stays import SUM_MODULUS, stay_hash
+from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import Dot, ReplicaId, dot_cause
+from tests.support.sites import Site, dot, sites
+
+PLATES = ("P", "Q", "R")
+CAUSES = (b"1" * 16, b"2" * 16, None, None, None)
+
+
+class Made(NamedTuple):
+    """A stay that an event created."""
+
+    rank: tuple[bool, int, ReplicaId, int]
+    dot: Dot
+    plate: str
+    cause: bytes
+
+
+def made(event: Event) -> Made | None:
+    if not isinstance(event.body, Enter | Correction):
+        return None
+    cause = event.body.cause if event.body.cause is not None else dot_cause(dot(event))
+    is_corrected = isinstance(event.body, Correction)
+    return Made((is_corrected, event.time, *dot(event)), dot(event), event.body.plate, cause)
+
+
+def covers(event: Event) -> tuple[Dot, ...]:
+    body = event.body
+    return body.covers if isinstance(body, Enter | Exit | Removal | Correction) else ()
+
+
+def reference(events: list[Event]) -> dict[str, set[Dot]]:
+    """The cars inside by definition, without ordering, an early set or garbage collection."""
+    covered = {each for event in events for each in covers(event)}
+    exits = [event for event in events if isinstance(event.body, Exit)]
+    closed = {
+        cause for event in exits if isinstance(event.body, Exit) for cause in event.body.causes
+    }
+    removed = {
+        cause for event in events if isinstance(event.body, Removal) for cause in event.body.causes
+    }
+    exits = [event for event in exits if dot(event) not in covered]
+    best: dict[bytes, Made] = {}
+    came: dict[tuple[bytes, str], int] = {}
+    for event in events:
+        stay = made(event)
+        if stay is None or stay.dot in covered:
+            continue
+        is_corrected, time, _, _ = stay.rank
+        if not is_corrected:
+            known = came.get((stay.cause, stay.plate), time)
+            came[stay.cause, stay.plate] = min(time, known)
+        if stay.cause not in best or stay.rank > best[stay.cause].rank:
+            best[stay.cause] = stay
+    shown: dict[str, set[Dot]] = {}
+    for cause, stay in best.items():
+        is_corrected, time, _, _ = stay.rank
+        if not is_corrected:
+            time = came[cause, stay.plate]
+        left = any(
+            isinstance(leave.body, Exit) and leave.body.plate == stay.plate and leave.time >= time
+            for leave in exits
+        )
+        if not left and cause not in closed and (is_corrected or cause not in removed):
+            shown.setdefault(stay.plate, set()).add(stay.dot)
+    return shown
+
+
+def view(state: LotState) -> dict[str, set[Dot]]:
+    shown: dict[str, set[Dot]] = {}
+    for stay in state.stays.all_visible():
+        shown.setdefault(stay[PLATE], set()).add((stay[ORIGIN], stay[SEQ]))
+    return shown
+
+
+def assert_shows(state: LotState, events: list[Event]) -> None:
+    """Assert that the view equals the reference, and that every counter equals a full scan."""
+    expected = reference(events)
+    stays = state.stays
+    assert view(state) == expected
+    for plate in PLATES:
+        shown = stays.visible(plate)
+        assert {(stay[ORIGIN], stay[SEQ]) for stay in shown} == expected.get(plate, set())
+    assert set(stays.conflicts) == {plate for plate, shown in expected.items() if len(shown) > 1}
+    visible = list(stays.all_visible())
+    assert stays.visible_count == len(visible)
+    assert stays.stay_count == sum(len(stays.stays_of(plate)) for plate in stays.plates())
+    assert stays.mark_count == sum(len(stays.marks_of(plate)) for plate in stays.plates())
+    assert stays.stays_sum == sum(map(stay_hash, visible)) % SUM_MODULUS
+
+
+class World(NamedTuple):
+    """The result of a script."""
+
+    sites: list[Site]
+    events: list[Event]
+
+
+Act = tuple[str, int, str, int]
+"""(action, site, plate, a number whose meaning depends on the action)."""
+acts = st.lists(
+    st.tuples(
+        st.sampled_from(
+            ("enter", "enter", "enter", "exit", "exit", "correct", "remove", "give", "give", "sync")
+        ),
+        st.integers(0, 3),
+        st.sampled_from(PLATES),
+        st.integers(0, 2**16),
+    ),
+    max_size=24,
+)
+skews = st.lists(st.integers(-3, 3), min_size=4, max_size=4)
+
+
+def play(
+    script: list[Act],
+    skew: list[int],
+    *,
+    count: int = 3,
+    between: Callable[[list[Site]], None] = lambda _: None,
+) -> World:
+    """Execute the script. ``between`` is called after each action."""
+    members = sites(count, skew)
+    events = list(members[0].log.values())
+    for what, who, plate, number in script:
+        site = members[who % count]
+        known = site.seq
+        if what == "enter":
+            cause = CAUSES[number % len(CAUSES)]
+            if cause is None or site.state.stays.request_effect(cause) is None:
+                site.enter(plate, cause)  # A node never executes a remembered request again.
+        elif what == "exit":
+            site.exit(plate)
+        elif what == "remove" and site.state.stays.stays_of(plate):
+            site.remove(plate)
+        elif what == "correct" and len(site.state.stays.visible(plate)) == 1:
+            site.correct(plate, PLATES[number % 3])
+        elif what == "give":
+            site.take(events[number % len(events)])
+        elif what == "sync":
+            site.take(*members[number % count].log.values())
+        events += [site.log[site.id, seq] for seq in range(known + 1, site.seq + 1)]
+        between(members)
+    return World(members, events)

@@ -1,0 +1,327 @@
+"""`parkingd install` and `uninstall`, typed by a user with sudo on machines that run systemd.
+
+The machines are containers on a bridge in a network namespace, in which the camera and the relay
+run too. pip gets the wheels of requirements.lock from a folder.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from parkingd.peers.secrets.invitation import read_invitation
+from tests import ROOT
+from tests.support.markdown import blocks
+from tests.support.polling import until
+from tests.system.deploy.booted import START_S, Machine, booted, build
+from tests.system.deploy.engine import BUILD_S, Engine, download
+from tests.system.upgrade.release import unpack
+
+pytestmark = pytest.mark.timeout(1_200)
+
+PAGE = ROOT / "docs/tutorial-permanent.md"
+SHARED, RELAY = "10.0.0.100", "10.0.0.21"
+PACKAGES = "sudo keepalived curl"
+TRIAL = """\
+name = "lane-1"
+spaces = 100
+gates = 4
+ops = "0.0.0.0:9744"
+api = "0.0.0.0:9745"
+api_tokens = "tokens"
+
+[cameras.north]
+format = "hikvision"
+gate = 1
+direction = "in"
+"""
+BLANK = """\
+RUN useradd --create-home --shell /bin/bash tech && chmod 700 /home/tech \\
+    && echo 'tech ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/tech
+COPY wheels /wheels
+COPY --chown=tech clone /home/tech/parkingd
+COPY --chown=tech released /home/tech/released
+ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels
+"""
+PREPARED = """\
+FROM parkingd-test-blank
+RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv && .venv/bin/pip install ."
+"""  # noqa: E501
+PACKAGE = ".venv/lib/python3*/site-packages/parkingd"
+FILES = "sudo find /etc /opt /usr/local /var/lib /home/tech/.local -name '*parkingd*' | sort"
+CAR = (
+    "<EventNotificationAlert><eventType>ANPR</eventType>"
+    "<ANPR><licensePlate>{}</licensePlate></ANPR></EventNotificationAlert>"
+)
+
+
+class Terminal:
+    """The shell of the user `tech`, in the folder of the clone."""
+
+    def __init__(self, engine: Engine, machine: Machine) -> None:
+        self._engine = engine
+        self.machine = machine
+
+    def attempt(self, lines: str, stdin: str = "") -> tuple[int, str]:
+        script = f"exec 2>&1; cd ~/parkingd; PATH=$PWD/.venv/bin:$PATH; set -e\n{lines}"
+        words = ("exec", "--interactive", "--user=tech", self.machine.name, "bash", "-c", script)
+        ended = self._engine.attempt(*words, stdin=stdin, timeout_s=BUILD_S)
+        print(f"$ {lines}\n{ended.stdout[-3_000:]}")
+        return ended.returncode, ended.stdout
+
+    def type(self, lines: str, stdin: str = "") -> str:
+        status, output = self.attempt(lines, stdin)
+        assert status == 0, output
+        return output
+
+    def refused(self, line: str, stdin: str = "") -> str:
+        status, output = self.attempt(line, stdin)
+        assert status == 2, output
+        return output
+
+    def start_trial(self, flags: str, folder: str = "") -> None:
+        self.type(f"{folder}parkingd {flags} &> trial.log &")
+        until(lambda: self.attempt("parkingd-ctl wait --for ready")[0] == 0, "ready", START_S)
+
+    def ask(self, command: str) -> dict:
+        return json.loads(self.type(f"sudo parkingd-ctl --output json {command}"))
+
+
+class Site:
+    """A network with a relay, into which machines are plugged."""
+
+    def __init__(self, engine: Engine, cleanup: contextlib.ExitStack, folder: Path) -> None:
+        self._engine, self._cleanup = engine, cleanup
+        self._name, self._pulses = f"pk-site-{os.getpid()}", folder / "relay.jsonl"
+        self._plugged = 0
+        subprocess.run(["ip", "netns", "add", self._name], check=True)
+        cleanup.callback(subprocess.run, ["ip", "netns", "delete", self._name], check=True)
+        self._ip("link add switch up type bridge", f"address add {RELAY}/24 dev switch")
+        self._inside = ["ip", "netns", "exec", self._name]
+        words = [sys.executable, ROOT / "examples/relay.py", f"{RELAY}:80", "--log", self._pulses]
+        relay = cleanup.enter_context(subprocess.Popen([*self._inside, *words]))
+        cleanup.callback(relay.terminate)
+
+    def _ip(self, *commands: str) -> None:
+        for command in commands:
+            subprocess.run(["ip", "-netns", self._name, *command.split()], check=True)
+
+    def machine(self, image: str = "parkingd-test-prepared") -> Terminal:
+        machine = self._cleanup.enter_context(booted(self._engine, image))
+        pid = self._engine.run("inspect", "--format={{.State.Pid}}", machine.name)
+        self._plugged += 1
+        self._ip(f"link add p{self._plugged} up master switch type veth peer name lan0 netns {pid}")
+        machine.run(f"ip address add 10.0.0.{self._plugged}/24 dev lan0 && ip link set lan0 up")
+        machine.run("echo 127.0.1.1 $(hostname) >> /etc/hosts")  # sudo looks it up.
+        return Terminal(self._engine, machine)
+
+    def destroy(self, terminal: Terminal) -> None:
+        self._engine.run("kill", terminal.machine.name)
+
+    def post(self, url: str, token: str, plate: str) -> bool:
+        words = ["curl", "-fsS", "--noproxy", "*", "-m", "6", "-u", f"camera:{token}", url]
+        return not subprocess.run([*self._inside, *words, "-d", CAR.format(plate)]).returncode
+
+    def opens_for(self, token: str, plate: str) -> None:
+        """The camera repeats its message until a node takes it."""
+        (url,) = re.findall(r"`(http://\S+/plates)`", PAGE.read_text())
+        before = self._count_pulses()
+        until(lambda: self.post(url, token, plate), "a node takes the plate", START_S)
+        until(lambda: self._count_pulses() > before, "the relay gets a pulse", START_S)
+
+    def _count_pulses(self) -> int:
+        return self._pulses.read_text().count("\n")
+
+
+@pytest.fixture(scope="module")
+def images(engine: Engine, base: str, tmp_path_factory: pytest.TempPathFactory) -> None:
+    folder = tmp_path_factory.mktemp("install")
+    download(folder / "wheels")
+    ignored = shutil.ignore_patterns("__pycache__")
+    for name in ("parkingd", "docs/man", "examples/systemd"):
+        shutil.copytree(ROOT / name, folder / "clone" / name, ignore=ignored)
+    for name in ("LICENSE", "README.md", "pyproject.toml", "setup.cfg"):
+        shutil.copy(ROOT / name, folder / "clone")
+    unpack("0.2.0", folder / "released")
+    build(engine, base, folder, "parkingd-test-blank", PACKAGES, BLANK)
+    words = ("build", "--network=none", "--tag", "parkingd-test-prepared", "-")
+    engine.run(*words, stdin=PREPARED, timeout_s=BUILD_S)
+
+
+@pytest.fixture
+def site(engine: Engine, images: None, tmp_path: Path) -> Iterator[Site]:
+    with contextlib.ExitStack() as cleanup:
+        yield Site(engine, cleanup, tmp_path)
+
+
+def plates(terminal: Terminal) -> set[str]:
+    return {item["plate"] for item in terminal.ask("vehicles")["items"]}
+
+
+def holds_address(terminal: Terminal) -> Callable[[], bool]:
+    return lambda: SHARED in terminal.machine.run("ip -brief address")
+
+
+def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site: Site) -> None:
+    first, devices, second = blocks(PAGE, "bash")
+    assert len([line for it in (first, devices, second) for line in it.splitlines()]) == 9
+    one, two = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
+    assert "#link=" in one.type(first)
+    one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
+    printed = one.type(devices)
+    (token,) = re.findall(r"(?m)^[A-Za-z0-9]{16}$", printed)
+    (invitation,) = re.findall(r"(?m)^parkingd install --name lane-2 --join .*", printed)
+    joined = two.type(second, stdin=f"{invitation}\n")
+    assert "lane-1: alive" in joined
+    assert "#link=" not in joined
+    assert "parkingd1." not in two.type("sudo journalctl; sudo cat /etc/parkingd/parkingd.toml")
+    site.opens_for(token, "CAR1")
+    until(lambda: "CAR1" in plates(two), "the second machine has the car", START_S)
+
+    site.destroy(one)
+    site.opens_for(token, "CAR2")
+    until(
+        lambda: "alive" not in two.type("sudo parkingd-ctl members | grep lane-1"), "dead", START_S
+    )
+    new = site.machine()
+    new.type(two.ask("invite lane-1")["command"])
+    site.destroy(two)
+    site.opens_for(token, "CAR3")
+    assert plates(new) == {"CAR1", "CAR2", "CAR3"}
+    assert [user["name"] for user in new.ask("users")["items"]] == ["manager"]
+
+    new.type("parkingd install --address none")
+    until(lambda: not holds_address(new)(), "the address is released", START_S)
+
+
+def test_a_running_trial_becomes_the_service_with_all_that_it_has(site: Site) -> None:
+    one = site.machine()
+    one.type("cat > park.toml", stdin=TRIAL)
+    one.type("(umask 077; echo lane 0123456789abcdef > tokens)")
+    one.start_trial("--config park.toml --journal-days 90 --backup-dir ~/backups")
+    one.type("parkingd-ctl track ABC123 1")
+    replica = json.loads(one.type("parkingd-ctl --output json members"))["items"][0]["replica"]
+    before = one.type(FILES)
+    assert "would stop the trial lane-1" in one.type("parkingd install --dry-run")
+    assert "cannot change its name" in one.refused("parkingd install --name other")
+    assert "no network" in one.refused("parkingd install --address 192.0.2.1")
+    assert "own address" in one.refused("parkingd install --address 10.0.0.1")
+    assert "only when a car park is founded" in one.refused("parkingd install --spaces 7")
+    assert "above 1023" in one.refused("parkingd install --office 443")
+    assert one.type(FILES) == before
+    assert one.type("parkingd-ctl vehicles").count("ABC123") == 1
+
+    assert "no shared address" in one.type("parkingd install")
+    assert not one.type("find . ~/.local -user root")
+    one.machine.run("rm -r /home/tech/parkingd/.venv /home/tech/.local; systemctl restart parkingd")
+    one.type("sudo parkingd-ctl wait --for ready --for inside=1 --timeout 30")
+    assert one.ask("members")["items"][0]["replica"] == replica
+    assert "new_replica_id" not in one.machine.log() + one.type("sudo parkingd-ctl status")
+    backups = "sudo find /var/backups/parkingd -name '*.db'"
+    until(lambda: bool(one.type(backups)), "the service writes a backup", 3 * START_S)
+    pid = one.machine.shown("MainPID")
+    assert "Nothing has to be changed" in one.type("parkingd install")
+    assert one.machine.shown("MainPID") == pid
+
+    two = site.machine()
+    two.type(one.ask("invite")["command"])
+    assert "journal_days = 90" in two.type("sudo cat /etc/parkingd/parkingd.toml")
+    assert site.post("http://10.0.0.2:9745/v1/cameras/north", "0123456789abcdef", "CAR2")
+    until(lambda: plates(two) == {"ABC123", "CAR2"}, "the new node has both cars", START_S)
+
+
+def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> None:
+    one = site.machine()
+    one.start_trial("--name gary --ops 9744")
+    one.type("parkingd-ctl track ABC123 1 && parkingd-ctl leave")
+    assert "gary is not running" in one.type("sudo .venv/bin/parkingd install")
+
+    def current() -> str:
+        return one.type("readlink /opt/parkingd/current").strip()
+
+    versions = [current()]
+    for _ in range(2):
+        one.type(f"echo '# changed' >> {PACKAGE}/daemon.py; parkingd install")
+        versions.append(current())
+    assert set(one.type("ls /opt/parkingd").split()) == {"current", *versions[1:]}
+    assert len(set(versions)) == 3
+    one.type("sudo test -s /var/lib/parkingd/before-upgrade.db")
+
+    one.type(f"echo 'raise ValueError' >> {PACKAGE}/daemon.py")
+    failed = one.refused("parkingd install --journal-days 9")
+    assert "this is a bug (ValueError)" in failed
+    assert "the earlier version and its settings run again" in failed
+    assert current() == versions[-1]
+    assert "journal_days" not in one.type("sudo cat /etc/parkingd/parkingd.toml")
+    assert plates(one) == {"ABC123"}
+
+
+def test_uninstall_keeps_the_cars_until_they_are_purged(site: Site) -> None:
+    one, other = site.machine(), site.machine()
+    blank = one.type(f"mkdir ~/.local; {FILES}")
+    assert "until cameras have a token" in one.type(f"parkingd install --name a --address {SHARED}")
+    one.type("sudo parkingd-ctl token add camera lane; sudo parkingd-ctl track ABC123 1")
+    until(holds_address(one), "the node holds the address", START_S)
+    one.type("/usr/local/bin/parkingd uninstall")
+    assert not holds_address(one)()
+    assert one.machine.shown("LoadState") == "not-found"
+    one.type("test ! -e /opt/parkingd -a ! -L /usr/local/bin/parkingd-ctl")
+
+    other.start_trial("--name far")
+    foreign = other.type("parkingd-ctl invite")
+    assert "another car park" in one.refused("parkingd install --join", stdin=foreign)
+    one.type("parkingd install")
+    assert plates(one) == {"ABC123"}
+    until(holds_address(one), "the node holds the address again", START_S)
+
+    assert "No other member" in one.refused("parkingd uninstall --purge", stdin="yes\n")
+    assert plates(one) == {"ABC123"}
+    one.type("parkingd uninstall --purge", stdin="a\n")
+    other.type("parkingd-ctl leave")
+    assert "does not answer" in one.refused("parkingd install --join", stdin=foreign)
+    assert one.type(FILES) == blank
+
+
+def test_a_join_that_fails_leaves_the_machine_blank(site: Site) -> None:
+    one, two = site.machine(), site.machine()
+    blank = two.type(f"mkdir ~/.local; {FILES}")
+    one.start_trial("--name lane-1")
+    invitation = read_invitation(one.type("parkingd-ctl invite"))
+    outdated = dataclasses.replace(invitation, cookie="a cookie that was replaced since")
+    assert "was undone" in two.refused("parkingd install --name lane-2 --join", f"{outdated}\n")
+    left = set(two.type(FILES).split()) - set(blank.split())
+    assert left == {"/etc/parkingd", "/etc/sysusers.d/parkingd.conf"}
+    two.type("parkingd install --name lane-2 --join", f"{invitation}\n")
+    assert len(two.ask("members")["items"]) == 2
+
+
+@pytest.mark.parametrize("clone", ["parkingd", "released"])
+def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(
+    site: Site, clone: str
+) -> None:
+    one, by_hand = site.machine(), blocks(ROOT / "docs/howto-systemd.md", "sh")[-1]
+    one.type(f"cd ~/{clone}; sudo --preserve-env sh -e", stdin=by_hand)
+    one.type("sudo parkingd-ctl wait --for ready --timeout 30; sudo parkingd-ctl track ABC123 1")
+    one.type("parkingd install --office 0.0.0.0:9746")
+    assert one.machine.shown("DynamicUser") == "no"
+    assert (plates(one), one.ask("lot")["spaces"]) == ({"ABC123"}, 400)
+    assert "new_replica_id" not in one.machine.log() + one.type("sudo parkingd-ctl status")
+
+
+def test_a_running_trial_of_the_previous_release_becomes_the_service(site: Site) -> None:
+    one = site.machine()
+    one.type("python3 -m venv ~/old && ~/old/bin/pip install ~/released")
+    one.start_trial("--name gary --spaces 7", folder="~/old/bin/")
+    one.type("parkingd-ctl track ABC123 1")
+    assert "stop the trial gary" in one.type("parkingd install")
+    assert (plates(one), one.ask("lot")["spaces"]) == ({"ABC123"}, 7)

@@ -1,0 +1,290 @@
+"""The demo in a terminal: the dashboard is shown, a daemon is killed, and all is cleaned up."""
+
+from __future__ import annotations
+
+import os
+import pty
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from parkingd.cli.ctl import main
+from parkingd.cli.demo.car_park_day import Movement, read_day, steps_of
+from parkingd.cli.demo.days import DATA, DAYS
+from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, flags_of
+from parkingd.cli.demo.lanes import Lanes
+from parkingd.cli.demo.local_cluster import LocalCluster
+from parkingd.cli.demo.office import DRIVER, SIDE_GATE, DemoOffice
+from parkingd.cli.demo.show import (
+    BEGINS_AT_S,
+    Dashboard,
+    Show,
+    arrivals_of,
+    opening_of,
+    past_of,
+)
+from tests import ROOT
+from tests.support.emulator import Emulator
+from tests.support.polling import until
+
+EXAMPLES = ROOT / "examples"
+TIMEOUT_S = 60.0
+INTERRUPTED = 130
+
+
+class Window:
+    """An 80x24 terminal that runs the demo in its own session."""
+
+    def __init__(self, *arguments: str) -> None:
+        self._leader, follower = pty.openpty()
+        self.screen = Emulator(80, 24)
+        self.process = start(
+            *arguments, stdin=follower, stdout=follower, stderr=follower, TERM="xterm-256color"
+        )
+        os.close(follower)
+        os.set_blocking(self._leader, False)
+
+    def until(self, holds: Callable[[], object], what: str) -> None:
+        deadline_s = time.monotonic() + TIMEOUT_S
+        while not holds():
+            assert time.monotonic() < deadline_s, f"not {what}:\n{self.screen.text}"
+            try:
+                self.screen.feed(os.read(self._leader, 65_536))
+            except BlockingIOError:
+                time.sleep(0.02)
+            except OSError:  # The other end is closed.
+                self.process.wait(TIMEOUT_S)
+                assert holds(), f"not {what}:\n{self.screen.text}"
+
+    def close(self) -> None:
+        end(self.process)
+        os.close(self._leader)
+
+
+def start(*arguments: str, **options: Any) -> subprocess.Popen[str]:
+    environment = os.environ | {"LANG": "C.UTF-8", "TERM": options.pop("TERM", "dumb")}
+    command = [sys.executable, str(EXAMPLES / "demo.py"), *arguments]
+    return subprocess.Popen(command, env=environment, start_new_session=True, text=True, **options)
+
+
+def end(process: subprocess.Popen[str]) -> None:
+    """Kill the remaining processes of its session."""
+    for pid in session_of(process):
+        os.kill(pid, signal.SIGKILL)
+    process.wait()
+
+
+def session_of(process: subprocess.Popen[str]) -> dict[int, Path]:
+    """The processes of its session, each with its HOME."""
+    found: dict[int, Path] = {}
+    for entry in Path("/proc").glob("[0-9]*"):
+        try:
+            fields = (entry / "stat").read_text().rpartition(")")[2].split()
+            environment = (entry / "environ").read_bytes().split(b"\0")
+        except OSError:
+            continue  # It has just ended.
+        if fields[0] != "Z" and int(fields[3]) == process.pid:
+            home = next((each for each in environment if each.startswith(b"HOME=")), b"HOME=/")
+            found[int(entry.name)] = Path(os.fsdecode(home[5:]))
+    return found
+
+
+def folder_of(process: subprocess.Popen[str]) -> Path | None:
+    """Where its daemons have their home; None before they run."""
+    homes = {home for home in session_of(process).values() if home.name == "home"}
+    return next((home.parent for home in homes if home.parent.name.startswith("parkingd-")), None)
+
+
+def test_the_demo_shows_daemons_being_killed_and_cleans_up_after_ctrl_c() -> None:
+    window = Window("--kill-every", "3")
+    try:
+        window.until(lambda: "1 dead" in window.screen.text, "shown with a dead member")
+        assert "/404 inside" in window.screen.text
+        window.until(
+            lambda: re.search(r"\| up .* is dead", window.screen.text),
+            "shown with a raised arm while a node is dead",
+        )
+        window.until(lambda: "3 alive" in window.screen.text, "shown with all three alive again")
+        folder = folder_of(window.process)
+        assert folder is not None
+        assert folder.exists()
+        os.killpg(window.process.pid, signal.SIGINT)
+        window.until(lambda: window.process.poll() is not None, "ended")
+        assert window.process.returncode == INTERRUPTED
+        assert session_of(window.process) == {}
+        assert not folder.exists()
+        assert "Traceback" not in window.screen.text
+    finally:
+        window.close()
+
+
+def test_barriers_open_while_a_node_is_dead() -> None:
+    with LocalCluster(flags_of(10)) as cluster:
+        lanes = Lanes(cluster)
+        with lanes.relay, closing(lanes):
+            lanes.start(*NAMES)
+            lanes.apply_devices()
+            assert lanes.call("larry", "wait", {"conditions": [["balanced", 1, True]]}, 30)["met"]
+            gates = lanes.call("larry", "gates", {})["items"]
+            lanes.kill(gates[0]["owner"])
+            for request, enters in enumerate((True, False)):
+                car = Movement("KAPI314", enters, 1 + request, 0, bytes([request + 1]) * 16)
+                assert lanes.move(car)["barrier"] == "opened"
+            assert lanes.pulses == lanes.pulses_without_one >= 2
+            cameras = lanes.call(lanes.running[0], "cameras", {})["items"]
+            assert any(each["state"] == "ok" for each in cameras)
+
+
+def test_the_visitor_gets_a_link_lets_the_driver_in_and_may_kill_a_node() -> None:
+    with LocalCluster(flags_of(10, SIDE_GATE)) as cluster:
+        lanes = Lanes(cluster, SIDE_GATE)
+        with lanes.relay, closing(lanes):
+            lanes.start(*NAMES)
+            lanes.apply_devices()
+            office = DemoOffice(cluster, lanes)
+            assert re.match(r"http://127.0.0.1:\d+/#link=", office.link)
+            assert not office.is_visited()
+
+            def is_denied() -> bool:
+                cars = lanes.call("larry", "office", {})["gates"][-1]["cars"]
+                return bool(cars) and cars[0].get("reason") == "already_inside"
+
+            until(is_denied, "the driver is shown")
+            lanes.call("larry", "let_in", {"plate": DRIVER, "gate": SIDE_GATE})
+            until(lambda: lanes.pulses, "the relay has its pulse")
+            larry = cluster.processes["larry"]
+            assert office.task.endswith(f"kill -9 {larry.pid}")
+            larry.kill()
+            larry.wait()
+            lanes.restart_killed(after_s=0)
+            assert office.link.startswith(lanes.call("larry", "office", {})["members"][0]["office"])
+
+
+@pytest.mark.parametrize(("term", "is_shown"), [("xterm", True), ("dumb", False), ("", False)])
+def test_a_terminal_without_cursor_movement_gets_plain_text(
+    monkeypatch: pytest.MonkeyPatch, term: str, is_shown: bool
+) -> None:
+    leader, follower = os.openpty()
+    with open(leader), open(follower) as keys, open(os.dup(follower), "w") as screen:
+        monkeypatch.setattr(sys, "stdin", keys)
+        monkeypatch.setattr(sys, "stdout", screen)
+        monkeypatch.setenv("TERM", term)
+        assert Dashboard(LocalCluster()).is_shown == is_shown
+
+
+class FakeNodes(LaneComputers):
+    """Admits cars while spaces are free, and records which nodes are killed."""
+
+    def __init__(self, spaces: int) -> None:
+        self.spaces = spaces
+        self.inside: set[str] = set()
+        self.incidents: list[tuple[str, str]] = []
+
+    def import_cars(self, movements: Sequence[Movement]) -> None:
+        self.inside = {each.plate for each in movements}
+
+    def move(self, movement: Movement) -> dict[str, Any]:
+        if not movement.enters:
+            self.inside.remove(movement.plate)
+            return {}
+        if len(self.inside) >= self.spaces:
+            return {"decision": "denied"}
+        self.inside.add(movement.plate)
+        return {"decision": "admitted"}
+
+    def kill(self, name: str) -> None:
+        self.incidents.append(("killed", name))
+
+    def start_unsynced(self, *names: str) -> None:
+        self.incidents += [("started", name) for name in names]
+
+    def root(self) -> str:
+        return "the root"
+
+
+class FakeDashboard(Dashboard):
+    """A dashboard that draws nothing, never sleeps, and quits after a given number of waits."""
+
+    def __init__(self, waits: int) -> None:
+        self.is_shown = True
+        self._waits = waits
+
+    def wait(self, seconds: float) -> bool:
+        self._waits -= 1
+        return self._waits >= 0
+
+
+def show_of(nodes: FakeNodes, waits: int = 100_000, seconds: float | None = None) -> Show:
+    park = DAYS["ulm"]
+    steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
+    show = Show(nodes, FakeDashboard(waits), kill_every_s=20.0)
+    show.open(opening_of(steps))
+    show.run(arrivals_of(steps), 300.0, seconds)
+    return show
+
+
+def test_the_demo_ends_with_the_day_and_kills_the_daemons_in_turn() -> None:
+    nodes = FakeNodes(spaces=300)
+    show = show_of(nodes)
+    first = [("killed", "gary"), ("started", "gary"), ("killed", "harry"), ("started", "harry")]
+    assert nodes.incidents[:5] == [*first, ("killed", "gary")]
+    assert show.kills == sum(word == "killed" for word, _ in nodes.incidents) >= 9
+    assert nodes.inside == set()
+    assert show.turned_away > 100
+    assert f"{show.turned_away:,} were turned away; daemons killed: " in show.summary()
+
+
+def test_the_demo_ends_at_its_time_limit_or_when_the_user_quits() -> None:
+    in_time = show_of(FakeNodes(404), seconds=15.0)
+    assert in_time.summary().endswith("; daemons killed: 1")  # It has not restarted yet.
+    left = show_of(FakeNodes(404), waits=30)
+    assert 0 < left.came + left.left <= 30
+    assert left.summary().endswith("one root on all three: the root")
+
+
+def test_the_day_before_has_as_many_exits_as_entries_and_ends_now() -> None:
+    park = DAYS["ulm"]
+    steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=2))
+    past = past_of(steps)
+    assert [each.ago_s for each in past] == sorted((each.ago_s for each in past), reverse=True)
+    assert past[0].ago_s <= 86_400
+    assert past[-1].ago_s < 3_600
+    assert sum(1 if each.movement.enters else -1 for each in past) == 0
+    assert len({each.movement.request for each in past}) == len(past)
+
+
+@pytest.mark.parametrize("day", DAYS)
+def test_the_demo_uses_the_cars_of_the_day(day: str) -> None:
+    park = DAYS[day]
+    steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
+    opening, arrivals = opening_of(steps), list(arrivals_of(steps))
+    assert all(movement.enters for movement in opening)
+    assert [each.at_s for each in arrivals] == sorted(each.at_s for each in arrivals)
+    assert arrivals[0].at_s >= BEGINS_AT_S
+    assert arrivals[-1].at_s < 86_400
+    inside = len(opening) + sum(1 if each.movement.enters else -1 for each in arrivals)
+    assert inside == steps[-1].reading.occupied
+
+
+@pytest.mark.parametrize(
+    ("flags", "says"),
+    [
+        (["--speed", "0"], "--speed 0 is out of range"),
+        (["--kill-every", "nan"], "--kill-every nan is out of range"),
+        (["--seconds", "5", "--minutes", "1"], "mutually exclusive"),
+        (["--day", "sunday"], "--day must be trier, oldenburg or ulm"),
+    ],
+)
+def test_invalid_arguments_are_rejected_before_anything_starts(
+    capsys: pytest.CaptureFixture[str], flags: list[str], says: str
+) -> None:
+    assert main(["demo", *flags]) == 2
+    assert says in capsys.readouterr().err

@@ -1,0 +1,151 @@
+"""``python -m tests.system.upgrade.make_samples VERSION``: let a release write ``tests/support/golden/VERSION``.
+
+The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
+mode local, one of a lot with cameras and a corrected count, a data directory and the etcd keys of
+the mode strong, and the responses that tests compare with. Run it once for each release; it needs
+the program ``etcd``. With ``format-N`` as VERSION, the working tree writes a sample of its database
+format, in the mode local only.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sqlite3
+import sys
+import tempfile
+from base64 import b64decode, b64encode
+from collections.abc import Sequence
+from contextlib import closing
+from pathlib import Path
+from typing import Any, Final
+
+from parkingd import __version__
+from tests.support.harness import COMMAND, Cluster
+from tests.support.samples import GOLDEN, PLAIN_FILES
+from tests.system.strong.etcd import EtcdCluster
+from tests.system.upgrade import commands
+from tests.system.upgrade.ctl import DEVICES, FILES, Ctl
+from tests.system.upgrade.release import Release, installed
+
+NODE: Final = "gary"
+HISTORY: Final = (
+    "set spaces 40 --reason painted",
+    "set gate-name 1 North",
+    "set policy strict",
+    "gate close 4 --reason broken",
+    "list add SEASON1 --group season",
+    "list add SEASON2 --group season",
+    "list add DENIED1 --deny --reason unpaid",
+    "list remove SEASON2",
+    "set spaces 5 --group season",
+    "enter SEASON1 1",
+    "enter BORDER1 2 --region F",
+    "enter BORDER1 3 --region D",
+    "enter PRIVATE1 1",
+    "exit PRIVATE1 2",
+    "forget PRIVATE1",
+    "enter MISREAD1 1",
+    "correct MISREAD1 RIGHT1",
+    "exit STRANGER9 2",
+)
+WITH_CAMERAS: Final = (
+    f"devices apply {FILES}/devices.toml",
+    "set count likely",
+    "token add north lane",
+    "user add anna attendant",
+    "list add PERMIT1 --from 2020-01-01 --days mon-fri --hours 7-19 --permit P17",
+    "enter KAB1080 1 --passage 1",
+    "enter MTX4255 1 --passage 2",
+    "enter HDZ7731 1 --passage 3",
+    "enter LRY3935 1 --passage 4",
+    "enter PKW6402 1 --passage 5",
+    "enter FNC9168 1 --passage 6",
+    "exit FNC9168 2 --passage 7",
+    "exit KA81080 2 --passage 8",
+    "exit MTX42S5 2 --passage 9",
+    "wait --for inside=3",
+    "set inside 2 --reason counted",
+    "exit HD27731 2 --passage 10",
+    "wait --for inside=1",
+)
+"""Three misread exits lower the count: two before a count by hand, and one after it."""
+REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
+LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
+DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
+
+
+def record(
+    release: Release,
+    folder: Path,
+    root: Path,
+    flags: Sequence[str] = (),
+    history: Sequence[str] = HISTORY,
+) -> None:
+    """Play a history on a node of the release, and keep its answers and its data directory."""
+    with Cluster(root) as cluster, Ctl(release.python, cluster) as ctl:
+        (root / "devices.toml").write_text(DEVICES)
+        daemon = cluster.start(NODE, *flags, command=release.daemon)
+
+        def ask(words: str) -> list[Any]:
+            said = ctl.ask(daemon, *words.replace(FILES, str(root)).split(), "--json")
+            assert said.status == 0, (words, said)
+            documents = [json.loads(line) for line in said.out.splitlines()]
+            for document in documents:
+                del document["at"]  # The time of the answer.
+            return documents
+
+        for words in history:
+            ask(words)
+        answers = {"repeated": {"command": REPEATED.split(), "answer": ask(REPEATED)[0]}}
+        answers |= {command: ask(command)[0]["items"] for command in LISTINGS}
+        answers |= {command: ask(command)[0] for command in DOCUMENTS}
+        answers |= {"root": ask("status")[0]["root"], "log": ask("log")}
+        daemon.stop()
+        (folder / NODE).mkdir(parents=True)
+        (folder / "answers.json").write_text(json.dumps(answers, indent=1) + "\n")
+        for name in PLAIN_FILES:
+            shutil.copyfile(cluster.data_dir(NODE) / name, folder / NODE / name)
+        with closing(sqlite3.connect(cluster.data_dir(NODE) / "parkingd.db")) as database:
+            (number,) = database.execute("PRAGMA user_version").fetchone()
+            lines = (
+                f"-- The database of the node {NODE}, written by version {release.version}.",
+                f"PRAGMA user_version = {number};",
+                *database.iterdump(),
+            )
+        (folder / NODE / "database.sql").write_text("\n".join(lines) + "\n")
+
+
+def etcd_keys(etcd: EtcdCluster) -> dict[str, str]:
+    """Every key, with its value in base64."""
+    everything = b64encode(b"\0").decode()
+    found = etcd.members[0].post("/v3/kv/range", {"key": everything, "range_end": everything})
+    return {b64decode(pair["key"]).decode(): pair["value"] for pair in found["kvs"]}
+
+
+def record_commands(release: Release, scratch: Path) -> None:
+    """Write the form of the response to each command, one in a line."""
+    scratch.mkdir()
+    forms = commands.answers(release.version, release.python, release.daemon, scratch)
+    lines = (f"{json.dumps(it)}: {json.dumps(forms[it], default=sorted)}" for it in forms)
+    (GOLDEN / release.version / "commands.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
+def main(version: str) -> None:
+    with tempfile.TemporaryDirectory() as name:
+        scratch, folder = Path(name), GOLDEN / version
+        if version.startswith("format-"):
+            record(Release(__version__, COMMAND, sys.executable), folder, scratch / "local")
+            return
+        release = installed(version, scratch)
+        record(release, folder / "local", scratch / "local")
+        record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS)
+        record_commands(release, scratch / "commands")
+        with EtcdCluster(scratch / "etcd") as etcd:
+            flags = ("--admission", "strong", *etcd.flags)
+            record(release, folder / "strong", scratch / "strong", flags)
+            (folder / "strong/etcd.json").write_text(json.dumps(etcd_keys(etcd), indent=1) + "\n")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

@@ -1,0 +1,301 @@
+"""Parsing files of known plates."""
+
+from __future__ import annotations
+
+import io
+from datetime import datetime
+
+import pytest
+
+from parkingd.cli.text.times import parse_end
+from parkingd.core.events.terms import Terms
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.errors import UsageError
+from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
+from parkingd.formats.lists.known_conflicts import resolve
+from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.records import BadRow, SkippedRow
+from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
+
+
+def rows(data: bytes | str, dates: str | None = None) -> list[FileRow]:
+    return known(data, dates=dates).rows
+
+
+NEW_YEAR_MS = local_ms("2027-01-01")
+
+
+def test_a_list_without_a_header_has_a_plate_in_each_line() -> None:
+    plain = [PlateRow(1, "KA-PI 314", None, None, None, None), PlateRow(2, "B2", *[None] * 4)]
+    assert rows("KA-PI 314\nB2\n") == plain
+    assert known("KA-PI 314;Anna\nB2;Bob\n", "plate=1").rows == plain
+    titled = known("Season tickets\nKA1\nKA2\n# moved away\nKA3\n")
+    assert [row.line for row in titled.rows] == [2, 3, 5]
+    assert titled.remarks == {1: "Season tickets", 4: "# moved away"}
+    assert [row.plate for row in rows("HELLO\n")] == ["HELLO"]  # type: ignore[union-attr]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Plate,Country,Group,Valid until,Status,Note\nA1,D,season,2026-12-31,blocked,unpaid\n",
+        "Kennzeichen;Land;Gruppe;Gültig bis;Status;Notiz\nA1;D;season;31.12.2026;gesperrt;unpaid",
+        "Matrícula\tPaís\tCategoría\tVálido hasta\tEstado\tMotivo\n"
+        "A1\tD\tseason\t31/12/2026\tbloqueado\tunpaid\n",
+        '[{"plate": "A1", "region": "D", "group": "season", "until": "2026-12-31 00:00:00",'
+        ' "access": "deny", "reason": "unpaid"}]',
+    ],
+)
+def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
+    for data in (text, text.encode("cp1252")):
+        (row,) = rows(data)
+        assert row[1:] == (f"A1{REGION_MARK}D", True, NEW_YEAR_MS, "season", "unpaid", Terms())
+
+
+def test_unused_columns_are_reported() -> None:
+    found = known("plate,holder,state,zone\nA1,Anna,OK,B\nA2,Bob,CA,C\n")
+    assert found.warnings == ["unused columns: holder, state, zone"]
+    assert found.columns == {"plate": "plate"}
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("plate,list\nA1,Blacklist\nA2,staff", [True, None]),
+        ("plate,type,list\nA1,van,blacklist\nA2,car,whitelist", [True, False]),
+        ("plate,list,status\nA1,blacklist,active\nA2,whitelist,blocked", [True, True]),
+        ("plate,status,reason\nA1,active,stolen\nA2,active,", [True, None]),
+        ("plate,blocked\nA1,yes\nA2,no\nA3,\nA4,1\nA5,TRUE", [True, False, None, True, True]),
+        ("plate,is_blacklisted\nA1,x\nA2,", [True, None]),
+        ("Kennzeichen;Gesperrt (J/N)\nA1;ja\nA2;nein", [True, False]),
+        ("plate,allowed\nA1,0\nA2,1", [True, False]),
+        ("plate,active\nA1,false\nA2,true", [True, None]),
+        ("Type,Plate\nBlack,A1\nWhite,A2", [True, False]),
+        ("plate,kind\nA1,Block list\nA2,Allow list", [True, False]),
+        ("plate,List (white=0; black=1)\nA1,1\nA2,0", [True, False]),
+        ("车牌号,名单类型\nA1,黑名单\nA2,白名单", [True, False]),
+        ("plate,group\nA1,staff,blocked\nA2,staff", [True, None]),
+        ("plate,access,note\nA1,deny,stolen in May", [True]),
+        ("plate,paint\nA1,black\nA2,red", [None, None]),
+    ],
+)
+def test_any_column_can_deny_a_plate(text: str, expected: list[bool | None]) -> None:
+    assert denials(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "flag"),
+    [
+        ("plate,status\nA1,active\nA2,suspended", "--word suspended=deny"),
+        ("plate,status\nA1,1", "--word 1=deny"),
+        ("plate,Account status\nA1,overdue", '--column ignore="Account status"'),
+        ("plate,blocked\nA1,\N{CHECK MARK}", "=deny"),
+        ("plate,blocked\nA1,perhaps", "--word perhaps=deny"),
+        ("plate,not blocked\nA1,no", "--word no=deny"),
+        ("plate,blocked since\nA1,2026-01-01", '--column ignore="blocked since"'),
+        ("plate,allowed\nA1,x\nA2,", '--word ""=deny'),
+        ("plate,B/W\nA1,black\nA2,white", "--word black=deny"),
+        ("plate,note\nA1,stolen in May", '--word "stolen in May"=deny'),
+        ("plate,group\nA1,Blacklist 2026", '--word "Blacklist 2026"=deny'),
+        ("plate,Contract expires\nA1,2020-01-01", '--column until="Contract expires"'),
+        ("plate,paid through\nA1,2037-01-01", '--column until="paid through"'),
+        ("plate,until,end\nA1,2037-01-01,2026-01-01", "--column until=end"),
+        ("QZ100AA,2037-01-31,blocked\nQZ200BB,2037-01-31,allow", "--column plate=1"),
+        ("Owner;Tag\nAnna;QZ100AA", "--column plate=Tag"),
+        ("Lp.,Auto\n1,QZ100AA\n2,QZ200BB", "--column plate=Auto"),
+        ('{"car": "QZ100AA", "x": 1}', "--column plate=car"),
+        ("Stolen cars\nplate,make\nA1,VW", "--deny"),
+        ("Sperrliste\nQZ100AA", "--deny"),
+        ("Blocked plates\nQZ100AA", "--deny"),
+        ("# blacklist\nQZ100AA", "--deny"),
+        ('{"blocklist": [{"plate": "A1"}]}', "--deny"),
+        ("plate,access\nA1,deny\nBlacklist\nA2,", "--deny"),
+    ],
+)
+def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(text: str, flag: str) -> None:
+    with pytest.raises(UsageError) as refused:
+        known(text)
+    assert flag in refused.value.hint
+
+
+def test_flags_settle_columns_and_words() -> None:
+    text = "plate,status\nA1,gold\nA2,overdue\nA3,old\n"
+    found = known(text, words=("Gold=allow", "overdue=deny", "old=ignore", "typo=deny"))
+    assert [row[1:3] for row in found.rows] == [("A1", False), ("A2", True), ("--word ignores it",)]
+    assert found.warnings == ["--word typo=deny matches no cell"]
+    assert denials(text, "ignore=status") == [None] * 3
+    assert denials("Owner;Tag\nAnna;QZ100AA", "plate=Tag") == [None]
+    assert denials("QZ100AA,2037-01-31,blocked", "plate=1", "until=2") == [True]
+    assert denials("plate,note\nA1,card was stolen", "reason=note") == [None]
+
+
+def test_a_word_for_one_column_does_not_change_the_others() -> None:
+    text = "no,plate,status,blocked\n1,A1,1,0\n2,A2,1,1\n"
+    assert denials(text, words=("1=allow",)) == [False, True]
+    assert denials("no,plate,status\n1,A1,0\n", words=("1=deny", "0=allow")) == [False]
+
+
+def test_the_deny_flag_wins_or_stops_the_import() -> None:
+    assert denials("plate,status\nA1,active\nA2,odd", is_denied=True) == [True, True]
+    found = known("plate,access\nA1,allow", is_denied=True)
+    assert found.rows[0][2] is True
+    assert found.warnings == ["--deny overrides the file, which allows A1 (line 2)"]
+    with pytest.raises(UsageError, match="--deny contradicts the file"):
+        known("plate,access\nA1,allow\nA2,deny", is_denied=True)
+
+
+def test_the_plate_column_is_chosen_by_its_values() -> None:
+    assert plates("Lp.;Numer rejestracyjny\n1;QZ 100AA\n")[0].plate == "QZ 100AA"
+
+
+def test_terms_are_read_and_the_plates_of_one_row_share_them() -> None:
+    first, second = plates(
+        "Plate,Plate 2,Permit No,Valid from,Weekdays,Hours,Time zone\n"
+        "QZ100AA,QZ200BB,17,01.09.2026,Mon-Fri,8-18,Europe/Berlin\n"
+    )
+    terms = Terms(local_ms("2026-09-01"), "mon-fri", "08:00-18:00", "Europe/Berlin", "17")
+    assert (second.plate, first.terms, second.terms) == ("QZ200BB", terms, terms)
+    assert plates("plate,permit\nA1,resident\n")[0][4:] == ("resident", None, Terms())
+
+
+@pytest.mark.parametrize("text", ["never", "N/A", "-", "0000-00-00", "1970-01-01", "30.12.1899"])
+def test_a_placeholder_means_no_expiry(text: str) -> None:
+    assert plates(f"plate,until\nA1,{text}\n")[0].until_ms is None
+
+
+def test_the_last_day_of_the_calendar_is_an_expiry() -> None:
+    assert (plates("plate,until\nA1,9999-12-31\n")[0].until_ms or 0) > local_ms("9999-12-30")
+
+
+def test_a_header_can_give_the_order_of_day_and_month() -> None:
+    (row,) = plates("plate,Expiry (MM/DD/YYYY)\nA1,01/02/2027\n")
+    assert row.until_ms == local_ms("2027-01-03")
+
+
+def test_a_denial_wins_over_another_row_of_the_plate() -> None:
+    text = "plate,access,until\nQZ 1,deny,\nqz-1,allow,\nQZ2,,2037-01-01\nQZ2,,2020-01-01\nA3\nA-3"
+    found, _ = resolve(rows(text), (), NOW_MS)
+    assert [row.line for row in found if isinstance(row, PlateRow)] == [2, 4, 7]
+    assert BadRow(3, "QZ1 is also in line 2 with other facts; that line denies it") in found
+    assert SkippedRow(6, "A3 is also in line 7") in found
+
+
+def test_only_an_explicit_row_lifts_a_denial_and_it_is_named() -> None:
+    text = "plate,region,status\nA1,,active\nA2,D,\nA3,,allow\nA4,,deny\n"
+    found, warnings = resolve(rows(text), ("A1", "A2", "A3", "A4"), NOW_MS)
+    assert [row.reason[:15] for row in found if isinstance(row, BadRow)] == [
+        "A1 stays denied",
+        "A2 stays denied",
+    ]
+    assert warnings == ["the file lifts the denial of A3 (line 4)"]
+
+
+@pytest.mark.parametrize(
+    ("row", "reason"),
+    [
+        ("?,,,", "'?' is not a valid plate"),
+        (",season,,", "the plate is missing"),
+        ("1.2E+05,,,", "1.2E+05 is a plate that a spreadsheet has converted to a number"),
+        ("A1,season,soon,", "the time 'soon' is not a time"),
+        ("QZ1 / QZ2,,,", "'QZ1 / QZ2' is not one plate"),
+        ("QZ1 blocked,,,", "'QZ1 blocked' is not one plate"),
+        ("unknown,,,", "'unknown' is a placeholder"),
+        (f"A1,{'x' * 41},,", "the group has more than 40 characters"),
+    ],
+)
+def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> None:
+    good, bad = rows(f"plate,group,until,access\nA0,season,unlimited,allow\n{row}\n")
+    assert good == PlateRow(2, "A0", False, None, "season", None)
+    assert isinstance(bad, BadRow)
+    assert bad.reason.startswith(reason)
+
+
+def test_ambiguous_dates_need_the_dates_option() -> None:
+    text = "plate,until\nA1,01/02/2027\n"
+    with pytest.raises(UsageError, match="whether the day or the month"):
+        rows(text)
+    (row,) = rows(text, "day-first")
+    assert row == PlateRow(2, "A1", None, local_ms("2027-02-02"), None, None)
+
+
+def test_objects_without_a_plate_are_refused_as_a_whole() -> None:
+    with pytest.raises(UsageError, match="no plate"):
+        rows('{"colour": "red"}')
+    assert rows("") == []
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["group,until\nseason,2026-12-31\n", "Name;Gruppe\nAnna;Personal\n", "Nord\nName;Bis\nA;\n"],
+)
+def test_a_table_without_a_plate_column_is_refused(text: str) -> None:
+    with pytest.raises(UsageError, match="no plate column among"):
+        rows(text)
+
+
+def test_group_names_are_normalised() -> None:
+    composed, split, spaced = rows(
+        "plate,group\nA1,Küche Süd\nA2,Ku\u0308che Su\u0308d\nA3,Küche\u00a0Süd\n"
+    )
+    assert composed[4] == split[4] == spaced[4]  # type: ignore[misc]
+
+
+def test_an_expiry_date_lasts_to_the_end_of_the_day_and_a_time_is_exact() -> None:
+    assert parse_end("--until", "2026-12-31", NOW_MS) == NEW_YEAR_MS
+    assert parse_end("--until", "today", NOW_MS) == local_ms("2026-08-02")
+    assert parse_end("--until", "2026-12-31T18:00", NOW_MS) == local_ms("2026-12-31T18:00")
+    assert parse_end("--until", "30d", NOW_MS) == NOW_MS + 30 * 86_400_000
+    with pytest.raises(UsageError, match="--until: 'soon' is not a valid time"):
+        parse_end("--until", "soon", NOW_MS)
+    (row,) = rows('{"plate": "A1", "until": "2026-12-31T00:00:00.000Z"}')
+    assert row[3] == round(datetime.fromisoformat("2026-12-31T00:00:00Z").timestamp() * 1_000)
+
+
+def test_a_reason_that_is_too_long_is_not_blamed_on_the_group() -> None:
+    found = rows(f"plate,group,reason\nA1,season,{'x' * 201}\n")
+    assert found == [BadRow(2, "the reason has more than 200 characters")]
+
+
+def test_an_array_in_a_json_object_is_read() -> None:
+    text = '[{"plate": "A1", "tags": ["blacklist"]}, {"plate": "B2", "tags": []}]'
+    assert denials(text) == [True, None]
+    assert plates('{"plate": "A1", "days": ["mon", "wed"]}')[0].terms.days == "mon,wed"
+    assert isinstance(rows('{"plate": ["A1", "B2"]}')[0], BadRow)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"plate": "A1", "tags": ["van", "blacklist"]}',
+        '{"plate": "A1", "lists": [{"id": 4, "name": "Blacklist"}]}',
+        '{"plate": "A1", "a": {"b": {"c": {"d": {"blocked": true}}}}}',
+        '{"items": [{"plate": "A1"}], "type": "blacklist"}',
+        "plate,revoked\nA1,yes\nB2,no\n",
+        "plate,is_deleted\nA1,true\n",
+        "plate,cancelled_on\nA1,2026-01-01\n",
+        "plate,note\nA1,do not admit\n",
+    ],
+)
+def test_a_denial_in_an_unusual_place_refuses_the_list(text: str) -> None:
+    with pytest.raises(UsageError) as caught:
+        known(text)
+    assert "--word" in caught.value.hint
+
+
+def test_flags_fill_only_the_cells_that_are_empty() -> None:
+    flags = PlateRow(0, "", None, NEW_YEAR_MS, "staff", None, Terms(NOW_MS, "sat", "08:00-09:00"))
+    text = b"plate,from,until,days,hours\nA1,always,never,daily,always\nB2,,-,,N/A\n"
+    assert KnownList(io.BytesIO(text), ReadOptions(defaults=flags), NOW_MS).rows == [
+        PlateRow(2, "A1", None, None, "staff", None),
+        flags._replace(line=3, plate="B2"),
+    ]
+
+
+@pytest.mark.parametrize("text", ["+49 171", "'=1", "a; -b", "'quoted", "open", "none"])
+@pytest.mark.parametrize("zone", ["US/Eastern", "Japan"])
+def test_an_export_is_read_back_unchanged(text: str, zone: str) -> None:
+    cells = dict.fromkeys(("group", "permit", "reason"), text)
+    cells |= {"plate": "A1", "access": "allow", "days": "sat", "zone": zone}
+    export = f"{csv_line(LIST_COLUMNS)}\n{csv_line(cells.get(it, '') for it in LIST_COLUMNS)}\n"
+    terms = Terms(None, "sat", "", zone, text)
+    assert rows(export) == [PlateRow(2, "A1", False, None, text, text, terms)]

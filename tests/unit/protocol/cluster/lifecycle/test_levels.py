@@ -1,0 +1,84 @@
+"""Protocol levels: how each node learns which features the other nodes support."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.events.kinds import Body, Event, Join
+from parkingd.core.lot.levels import (
+    LEVEL,
+    is_level_key,
+    registered_level,
+)
+from parkingd.core.time.hybrid import from_ms
+from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, ReadSettings, SetRule
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingList
+from parkingd.protocol.wire.codec import pack_event
+from parkingd.protocol.wire.messages import Delta, Run
+from tests.support.scripted import Box, Stage
+
+
+def common(box: Box) -> int:
+    return box.node._shared.common_level()
+
+
+def test_every_node_writes_its_level_to_the_lot_metadata_as_a_hidden_setting() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    for box in (a, b):
+        assert [registered_level(box.node.state.metadata, it.replica) for it in (a, b)] == [
+            LEVEL,
+            LEVEL,
+        ]
+        assert common(box) == LEVEL
+        assert not any(is_level_key(row.key) for row in box.ask(ReadSettings(), SettingList).items)
+        assert not box.lines("setting")
+
+
+def test_an_absent_member_counts_with_its_recorded_level() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    stage.pass_ms(5_000)
+    c.stop()
+    a.stop()
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    assert common(a) == common(b) == LEVEL
+
+
+def test_the_earlier_id_of_a_node_that_lost_its_disk_can_be_forgotten_once() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    before = b.replica
+    b.stop(keep=False)
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert b.replica != before
+    assert len(a.ask(ForgetMember("b"), Change).created) == 1
+    assert a.ask(ForgetMember("b"), Failure).code == ErrorCode.MEMBER_ALIVE
+
+
+def hears_of(box: Box, by: Box, origin: int, *bodies: Body) -> None:
+    """Deliver the first events of a replica whose node has sent no hello."""
+    time = from_ms(box.now.wall_ms)
+    events = (pack_event(Event(origin, seq, time, body)) for seq, body in enumerate(bodies, 1))
+    box.receive(by.sender(None), Delta((Run(origin, 1, tuple(events)),)))
+
+
+@pytest.mark.parametrize("level", [None, 3])
+def test_an_absent_older_member_blocks_new_features_until_it_is_forgotten(level) -> None:
+    a, b = Stage().found("a", "b")
+    hears_of(a, b, 9, Join("old", False, level))
+    a.ask(ForgetPlate("KA1"), Change)
+    forgiving = SetRule("policy", "forgiving", None)
+    assert a.ask(forgiving, Failure).code == ErrorCode.OLD_MEMBER
+    a.ask(ForgetMember("old"), Change)
+    a.ask(forgiving, Change)
+
+
+def test_the_join_of_this_version_carries_its_level() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    hears_of(a, b, 9, a.node.state.metadata.names[b.replica]._replace(name="new"))
+    assert common(a) == LEVEL

@@ -1,0 +1,155 @@
+"""The warnings of a node that cannot reach the peers that it expects."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.members import ALIVE
+from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
+from tests.support.scripted import PORT, Stage
+from tests.support.watching import state, warns
+
+ELSEWHERE = Address("10.9.9.9", PORT)
+
+
+def test_an_isolated_node_warns_until_a_member_returns() -> None:
+    stage = Stage()
+    a, b, _ = stage.found("a", "b", "c")
+    stage.partition("a")
+    stage.pass_ms(8_000)
+    assert not warns(a, WarningKind.ISOLATED)
+    stage.pass_ms(10_000)
+    assert warns(a, WarningKind.ISOLATED, names="b, c")
+    assert not warns(b, WarningKind.ISOLATED)
+    assert [notice.level for notice in a.notices if notice.event == "alone"] == [Level.WARNING]
+    stage.heal()
+    stage.pass_ms(7_000)
+    assert not warns(a, WarningKind.ISOLATED)
+    assert a.has_logged("alone_ended")
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("alone_ms", range(15_000, 16_000, 250))
+def test_status_never_reports_isolation_together_with_a_live_member(
+    alone_ms: int, is_restarted: bool
+) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    stage.partition("a")
+    if is_restarted:
+        a.stop()
+        a.start()
+    stage.pass_ms(alone_ms)
+    assert warns(a, WarningKind.ISOLATED)
+    stage.heal()
+    while not any(member.state is ALIVE for member in a.node.members):
+        stage.pass_ms(5)
+    assert not warns(a, WarningKind.ISOLATED)
+
+
+def test_a_node_that_restarts_alone_warns_of_its_missing_members() -> None:
+    stage = Stage()
+    a, *others = stage.found("a", "b", "c", "d", "e")
+    for box in (a, *others):
+        box.stop()
+    a.start()
+    stage.pass_ms(12_000)
+    assert warns(a, WarningKind.ISOLATED, names="b, c, d and 1 more")
+
+
+def test_a_node_does_not_warn_when_all_others_have_left_gracefully() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    b.submit(Leave())
+    stage.pass_ms(15_000)
+    assert state(a, "b") == "left"
+    assert not warns(a, WarningKind.ISOLATED)
+
+
+@pytest.mark.parametrize("source", ["static", "srv"])
+def test_a_node_whose_configured_peers_never_respond_warns_until_one_does(source: str) -> None:
+    stage = Stage()
+    a, b = stage.box("a", 1), stage.box("b", 2)
+    a.start(has_peers=True)
+    a.observe(Candidate(b.address, source))
+    stage.pass_ms(12_000)
+    assert warns(a, WarningKind.NO_PEER_FOUND)
+    b.start()
+    stage.pass_ms(7_000)
+    assert not warns(a, WarningKind.NO_PEER_FOUND)
+
+
+def test_a_name_that_does_not_resolve_counts_as_a_peer_that_never_responds() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start(has_peers=True)
+    a.observe(LookUp("static", "lane-1:7744", "unknown_name", "no such name"))
+    stage.pass_ms(12_000)
+    assert warns(a, WarningKind.NO_PEER_FOUND)
+
+
+def test_a_node_with_no_configured_peer_but_itself_does_not_warn() -> None:
+    stage = Stage()
+    a, b = stage.box("a", 1), stage.box("b", 2)
+    a.start(knows=["a"], has_peers=True)
+    b.start()
+    stage.pass_ms(15_000)
+    assert not warns(a, WarningKind.NO_PEER_FOUND)
+    assert not warns(b, WarningKind.NO_PEER_FOUND)
+
+
+def test_nodes_with_another_cookie_are_reported_while_they_are_present() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE))
+    stage.pass_ms(12_000)
+    assert warns(a, WarningKind.PEER_REJECTED, names="gary at 10.9.9.9:7744")
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE, gone=True))
+    stage.pass_ms(2_000)
+    assert not warns(a, WarningKind.PEER_REJECTED)
+
+
+def test_a_repeatedly_failing_handshake_is_reported() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.observe(Candidate(ELSEWHERE, "static"))
+    for _ in range(15):
+        stage.pass_ms(1_000)
+        a.observe(ConnectionFailed(ELSEWHERE, LinkFailure.OTHER_COOKIE))
+    assert warns(a, WarningKind.PEER_REJECTED, names="10.9.9.9:7744")
+
+
+def test_another_cluster_on_the_network_is_reported_only_by_a_node_without_members() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    c = stage.box("c", 3).start()
+    for box in (a, c):
+        box.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
+    stage.pass_ms(12_000)
+    assert not warns(a, WarningKind.PEER_REJECTED)
+    assert warns(c, WarningKind.PEER_REJECTED)
+
+
+def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_stalls() -> None:
+    stage = Stage()
+    (a,) = stage.found("a", log_events_max=1)
+    for number in range(9):
+        a.track(f"CAR{number}")
+    stage.pass_ms(2_000)
+    stage.holds = (SnapshotChunk, SnapshotTrailer)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(3_000)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+    stage.pass_ms(6_000)
+    assert warns(b, WarningKind.SNAPSHOT_STALLED)
+    stage.pass_ms(14_000)
+    assert b.node.counters["snapshots_dropped"] >= 1
+    assert warns(b, WarningKind.SNAPSHOT_STALLED)
+    stage.packets.clear()
+    stage.holds = ()
+    stage.pass_ms(20_000)
+    assert b.shown("CAR1")
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)

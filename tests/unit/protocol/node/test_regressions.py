@@ -1,0 +1,187 @@
+"""Scripted reproductions of bugs that the simulator found. `tests.sim.corpus` has the seeds."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from parkingd.core.time.ids import DOT_ORIGIN
+from parkingd.protocol.api.commands import Remove
+from parkingd.protocol.api.outcomes import Change
+from parkingd.protocol.context.node_context import from_wire, to_wire
+from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.wire.messages import (
+    Heartbeat,
+    Hello,
+    SnapshotHeader,
+    SnapshotRequest,
+    forgotten_refusal,
+)
+from tests.sim.engine.disk import Image
+from tests.sim.properties.strategies import pack_record
+from tests.support.scripted import WALL_MS, Box, Stage
+from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
+from tests.unit.protocol.replication.joiner import a_joiner, header
+
+# --- pending stays -------------------------------------------------------------------------------
+
+
+def orphan(stage: Stage, *records: bytes) -> Box:
+    """Start an upgraded node that abandoned its lot under 0.1.0 and kept these stays as pending."""
+    box = stage.box("c", 3)
+    box.disk.restore(Image(pending=dict(enumerate(records, start=1))), noticed=False)
+    return box.start(knows=["a", "b"])
+
+
+@pytest.mark.parametrize("how", ["exit", "removal"])
+def test_a_pending_stay_that_this_lot_has_closed_is_not_recorded_again(
+    how: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Seed 40102: the mark was collected long ago, so only the dot shows that the stay is known.
+
+    The stay had no request id, so no request effect is stored either.
+    """
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.track("KA1")
+    (stay,) = a.node.state.stays.visible("KA1")
+    if how == "exit":
+        a.exit("KA1")
+    else:
+        a.ask(Remove("KA1", None, None), Change)
+    stage.pass_ms(8_000)
+    assert a.node.state.stays.mark_count == 0
+    c = orphan(stage, pack_record(stay))
+    stage.pass_ms(8_000)
+    assert c.node.is_synced(), "nothing is pending"
+    for box in (a, b, c):
+        assert box.shown("KA1") == set()
+
+
+def test_a_pending_stay_that_this_lot_already_holds_is_not_recorded_again() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    entry = a.track("KA1")
+    (stay,) = a.node.state.stays.visible("KA1")
+    c = orphan(stage, pack_record(stay))
+    stage.pass_ms(8_000)
+    assert c.node.is_synced()
+    for box in (a, b, c):
+        assert box.shown("KA1") == {entry}
+
+
+# --- clocks --------------------------------------------------------------------------------------
+
+
+def test_a_delayed_hello_from_a_restarted_member_causes_no_clock_warning() -> None:
+    """Seed 40338: all peers restarted while this node was paused, and their first hellos waited in
+    its sockets for a minute. The node then concluded that its own clock was wrong."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.auto_deliver = False
+    for box in (b, c):
+        box.start(knows=["a"])
+        box.tick()
+    hellos = [stage.waiting(Hello, a)[0], stage.waiting(Hello, a)[-1]]
+    assert {packet.source for packet in hellos} == {"b", "c"}
+    stage.mono_ms += 60_000
+    for packet in hellos:
+        stage.deliver(packet)
+    assert {box.name: box.incarnation for box in (b, c)} == {
+        member.name: member.incarnation for member in a.node.members
+    }
+    assert clock_warnings(a) == {}
+    assert abs(minted_ms(a, "KA1") - (WALL_MS + stage.mono_ms)) < 1_000
+
+
+def test_a_backlog_of_old_heartbeats_causes_no_clock_warning() -> None:
+    """Seed 867: a paused node reads the old heartbeats from its sockets before the newest one."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.auto_deliver = False
+    for late in range(30):
+        for box in (b, c):
+            sent_ms = WALL_MS + stage.mono_ms - 60_000 + 1_000 * late
+            a.receive(box.sender(None), Heartbeat(10_000 + late, 0, sent_ms))
+        assert clock_warnings(a) == {}
+        assert abs(minted_ms(a, f"KA{late}") - (WALL_MS + stage.mono_ms)) < 1_000
+
+
+# --- one snapshot per transfer -------------------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_a_duplicate_snapshot_request_is_served_once() -> None:
+    """Seed 3303: a second snapshot continued the transfer of the first, under the same nonce."""
+    stage, a, c = a_joiner()
+    (request,) = c.has_sent(SnapshotRequest)
+    late = a.track("KB1")
+    a.receive(c.sender(c.route), request)
+    assert len(a.has_sent(SnapshotHeader)) == 1
+    stage.release()
+    stage.pass_ms(3_000)
+    assert c.node.counters["snapshots_joined"] == 1
+    a.receive(c.sender(c.route), request)
+    assert len(a.has_sent(SnapshotHeader)) == 1, "also when the transfer is over"
+    assert c.shown("KB1") == {late}
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_restarted_process_may_reuse_a_nonce() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    assert a.node.lot is not None
+    a.receive(b.sender(b.route), SnapshotRequest(7, a.node.lot, 0))
+    stage.mono_ms += 1
+    b.start(knows=["a"])
+    stage.pass_ms(2_000)
+    a.receive(b.sender(b.route), SnapshotRequest(7, a.node.lot, 0))
+    assert len(a.has_sent(SnapshotHeader)) == 2
+
+
+def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfer() -> None:
+    """Seed 3303: chunks of the second snapshot were joined under the context of the first."""
+    stage, a, c = a_joiner()
+    packet = header(stage)
+    stage.deliver(packet, keep=True)
+    stage.deliver(packet, keep=True)
+    assert c.node.counters["snapshots_dropped"] == 0
+    first = packet.message
+    assert isinstance(first, SnapshotHeader)
+    c.receive(a.sender(a.address), replace(first, records=first.records - 1))
+    assert c.node.counters["snapshots_dropped"] == 1
+    assert c.node.state.stays.records() == []
+    stage.release()
+    stage.pass_ms(5_000)
+    assert c.node.counters["snapshots_joined"] == 1
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None:
+    """The original of a cloned disk has recorded a car since the last exchange."""
+    stage, a, c = a_joiner()
+    first = header(stage).message
+    context = from_wire(first.context)
+    context.add_span(c.replica, 1, c.node.own_seq + 1)
+    c.receive(a.sender(a.address), replace(first, context=to_wire(context)))
+    assert c.node.counters["snapshots_dropped"] == 1
+
+
+# --- version 0.1.0 -------------------------------------------------------------------------------
+
+
+def test_a_node_decommissioned_by_0_1_0_takes_a_new_id_and_keeps_its_cars() -> None:
+    """A refusal that was meant for an earlier id is ignored."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    entry, before = b.track("KB1"), b.replica
+    b.receive(a.sender(a.address), forgotten_refusal(b.replica + 1, ()))
+    stage.pass_ms(1_000)
+    assert b.replica == before
+    b.receive(a.sender(a.address), forgotten_refusal(before, ()))
+    stage.pass_ms(3_000)
+    assert b.replica != before
+    assert a.shown("KB1") == b.shown("KB1") == {entry}
+    assert b.track("KB2")[DOT_ORIGIN] == b.replica

@@ -1,0 +1,26 @@
+"""An opened database has format 3, which versions 0.1.0 and 0.2.0 refuse."""
+
+from __future__ import annotations
+
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.stored_lot import is_of_this_version
+from tests.support.samples import GOLDEN
+
+
+@pytest.mark.parametrize("sample", [None, "0.1.0/gary", "0.2.0/local/gary", "0.3.0/local/gary"])
+def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str | None) -> None:
+    path = tmp_path / "parkingd.db"
+    if sample is not None:
+        with closing(sqlite3.connect(path)) as file:
+            file.executescript((GOLDEN / sample / "database.sql").read_text())
+    assert not is_of_this_version(tmp_path)
+    Database.open(path).close()
+    assert is_of_this_version(tmp_path)
+    with closing(sqlite3.connect(path)) as file:
+        assert file.execute("PRAGMA user_version").fetchone() == (3,)

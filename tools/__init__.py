@@ -1,0 +1,1 @@
+"""Programs for developers: the benchmark, the fuzzer and the generator of pages."""

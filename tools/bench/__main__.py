@@ -1,0 +1,172 @@
+"""The benchmark: ``python -m tools.bench`` measures real daemons through their public interfaces.
+
+Each figure is printed with its target, if it has one. A missed target is not a failure: the exit
+status is 1 only if a run itself failed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import signal
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final
+
+from tools.bench import (
+    arrivals,
+    cost,
+    dashboard,
+    failover,
+    growth,
+    heartbeats,
+    idle,
+    importing,
+    joining,
+    lane,
+    large_cluster,
+    latency,
+    leaving,
+    list_import,
+    machine,
+    memory,
+    month,
+    office,
+    past,
+    reading,
+    repair,
+    restart,
+    scraping,
+    shared_address,
+    simulator,
+    starting,
+    stream,
+    strong,
+    strong_load,
+)
+from tools.bench.figures import BenchError, Figure, Unavailable, table
+from tools.bench.processes import Lot
+
+Measure = Callable[..., list[Figure]]
+
+ROWS: Final[dict[str, Measure]] = {
+    "latency": latency.measure,
+    "stream": stream.measure,
+    "regulars": stream.measure_regulars,
+    "import": importing.measure,
+    "ctlimport": list_import.measure,
+    "join": joining.measure,
+    "join1m": joining.measure_many,
+    "past": past.measure,
+    "growth": growth.measure,
+    "restart": restart.measure,
+    "repair": repair.measure,
+    "idle": idle.measure,
+    "cost": cost.measure,
+    "memory": memory.measure,
+    "heartbeats": heartbeats.measure,
+    "crowd": large_cluster.measure,
+    "kill": failover.measure_kill,
+    "freeze": failover.measure_freeze,
+    "lane": lane.measure,
+    "lanebusy": lane.measure_busy,
+    "lanefaults": lane.measure_faults,
+    "address": shared_address.measure,
+    "month": month.measure,
+    "monthsize": month.measure_size,
+    "leave": leaving.measure,
+    "start": starting.measure,
+    "arrivals": arrivals.measure,
+    "read": reading.measure,
+    "command": reading.measure_command,
+    "scrape": scraping.measure,
+    "office": office.measure,
+    "top": dashboard.measure,
+    "topkill": dashboard.measure_kill,
+    "topcut": dashboard.measure_cut,
+    "simulator": simulator.measure,
+    "strong": strong.measure,
+    "strongload": strong_load.measure_load,
+    "strongleader": strong_load.measure_leader,
+}
+"""``import`` also measures the memory per car."""
+
+LONG: Final = ("join1m",)
+"""The rows that ``--quick`` skips."""
+
+RUNS: Final = 3
+
+STOPPED: Final = 130
+"""The exit status after Ctrl-C. The figures measured so far are still printed."""
+
+
+def main() -> int:
+    """Run the measurements, print the table, and write JSON if requested."""
+    args = _arguments()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # SIGTERM also stops the daemons.
+    Lot.directory, Lot.profile = args.directory, args.profile
+    if args.profile is not None:
+        args.profile.mkdir(parents=True, exist_ok=True)
+    here = machine.describe(args.directory)
+    print(machine.text(here), end="\n\n", flush=True)
+    figures: list[Figure] = []
+    missing: list[dict[str, str]] = []
+    failed = stopped = False
+    for name in args.rows:
+        begun = time.monotonic()
+        print(f"{name} ...", end=" ", file=sys.stderr, flush=True)
+        try:
+            figures += ROWS[name](1 if args.quick else args.runs, quick=args.quick)
+        except Unavailable as reason:
+            missing.append({"row": name, "not_measured": str(reason)})
+        except (BenchError, AssertionError, OSError) as error:
+            failed = True
+            missing.append({"row": name, "failed": str(error)})
+        except KeyboardInterrupt:
+            stopped = True
+            missing.append({"row": name, "not_measured": "interrupted"})
+        print(f"{time.monotonic() - begun:.0f} s", file=sys.stderr, flush=True)
+        if stopped:
+            break
+    here["load_at_end"] = machine.load()
+    print(f"load_at_end    {here['load_at_end']}\n")
+    if figures:
+        print(table(figures))
+    for entry in missing:
+        row, why = entry["row"], entry.get("failed") or entry["not_measured"]
+        print(f"{row}: {'FAILED' if 'failed' in entry else 'not measured'}: {why}")
+    if args.json is not None:
+        document: dict[str, Any] = {
+            "machine": here,
+            "figures": [figure.document() for figure in figures],
+            "missing": missing,
+        }
+        args.json.write_text(json.dumps(document, indent=2) + "\n")
+    return STOPPED if stopped else int(failed)
+
+
+def _arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m tools.bench", description=__doc__)
+    parser.add_argument("--rows", metavar="ROW,ROW", help=f"of {', '.join(ROWS)}; default: all")
+    parser.add_argument("--runs", type=int, default=RUNS, help=f"runs per row; default: {RUNS}")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the figures as JSON")
+    parser.add_argument("--quick", action="store_true", help="one short run each, fewer cars")
+    parser.add_argument("--directory", type=Path, help="parent of the daemons' data directories")
+    parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
+    args = parser.parse_args()
+    if args.rows is None:
+        args.rows = [name for name in ROWS if not (args.quick and name in LONG)]
+    else:
+        args.rows = args.rows.split(",")
+    if sys.platform != "linux":
+        parser.error("the benchmark requires Linux: it inspects processes through /proc and `ss`")
+    unknown = [name for name in args.rows if name not in ROWS]
+    if unknown or args.runs < 1:
+        parser.error(f"unknown row {unknown[0]!r}" if unknown else "--runs must be at least 1")
+    return args
+
+
+if __name__ == "__main__":
+    sys.exit(main())

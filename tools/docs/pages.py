@@ -1,0 +1,78 @@
+"""The generated parts of docs/, and the generator of each.
+
+Manual pages and pictures are generated whole. Reference pages are written by hand, except for the
+text between two markers.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+from parkingd.cli.ctl import main as ctl
+from tests import ROOT
+from tools.docs import (
+    cameras,
+    client_answers,
+    devices,
+    index,
+    manual,
+    objects,
+    reference,
+    verbs,
+    warning_table,
+    wire,
+)
+
+BEGIN = "<!-- made by python -m tools.docs -->\n"
+END = "<!-- end of what is made -->\n"
+
+
+def _inserted(
+    path: str, make: Callable[[], str], begin: str = BEGIN, end: str = END
+) -> Callable[[], str]:
+    """A generator of the page, with the text between its markers replaced."""
+
+    def page() -> str:
+        before, _, rest = (ROOT / path).read_text(encoding="utf-8").partition(begin)
+        _, found, after = rest.partition(end)
+        assert found, f"{path} lacks a mark"
+        return f"{before}{begin}\n{make()}\n\n{end}{after}"
+
+    return page
+
+
+def _picture() -> str:
+    with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()):
+        file = Path(folder) / "top.svg"
+        assert ctl(["top", "--demo", "--svg", str(file)]) == 0
+        return file.read_text(encoding="utf-8")
+
+
+MADE: dict[str, Callable[[], str]] = {
+    # First: the picture imports the client, whose methods may name a class that is new.
+    "parkingd/client/answers.py": _inserted(
+        "parkingd/client/answers.py",
+        client_answers.classes,
+        client_answers.BEGIN,
+        client_answers.END,
+    ),
+    "docs/man/parkingd.1": manual.parkingd_1,
+    "docs/man/parkingd-ctl.1": manual.parkingd_ctl_1,
+    "docs/reference-devices.md": _inserted("docs/reference-devices.md", devices.reference),
+    "docs/reference-cameras.md": _inserted("docs/reference-cameras.md", cameras.reference),
+    "docs/reference-commands.md": _inserted("docs/reference-commands.md", reference.commands),
+    "docs/reference-configuration.md": _inserted(
+        "docs/reference-configuration.md", reference.configuration
+    ),
+    "docs/reference-json.md": _inserted("docs/reference-json.md", objects.kinds),
+    "docs/reference-verbs.md": _inserted("docs/reference-verbs.md", verbs.table),
+    "docs/reference-wire.md": _inserted("docs/reference-wire.md", wire.tables),
+    "docs/failures.md": _inserted("docs/failures.md", warning_table.table),
+    "docs/top.svg": _picture,
+    "docs/README.md": _inserted("docs/README.md", index.pages),
+}
+"""Path from the root -> its current text."""
