@@ -23,8 +23,9 @@ from parkingd.protocol.api import other_plates
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import hand_counts, removals
+from parkingd.protocol.readings.car_events import hand_counts
 from parkingd.protocol.readings.car_events.entries import ended_without_exit, open_dots
+from parkingd.protocol.values import removals
 
 PASSBACK_MS: Final = 300_000
 """Under `forgiving`, a plate is denied for this long after its entry at another gate. If halved, a

@@ -44,10 +44,10 @@ from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
 from parkingd.protocol.context.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.values import removals
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 

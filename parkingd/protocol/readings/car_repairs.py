@@ -52,7 +52,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_UNMATCHED,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import hand_counts, removals
+from parkingd.protocol.readings.car_events import hand_counts
 from parkingd.protocol.readings.car_events.entries import (
     ended_without_exit,
     mint_exit,
@@ -68,6 +68,7 @@ from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, 
 from parkingd.protocol.readings.car_events.legs import mint_correction
 from parkingd.protocol.readings.car_events.plate_keys import key_of
 from parkingd.protocol.readings.imports import NOT_A_PLATE
+from parkingd.protocol.values import removals
 
 
 class CarRepairs:

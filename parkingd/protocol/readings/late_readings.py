@@ -30,10 +30,10 @@ from parkingd.core.events.records import (
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now, dot_cause
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import is_before, open_dots, requests_of
 from parkingd.protocol.readings.slow_times import latest_slow_time
 from parkingd.protocol.replica.saved_values import META_POSTPONED, pack_intended, unpack_intended
+from parkingd.protocol.values import removals
 
 WAIT_MS: Final = 5_000
 """How long a node has to restamp its records, once all members agree on the time. Half: a guess may

@@ -20,7 +20,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_SUPERSEDED,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import legs, passages, removals
+from parkingd.protocol.readings.car_events import legs, passages
 from parkingd.protocol.readings.car_events.exit_answers import exit_of_mark
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.readings.car_events.near_matches import (
@@ -35,6 +35,7 @@ from parkingd.protocol.readings.recording import (
     backdating_ms,
 )
 from parkingd.protocol.readings.waiting_cars import WaitingCars
+from parkingd.protocol.values import removals
 
 _NOT_NEW: Final = frozenset({WARNING_READ_AGAIN, WARNING_REPEATED, WARNING_SUPERSEDED})
 

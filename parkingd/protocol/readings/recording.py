@@ -70,7 +70,7 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_UNMATCHED,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import hand_counts, removals
+from parkingd.protocol.readings.car_events import hand_counts
 from parkingd.protocol.readings.car_events.entries import (
     backdated_time,
     is_before,
@@ -93,6 +93,7 @@ from parkingd.protocol.readings.late_readings import LateReadings, latest_plausi
 from parkingd.protocol.readings.rereads import Rereads
 from parkingd.protocol.readings.slow_times import latest_slow_time, slow_stays
 from parkingd.protocol.readings.waiting_cars import WaitingCars
+from parkingd.protocol.values import removals
 
 WARNING_UNKNOWN_GATE = "unknown_gate"
 WARNING_UNREADABLE = "unreadable"

@@ -47,9 +47,9 @@ from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import requests_of
 from parkingd.protocol.readings.last_cars import LastCars
+from parkingd.protocol.values import removals
 
 SIMULTANEOUS_MS: Final = 200
 """Readings at two nodes are simultaneous if the remote one arrives this soon after the local."""

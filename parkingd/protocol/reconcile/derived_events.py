@@ -23,8 +23,8 @@ from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import ended_without_exit
+from parkingd.protocol.values import removals
 
 ATTEMPT_MS: Final = 3_000
 """Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""

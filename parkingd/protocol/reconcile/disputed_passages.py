@@ -20,7 +20,6 @@ from parkingd.core.events.records import CAUSE, EFFECT_PLATE, PLATE, Stay, stay_
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import open_dots
 from parkingd.protocol.readings.car_events.legs import (
     ending_id,
@@ -30,6 +29,7 @@ from parkingd.protocol.readings.car_events.legs import (
     next_leg_id,
 )
 from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
+from parkingd.protocol.values import removals
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 SEARCHED_MAX: Final = 1_000

@@ -42,11 +42,11 @@ from parkingd.core.events.records import (
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import open_dots
 from parkingd.protocol.readings.car_events.successors import merge_cycle
 from parkingd.protocol.readings.rereads import reread_entry, restamp_cause
 from parkingd.protocol.readings.waiting_cars import may_be_one_car
+from parkingd.protocol.values import removals
 
 
 class DisputedRereads:

@@ -31,9 +31,9 @@ from parkingd.core.time.ids import Dot, HybridTime, Now
 from parkingd.protocol.clock.cluster_clock import STEADY_MS
 from parkingd.protocol.clock.offsets import STEP_MS_MIN, Period
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import backdated_time
 from parkingd.protocol.readings.slow_times import has_time_of_row
+from parkingd.protocol.values import removals
 from parkingd.protocol.values.lines import MovedLines
 
 AFTER_JUMP_MS: Final = 2_000

@@ -26,7 +26,7 @@ from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 MARKS_MS: Final = 30 * 24 * 3600 * 1000

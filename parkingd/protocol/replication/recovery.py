@@ -64,8 +64,8 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_c
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.replication.exit_marks import MARKS_MS, exits_known_since_ms
+from parkingd.protocol.values import removals
 
 
 def exits_first(records: Iterable[Record]) -> list[Record]:

@@ -30,9 +30,9 @@ from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.plate_keys import other_keys
 from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
 from parkingd.protocol.wire.plain_entries import NewCar
 

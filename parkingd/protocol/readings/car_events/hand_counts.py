@@ -9,8 +9,8 @@ from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import EFFECT_TIME, Stay, time_of
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.legs import derived_id
+from parkingd.protocol.values import removals
 
 
 def note_unmatched_exit(

@@ -48,8 +48,8 @@ from parkingd.core.events.records import (
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.entries import ended_without_exit, open_dots
+from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import COVERS_MAX
 
 _LATER_LEG: Final = b"\xffleg"

@@ -31,7 +31,6 @@ from parkingd.protocol.api.reading_warnings import (
     WARNING_SUPERSEDED,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events import removals
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.readings.car_events.legs import (
     Leg,
@@ -42,6 +41,7 @@ from parkingd.protocol.readings.car_events.legs import (
     next_leg_id,
     withdrawal_id,
 )
+from parkingd.protocol.values import removals
 from parkingd.protocol.wire.messages import Passage
 
 PASSAGE_MS: Final = 120_000

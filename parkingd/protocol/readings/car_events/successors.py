@@ -20,7 +20,7 @@ from parkingd.core.events.records import (
     effect_dot,
     is_of_removal,
 )
-from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.values import removals
 
 
 def merge_cycle(stays: Stays, plate: str) -> list[bytes]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Correct, RecordExit, Remove
-from parkingd.protocol.readings.car_events import removals
+from parkingd.protocol.values import removals
 from tests.support.concurrent_readings import play, stays_after_delivery
 
 ENDINGS = {
