@@ -1,4 +1,4 @@
-"""The tests, the simulator and the benchmark: see docs/testing.md."""
+"""The tests and the simulator: see docs/testing.md."""
 
 import os
 import sys

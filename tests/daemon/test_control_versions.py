@@ -1,8 +1,9 @@
 """Compatibility between parkingd-ctl and daemons of different versions on one machine.
 
-``tests/support/golden/control-1.txt`` was recorded from the daemon and parkingd-ctl of version 0.1.0: each
-command line after ``$``, the frames of its requests after ``>`` and of the replies after ``<``, its
-exit status after ``=`` and its output. The meaning of these frames must never change.
+``tests/support/golden/control-1.txt`` was recorded from the daemon and parkingd-ctl of version
+0.1.0: each command line after ``$``, the frames of its requests after ``>`` and of the replies
+after ``<``, its exit status after ``=`` and its output. The meaning of these frames must never
+change.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Monitoring and scripts that were written for version 0.1.0 keep working.
 
-``tests/support/golden/0.1.0/ops.json`` has what a daemon of 0.1.0 served over HTTP after some traffic, and
-the variables that ``parkingd-ctl watch`` gave to a command.
+``tests/support/golden/0.1.0/ops.json`` has what a daemon of 0.1.0 served over HTTP after some
+traffic, and the variables that ``parkingd-ctl watch`` gave to a command.
 """
 
 from __future__ import annotations

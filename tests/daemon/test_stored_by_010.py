@@ -1,8 +1,9 @@
 """This version opens a data directory written by version 0.1.0 without losing data.
 
-``tests/support/golden/0.1.0`` holds two directories and the responses of their nodes before shutdown. Gary
-was stopped normally. Diane lost power during a merge: it had given up its own lot for an older one
-but had not joined that one yet, so its cars are still waiting to be recorded again.
+``tests/support/golden/0.1.0`` holds two directories and the responses of their nodes before
+shutdown. Gary was stopped normally. Diane lost power during a merge: it had given up its own lot
+for an older one but had not joined that one yet, so its cars are still waiting to be recorded
+again.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Generates the JSON reference: one fixed example of every kind of object.
 
-The responses come from the stand-in node of the adapter tests. The page therefore also serves as a
+The responses come from the stand-in node of the unit tests. The page therefore also serves as a
 golden file of the JSON interface: a renamed field shows up as a difference.
 """
 

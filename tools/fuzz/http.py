@@ -107,7 +107,7 @@ def _open_connection() -> Iterator[Run]:
             ("http.shares.Pacer.wait", _no_wait),
             ("http.server.fail_request", _raise),
         ):
-            stack.enter_context(patch(f"parkingd.adapters.{name}", stand_in))
+            stack.enter_context(patch(f"parkingd.web.{name}", stand_in))
         loop = asyncio.new_event_loop()
         stack.callback(loop.close)
         tokens, address = Tokens(folder / "tokens"), Address("127.0.0.1", 0)

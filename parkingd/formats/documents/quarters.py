@@ -1,8 +1,8 @@
 """The traffic of each quarter of an hour, counted from the events of a journal.
 
 Hours and days consist of whole quarters in every time zone, even when daylight saving time changes.
-A daemon keeps the same counts for longer than its journal (`storage.history.counts_table`). This module
-computes them for an older daemon that keeps none.
+A daemon keeps the same counts for longer than its journal (`storage.history.counts_table`). This
+module computes them for an older daemon that keeps none.
 
 Invariant: no plate is stored.
 """

@@ -1,1 +1,1 @@
-"""The values that messages, requests and the store share: limits, lines and counts."""
+"""The values that all parts share: limits, lines, counts, and the meanings of a removal."""

@@ -28,9 +28,9 @@ def wants_page(accept: str) -> bool:
 @cache
 def load_page(file: str) -> Response:
     """A page, with the colours of the office, and its Content Security Policy."""
-    adapters = files("parkingd.adapters")
-    theme = adapters.joinpath("office/static/styles/theme.css").read_text("utf-8")
-    text = adapters.joinpath("ops", file).read_text("utf-8").replace("/* theme.css */", theme)
+    web = files("parkingd.web")
+    theme = web.joinpath("office/static/styles/theme.css").read_text("utf-8")
+    text = web.joinpath("ops", file).read_text("utf-8").replace("/* theme.css */", theme)
     policy = "; ".join(
         (
             "default-src 'none'",

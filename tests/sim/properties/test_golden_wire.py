@@ -1,8 +1,8 @@
 """Golden bytes of wire version 1, whose meaning must never change.
 
-``tests/support/golden/wire-1.txt`` holds one line per kind: its label and its bytes in hex. Lines are only
-ever added. If a line no longer decodes to the value below, rolling upgrades and the databases of
-earlier releases break.
+``tests/support/golden/wire-1.txt`` holds one line per kind: its label and its bytes in hex. Lines
+are only ever added. If a line no longer decodes to the value below, rolling upgrades and the
+databases of earlier releases break.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The dashboard as a picture: ``python -m tests.system.deploy.picture docs/monitoring/dashboard.svg``.
+"""Draws the dashboard: ``python -m tests.system.deploy.picture docs/monitoring/dashboard.svg``.
 
 Runs real nodes for three minutes, sends a real Prometheus the queries of each panel in
 docs/monitoring/grafana-dashboard.json, and plots the results in the dashboard's layout. This module

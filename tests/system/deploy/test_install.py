@@ -251,13 +251,13 @@ def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> N
 
     versions = [current()]
     for _ in range(2):
-        one.type(f"echo '# changed' >> {PACKAGE}/daemon.py; parkingd install")
+        one.type(f"echo '# changed' >> {PACKAGE}/daemon/daemon.py; parkingd install")
         versions.append(current())
     assert set(one.type("ls /opt/parkingd").split()) == {"current", *versions[1:]}
     assert len(set(versions)) == 3
     one.type("sudo test -s /var/lib/parkingd/before-upgrade.db")
 
-    one.type(f"echo 'raise ValueError' >> {PACKAGE}/daemon.py")
+    one.type(f"echo 'raise ValueError' >> {PACKAGE}/daemon/daemon.py")
     failed = one.refused("parkingd install --journal-days 9")
     assert "this is a bug (ValueError)" in failed
     assert "the earlier version and its settings run again" in failed

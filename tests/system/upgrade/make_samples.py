@@ -1,4 +1,4 @@
-"""``python -m tests.system.upgrade.make_samples VERSION``: let a release write ``tests/support/golden/VERSION``.
+"""``python -m tests.system.upgrade.make_samples VERSION``: let a release write its golden samples.
 
 The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
 mode local, one of a lot with cameras and a corrected count, a data directory and the etcd keys of

@@ -1,4 +1,4 @@
-"""The parts of `parkingd install` that need no systemd. tests/system/deploy/test_install.py runs it."""
+"""The parts of `parkingd install` that need no systemd. `tests/system/deploy` runs it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The control socket's ZMTP framing. `tests/adapters` tests both sides against libzmq."""
+"""The control socket's ZMTP framing. The tests of server and client try it against libzmq."""
 
 from __future__ import annotations
 

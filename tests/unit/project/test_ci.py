@@ -57,7 +57,7 @@ def test_every_test_file_is_run_whole_by_the_gate_or_by_the_search() -> None:
 
 def test_the_gate_runs_every_test_that_is_marked_for_it() -> None:
     marked = {file for file in TEST_FILES if re.search(r"mark\.gate\b", (ROOT / file).read_text())}
-    assert {file.parts[1] for file in marked} == {"net", "strong"}
+    assert {file.parent.name for file in marked} == {"net", "strong"}
     assert marked <= files_run(GATE, by_marker=True)
 
 
@@ -71,9 +71,9 @@ def test_every_program_among_the_tests_is_run_by_a_script() -> None:
     """`tools.docs` checks nothing: it writes pages."""
     programs = {
         ".".join(path.parent.relative_to(ROOT).parts)
-        for path in (ROOT / "tests").rglob("__main__.py")
+        for path in (*ROOT.glob("tests/**/__main__.py"), *ROOT.glob("tools/**/__main__.py"))
     }
-    called = set(re.findall(r"-m (tests[\w.]+)", code_of(GATE) + code_of(SEARCH)))
+    called = set(re.findall(r"-m ((?:tests|tools)[\w.]+)", code_of(GATE) + code_of(SEARCH)))
     assert called == programs - {"tools.docs"}
 
 

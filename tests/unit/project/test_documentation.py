@@ -159,7 +159,7 @@ def test_commands_are_found_in_the_pages() -> None:
 @pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.name)
 def test_every_flag_that_a_page_names_alone_exists(page: Path) -> None:
     """Checks a bare `--flag`; flags within a command are checked above."""
-    scripts = "".join(text_of(path) for path in ROOT.glob("tests/*/__main__.py"))
+    scripts = "".join(text_of(path) for path in ROOT.glob("t*s/**/__main__.py"))
     scripts += "".join(text_of(path) for path in ROOT.glob("examples/*.py"))
     named = {code.split(" ")[0].split("=")[0] for code in inline(page) if re.match("--[a-z]", code)}
     assert {flag for flag in named - known_flags() if f'"{flag}"' not in scripts} == set()
@@ -252,7 +252,9 @@ def test_every_file_that_a_page_links_or_names_exists(page: Path) -> None:
     linked = re.findall(r"\]\(([^)#]+)", prose)
     targets = [page.parent / link for link in linked if "://" not in link]
     named = [
-        c for c in inline(page) if re.match(r"(tests|docs|examples|parkingd|k8s)/[\w./-]+$", c)
+        c
+        for c in inline(page)
+        if re.match(r"(tests|tools|docs|examples|parkingd|k8s)/[\w./-]+$", c)
     ]
     missing = [
         str(path) for path in (*targets, *(ROOT / name for name in named)) if not path.exists()
@@ -274,7 +276,9 @@ def test_every_heading_that_a_page_links_exists(page: Path) -> None:
 
 
 def test_every_rule_that_the_source_links_exists() -> None:
-    sources = [path for top in ("parkingd", "tests") for path in (ROOT / top).rglob("*.py")]
+    sources = [
+        path for top in ("parkingd", "tests", "tools") for path in (ROOT / top).rglob("*.py")
+    ]
     linked = {
         (ROOT / "docs" / page, anchor)
         for path in sources
@@ -301,8 +305,11 @@ def test_the_architecture_has_one_line_for_each_package() -> None:
 
 
 def test_every_folder_of_tests_is_explained() -> None:
-    folders = {path.parent.name for path in (ROOT / "tests").glob("*/__init__.py")}
-    assert folders <= set(re.findall(r"^\| `tests/(\w+)`", text_of(TESTING), re.MULTILINE))
+    tops = ("tests", "tests/system", "tools")
+    folders = {
+        f"{top}/{it.parent.name}" for top in tops for it in ROOT.glob(f"{top}/*/__init__.py")
+    }
+    assert folders <= set(re.findall(r"^\| `([\w/]+)`", text_of(TESTING), re.MULTILINE))
 
 
 def test_the_changelog_names_the_current_version_and_formats() -> None:

@@ -1,8 +1,8 @@
 """The public interface of version 0.1.0 still exists.
 
-``tests/support/golden/0.1.0/interface.json`` was made by the program of 0.1.0: the configuration that it
-read from a file, from variables and from flags; the flags and examples of each command; the codes
-of errors with their exit statuses; the types of events; the values of the chart.
+``tests/support/golden/0.1.0/interface.json`` was made by the program of 0.1.0: the configuration
+that it read from a file, from variables and from flags; the flags and examples of each command; the
+codes of errors with their exit statuses; the types of events; the values of the chart.
 ``tests/daemon/test_released_pages.py`` does the same for a running daemon.
 """
 

@@ -1,4 +1,4 @@
-"""The linearizability checker of `tests/system/strong` accepts valid histories and rejects others."""
+"""The linearizability checker accepts valid histories and rejects others."""
 
 from __future__ import annotations
 

@@ -1,0 +1,1 @@
+"""The package of the stand-in relay in 0.3.0."""
