@@ -365,6 +365,7 @@ def test_an_operator_can_invite_and_join_a_new_machine(gary: Daemon) -> None:
     )  # fmt: skip
 
 
+@pytest.mark.slow
 def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
     diane = cluster.start("diane", "--api", "0.0.0.0:0", "--api-tokens", tokens(cluster))
     api = Api(diane)

@@ -30,6 +30,7 @@ def without_warning_lines(body: Frame) -> Frame:
     return body | {"items": [it for it in body["items"] if not it["type"].startswith("warning")]}
 
 
+@pytest.mark.slow
 def test_parkingd_ctl_of_0_1_0_works_with_a_current_daemon(
     cluster: Cluster, tmp_path: Path
 ) -> None:

@@ -6,6 +6,8 @@ import json
 import re
 import socket
 
+import pytest
+
 from tests.support.api import TOKENS, Api, tokens
 from tests.support.harness import Cluster, findings
 from tests.support.polling import until
@@ -17,6 +19,7 @@ DIGITS = 90417
 SECRET = "hunter2hunter2hunter2"
 
 
+@pytest.mark.slow
 def test_a_bug_report_has_no_plate_and_no_secret_wherever_they_were_typed(cluster: Cluster) -> None:
     both = f"{PLATE} {DIGITS} {SECRET}"
     (blocked := cluster.root / both).write_text("not a folder")

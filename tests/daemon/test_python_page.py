@@ -44,6 +44,7 @@ def test_the_documented_examples_work_and_a_restart_loses_no_call(
     assert sorted(stays) == sorted(tracked)
 
 
+@pytest.mark.slow
 def test_a_list_of_past_cars_is_recorded_once(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     noon = datetime(2026, 8, 1, 12, tzinfo=UTC)
@@ -60,6 +61,7 @@ def test_a_list_of_past_cars_is_recorded_once(cluster: Cluster) -> None:
     gary.stop()
 
 
+@pytest.mark.slow
 def test_a_program_backs_up_a_node_and_stops_it(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     with parkingd.connect(control=f"ipc://{gary.control}") as lot:
@@ -71,6 +73,7 @@ def test_a_program_backs_up_a_node_and_stops_it(cluster: Cluster) -> None:
     assert gary.wait() == 0
 
 
+@pytest.mark.slow
 def test_a_program_turns_an_entry_into_an_exit_and_erases_the_plate(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     request = "3f0a9c5e7d214b86a1c2d3e4f5061728"

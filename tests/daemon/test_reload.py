@@ -3,6 +3,8 @@
 import signal
 import ssl
 
+import pytest
+
 from tests.support.api import TOKENS, Api, tokens
 from tests.support.certificates import make_certificate
 from tests.support.harness import TIMEOUT_S
@@ -19,6 +21,7 @@ def until_warnings(daemon, *codes):
     until(lambda: set(daemon.read("status")["warning_codes"]) - {"slow_disk"} == set(codes))
 
 
+@pytest.mark.slow
 def test_a_revoked_token_is_refused_and_its_stream_ends(cluster):
     path = tokens(cluster)
     gary = cluster.start("gary", "--api", 0, "--api-tokens", path)
@@ -30,6 +33,7 @@ def test_a_revoked_token_is_refused_and_its_stream_ends(cluster):
         assert b"KA1" not in stream.read()
 
 
+@pytest.mark.slow
 def test_an_expired_certificate_warns_until_a_usable_one_replaces_it(cluster):
     old = make_certificate(cluster.root, "gary", days=-1)
     flags = ("--api", 0, "--api-tokens", tokens(cluster), "--api-cert", old.path)

@@ -35,6 +35,7 @@ def items(daemon: Daemon, command: str) -> list[Any]:
     return sorted(found, key=lambda car: str(car["dot"])) if command == "vehicles" else found
 
 
+@pytest.mark.slow
 def test_every_car_exit_setting_and_journal_line_is_preserved(gary: Daemon) -> None:
     for command in ("vehicles", "conflicts", "unmatched", "settings", "gates"):
         assert is_in(SAID[command], items(gary, command)), command
@@ -42,6 +43,7 @@ def test_every_car_exit_setting_and_journal_line_is_preserved(gary: Daemon) -> N
     assert is_in(SAID["log"], lines[: len(SAID["log"])])
 
 
+@pytest.mark.slow
 def test_a_retried_request_gets_its_original_response_and_no_second_effect(
     gary: Daemon,
 ) -> None:
@@ -51,6 +53,7 @@ def test_a_retried_request_gets_its_original_response_and_no_second_effect(
     assert is_in(SAID["vehicles"], items(gary, "vehicles"))
 
 
+@pytest.mark.slow
 def test_a_node_that_joins_gets_the_whole_record(cluster: Cluster, gary: Daemon) -> None:
     diane = SAMPLE.start(cluster, "diane")
     diane.wait_for("members=2", "synced")
@@ -59,6 +62,7 @@ def test_a_node_that_joins_gets_the_whole_record(cluster: Cluster, gary: Daemon)
         assert is_in(SAID[command], items(diane, command))
 
 
+@pytest.mark.slow
 def test_cars_pending_from_an_interrupted_merge_are_inside(cluster: Cluster) -> None:
     path = SAMPLE.restore("diane", cluster)
     diane = SAMPLE.start(cluster, "diane", "--data-dir", path)

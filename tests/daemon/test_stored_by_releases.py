@@ -34,6 +34,7 @@ def gary(cluster: Cluster, sample: Sample) -> Daemon:
     return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
 
 
+@pytest.mark.slow
 def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon, sample: Sample) -> None:
     assert_has_the_record(gary, sample)
     assert gary.read("status")["root"] == sample.answers["root"]
@@ -43,6 +44,7 @@ def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon, sample:
     assert "PRIVATE1" not in journal
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sample", CAMERAS, indirect=True)
 def test_devices_tokens_and_accounts_are_preserved(gary: Daemon, sample: Sample) -> None:
     gary.wait_for("synced")
@@ -50,12 +52,14 @@ def test_devices_tokens_and_accounts_are_preserved(gary: Daemon, sample: Sample)
         assert is_in(sample.answers[command], gary.read(*command.split())), command
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sample", CAMERAS, indirect=True)
 def test_a_corrected_count_is_preserved(gary: Daemon, sample: Sample) -> None:
     was, now = sample.answers["lot"], gary.read("lot")
     assert now["inside"] == was["inside"] < was["listed"] == now["listed"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sample", LOCAL, indirect=True)
 def test_the_stored_plate_list_regions_and_request_ids_still_apply(
     gary: Daemon, sample: Sample

@@ -71,6 +71,7 @@ def run_shell(argv: list[str], home: Path) -> list[str]:
     return done.stdout.splitlines()
 
 
+@pytest.mark.slow
 def test_bash_completes_what_is_typed(home: Path) -> None:
     bash = program_or_skip("bash")
     program = """
@@ -88,6 +89,7 @@ def test_bash_completes_what_is_typed(home: Path) -> None:
     assert dict(zip(TYPED, offered, strict=True)) == TYPED
 
 
+@pytest.mark.slow
 def test_fish_completes_what_is_typed(home: Path) -> None:
     fish = program_or_skip("fish")
     asked = "; ".join(
@@ -125,6 +127,7 @@ def read_until(terminal: int, wanted: str) -> None:
             shown += os.read(terminal, 65_536).decode(errors="replace")
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*use of forkpty")  # The child becomes zsh at once.
 def test_zsh_completes_what_is_typed(zsh: int) -> None:
     for line, word in TYPED.items():
@@ -132,6 +135,7 @@ def test_zsh_completes_what_is_typed(zsh: int) -> None:
         read_until(zsh, " ".join([*line.split(" ")[:-1], f"{word} "]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shell", SHELLS)
 def test_a_new_shell_does_not_ask_for_the_daemons(shell: str, home: Path) -> None:
     """That would delay each shell by seconds, and miss the daemons that start later."""
@@ -140,6 +144,7 @@ def test_a_new_shell_does_not_ask_for_the_daemons(shell: str, home: Path) -> Non
     assert not (home / "asked").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shell", SHELLS)
 def test_every_command_and_flag_is_in_the_script(
     shell: str, capsys: pytest.CaptureFixture[str]

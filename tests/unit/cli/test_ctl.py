@@ -667,6 +667,7 @@ def test_an_import_reports_bad_rows_with_their_lines_and_continues(
     assert f"{tmp_path}/cars.csv:7: " in plain.err
 
 
+@pytest.mark.slow
 def test_the_same_file_imported_again_is_skipped_row_by_row(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
@@ -843,6 +844,7 @@ def test_an_invalid_list_command_is_explained(
     assert not server.node.seen
 
 
+@pytest.mark.slow
 def test_a_file_of_known_plates_is_imported(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
@@ -873,6 +875,7 @@ def test_a_file_does_not_lift_a_denial_silently(ctl: Ctl, tmp_path: Path) -> Non
     assert run.json["skipped_rows"] == [{"reason": "GHI789 is also in line 3", "lines": [2]}]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["csv", "jsonl"])
 def test_what_is_exported_can_be_imported(
     ctl: Ctl, server: RunningServer, tmp_path: Path, form: str
@@ -939,6 +942,7 @@ SLOW_TO_LOAD = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line", ["lot", "track ABC123 1", "enter A 1", "vehicles", "status --json"]
 )
@@ -952,6 +956,7 @@ def test_a_one_shot_command_loads_nothing_that_is_slow_to_load(
     assert process(server, code, *line.split()).out.splitlines()[-1] == "[]"
 
 
+@pytest.mark.slow
 def test_a_closed_output_pipe_is_not_an_error(server: RunningServer) -> None:
     server.node.rows = vehicle_rows(20_000)
     command = [sys.executable, "-c", PROGRAM, "vehicles", "--control", f"ipc://{server.path}"]

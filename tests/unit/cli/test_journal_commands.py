@@ -181,6 +181,7 @@ def test_a_reset_journal_is_read_from_its_beginning(ctl: Ctl, daemon: JournalDae
     assert "it was reset" in run.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kept", "told", "says"),
     [
@@ -211,6 +212,7 @@ def test_a_continued_journal_is_distinguished_from_a_reset_one(
         assert rest == ([] if says is None else [says])
 
 
+@pytest.mark.slow
 def test_a_reader_without_events_yet_misses_nothing_after_a_journal_reset(
     daemon: JournalDaemon,
 ) -> None:
@@ -227,6 +229,7 @@ def test_a_reader_without_events_yet_misses_nothing_after_a_journal_reset(
     assert notes == ["reconnecting", "reconnected", "begun_anew"]
 
 
+@pytest.mark.slow
 def test_a_new_journal_replays_no_old_admission(daemon: JournalDaemon) -> None:
     old = "2026-08-01T11:59:59.999Z"
     daemon.events.append(event(1, time=old))
@@ -240,6 +243,7 @@ def test_a_new_journal_replays_no_old_admission(daemon: JournalDaemon) -> None:
     assert json.loads(out)["seq"] == 3
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_a_watch_silently(daemon: JournalDaemon) -> None:
     daemon.events.append(event(1))
     with start(daemon, "watch", "--from", "1") as ctl:
@@ -252,6 +256,7 @@ def test_ctrl_c_ends_a_watch_silently(daemon: JournalDaemon) -> None:
     assert ctl.returncode == 130
 
 
+@pytest.mark.slow
 def test_an_idle_watch_ends_when_its_output_is_closed(
     daemon: JournalDaemon,
 ) -> None:
@@ -351,6 +356,7 @@ def test_a_signal_during_hook_startup_also_kills_the_hook(
     assert started[0].returncode == -signal.SIGTERM
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "status"), [(signal.SIGINT, 130), (signal.SIGTERM, 143)], ids=["INT", "TERM"]
 )
@@ -424,6 +430,7 @@ def test_an_empty_log_is_shown_according_to_its_format(
     assert run.out == ("seq,time,type,plate,gate,member,detail\n" if out is None else out)
 
 
+@pytest.mark.slow
 def test_a_log_that_is_followed_shows_each_event_once(daemon: JournalDaemon) -> None:
     daemon.events += [event(1), event(2), event(3)]
     with start(daemon, "log", "--follow", "--limit", "2", "--json") as ctl:

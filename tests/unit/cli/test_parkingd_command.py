@@ -222,6 +222,7 @@ def test_check_config_validates_the_tokens_and_the_certificate_of_the_api(
     assert "cannot use the certificate" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_check_config_loads_the_cookie_as_the_daemon_will(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
@@ -284,6 +285,7 @@ def test_print_config_names_origins_and_masks_the_cookie(capsys: pytest.CaptureF
     assert "cookie" not in tomllib.loads(printed)
 
 
+@pytest.mark.slow
 def test_version_lists_the_components():
     done = subprocess.run(
         [sys.executable, "-m", "parkingd", "--version"], capture_output=True, text=True, check=True
@@ -315,6 +317,7 @@ def test_the_examples_of_the_help_are_valid(
         assert main(example) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", ["/dev/full", "pipe"])
 def test_unwritable_output_causes_no_traceback(target: str):
     if target == "pipe":

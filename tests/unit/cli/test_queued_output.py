@@ -45,6 +45,7 @@ def speaker() -> Iterator[Speaker]:
         process.communicate()
 
 
+@pytest.mark.slow
 def test_lines_keep_their_order_and_none_is_lost_at_the_end(speaker: Speaker) -> None:
     said, _ = speaker("""
 with module.queued_output():

@@ -35,6 +35,7 @@ def client(server: RunningServer) -> Iterator[ControlClient]:
     client.close()
 
 
+@pytest.mark.slow
 def test_a_hundred_thousand_stays_arrive_as_items(
     server: RunningServer, client: ControlClient
 ) -> None:

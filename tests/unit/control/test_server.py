@@ -332,6 +332,7 @@ def test_a_client_that_never_reads_is_dropped_at_its_deadline(
     until(lambda: server.server.pages_waiting == 0)
 
 
+@pytest.mark.slow
 def test_pages_of_clients_that_never_read_are_bounded(
     server: RunningServer,
     connect: Connect,
@@ -349,6 +350,7 @@ def test_pages_of_clients_that_never_read_are_bounded(
     assert lot_is_answered(server)
 
 
+@pytest.mark.slow
 def test_unread_error_replies_do_not_accumulate(server: RunningServer, connect: Connect) -> None:
     client = connect(server, RCVHWM=1, SNDHWM=0)
     reason = "x" * 32
@@ -374,6 +376,7 @@ def test_a_client_that_disconnects_during_a_reply_is_dropped(
     assert lot_is_answered(server)
 
 
+@pytest.mark.slow
 def test_a_flood_of_requests_does_not_starve_the_event_loop(
     server: RunningServer, connect: Connect
 ) -> None:

@@ -11,6 +11,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from random import Random
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -93,6 +94,7 @@ def test_without_live_nodes_no_gate_is_assigned(owners: Owners) -> None:
     assert balance({}, ()) == {}
 
 
+@pytest.mark.slow
 @given(sites(), st.randoms())
 def test_the_plan_does_not_depend_on_the_input_order(
     site: tuple[Owners, list[str]], rng: Random
@@ -105,12 +107,14 @@ def test_the_plan_does_not_depend_on_the_input_order(
     assert plan(owners, frozenset(live)) == plan(owners, dict.fromkeys(live))
 
 
+@pytest.mark.slow
 @given(balanced_sites())
 def test_a_balanced_assignment_is_unchanged(site: tuple[dict[int, str], list[str]]) -> None:
     assigned, live = site
     assert plan(assigned, live) == assigned
 
 
+@pytest.mark.slow
 @given(balanced_sites(), st.sampled_from(NAMES))
 def test_a_join_moves_the_joiners_share_and_nothing_else(
     site: tuple[dict[int, str], list[str]], joiner: str
@@ -124,6 +128,7 @@ def test_a_join_moves_the_joiners_share_and_nothing_else(
     assert {after[gate] for gate in gates} <= {joiner}
 
 
+@pytest.mark.slow
 @given(balanced_sites(), st.sampled_from(NAMES))
 def test_a_leave_moves_the_leavers_gates_and_nothing_else(
     site: tuple[dict[int, str], list[str]], leaver: str
@@ -140,6 +145,7 @@ def test_a_leave_moves_the_leavers_gates_and_nothing_else(
 # --- its two halves ----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @given(sites())
 def test_live_owners_keep_their_gates_when_orphaned_gates_are_assigned(
     site: tuple[Owners, list[str]],
@@ -150,6 +156,7 @@ def test_live_owners_keep_their_gates_when_orphaned_gates_are_assigned(
     assert set(assigned.values()) <= set(live)
 
 
+@pytest.mark.slow
 @given(sites())
 def test_orphaned_gates_go_to_the_least_loaded_nodes(site: tuple[Owners, list[str]]) -> None:
     owners, live = site
@@ -160,6 +167,7 @@ def test_orphaned_gates_go_to_the_least_loaded_nodes(site: tuple[Owners, list[st
     assert all(counts[name] - fewest <= 1 for name in recipients)
 
 
+@pytest.mark.slow
 @given(sites(), st.sets(st.sampled_from(NAMES)))
 def test_gates_move_to_receivers_only_and_never_beyond_an_even_share(
     site: tuple[Owners, list[str]], chosen: set[str]
@@ -271,6 +279,7 @@ def metadata_of(events: list[Event]) -> LotMetadata:
     return record
 
 
+@pytest.mark.slow
 @given(minted())
 def test_the_greatest_claim_wins_in_any_delivery_order(made: ClaimEvents) -> None:
     record, other = metadata_of(made.events), metadata_of(made.again)

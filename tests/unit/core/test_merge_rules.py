@@ -138,6 +138,7 @@ def test_a_machine_that_founded_a_lot_after_a_failed_join_keeps_its_weight() -> 
     assert {it.metadata.spaces for it in merge([[lane], [spare]], "at once")} == {400}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(3))
 def test_of_three_values_that_of_the_busiest_lot_wins_in_any_merge_order(first: int) -> None:
     clock = Clock()
@@ -192,6 +193,7 @@ def test_a_warning_ends_when_the_value_is_set_again() -> None:
     assert [warned(lane) for lane in lanes] == [[]] * len(lanes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clock", CLOCKS)
 def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) -> None:
     lanes = merge(spare_tried_a_month_before(Clock(), CLOCKS[clock]), 0)

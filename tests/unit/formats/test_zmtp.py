@@ -24,6 +24,7 @@ def test_parsing_does_not_depend_on_how_the_bytes_are_split(size):
     assert list(parser.messages) == [None, *BODIES]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 7, 100_000])
 def test_a_client_treats_each_message_part_as_a_reply(size):
     answers = [*BODIES, b"d" * (REQUEST_BYTES_MAX + 1)]

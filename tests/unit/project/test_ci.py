@@ -113,6 +113,7 @@ def test_the_gate_pins_every_library_and_tool_that_it_installs() -> None:
     assert names(r"([\w-]+) >=", wanted) <= names(r"([\w-]+)==", pins)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not settings.default.derandomize, reason="the profile draws at random")
 def test_the_examples_of_the_gate_do_not_depend_on_imported_modules(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

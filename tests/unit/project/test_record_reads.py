@@ -85,6 +85,7 @@ def violations(source: str, file_name: str = "") -> list[str]:
     return [f"{file_name}:{node.lineno}: {ast.unparse(node)}" for node in found]
 
 
+@pytest.mark.slow
 def test_no_record_is_read_by_number_and_no_time_is_shifted_by_a_literal() -> None:
     files = sorted(PACKAGE.rglob("*.py"))
     assert Path(records.__file__) in files

@@ -69,6 +69,7 @@ def test_every_verb_has_an_http_path() -> None:
     assert {verb for verb in VERBS if f"/v1/{verb}" not in paths} == {*WITHOUT_PATH, *OF_THE_OFFICE}
 
 
+@pytest.mark.slow
 def test_every_verb_has_a_command_with_an_example(sent: set[str]) -> None:
     Path("cars.csv").write_text("plate,gate,time\nA1,1,2020-08-01T12:00:00Z\n")
     Path("message.xml").write_text("<plate>A1</plate>")

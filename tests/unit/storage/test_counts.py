@@ -102,6 +102,7 @@ def traffic(count: int, seed: int = 1) -> list[Occurrence]:
     return lines
 
 
+@pytest.mark.slow
 def test_the_counts_match_the_journal_however_the_lines_were_written(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -115,6 +116,7 @@ def test_the_counts_match_the_journal_however_the_lines_were_written(
     assert read(database) == found, "nothing is counted twice"
 
 
+@pytest.mark.slow
 def test_expired_lines_are_counted_and_their_counts_are_kept_a_year_longer(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -162,6 +164,7 @@ def test_an_old_imported_car_does_not_move_the_start_of_the_counts(database: Dat
     assert read(database).known_ms == MONDAY_MS
 
 
+@pytest.mark.slow
 def test_a_database_without_counts_is_backfilled_from_its_journal(tmp_path: Path) -> None:
     """Version 0.1.0 has made the database, or has written to it again."""
     lines = traffic(300)

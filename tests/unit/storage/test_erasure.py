@@ -67,6 +67,7 @@ def box() -> Box:
     return a
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_old", [False, True])
 def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_old: bool) -> None:
     store, _, data_dir = open_store(tmp_path)

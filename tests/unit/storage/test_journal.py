@@ -287,6 +287,7 @@ def test_a_database_of_format_1_is_migrated_without_loss(tmp_path: Path) -> None
     node.close()
 
 
+@pytest.mark.slow
 def test_corruption_in_the_journal_is_detected_at_the_start(tmp_path: Path) -> None:
     path = tmp_path / "n"
     node = Node(path)

@@ -18,6 +18,7 @@ RECORDS = tuple((it, seq, b"%050d" % seq) for it in (7, 2**64 - 2) for seq in ra
 REQUESTS = tuple((b"%016d" % number, b"%050d" % number) for number in range(ROWS))
 
 
+@pytest.mark.slow
 def test_loaded_rows_are_compact_and_are_freed_as_they_are_read(tmp_path: Path) -> None:
     with closing(Database.open(tmp_path / "db")) as database:
         database.begin()

@@ -96,6 +96,7 @@ def test_a_review_file_is_kept_with_a_warning(tmp_path: Path) -> None:
     assert (tmp_path / "review-17.csv").exists()
 
 
+@pytest.mark.slow
 def test_a_second_damage_is_a_warning_until_the_files_are_deleted(tmp_path: Path) -> None:
     (tmp_path / ASIDE).write_bytes(b"no database")
     (tmp_path / "parkingd.db").write_bytes(b"no database" * 1_000)

@@ -93,6 +93,7 @@ def test_a_verdict_is_copied_by_a_node_whose_slow_clock_has_not_reached_the_eras
     assert all_counts(slow).lot == all_counts(one).lot == [[FIRST, 2, 2]]
 
 
+@pytest.mark.slow
 def test_the_counts_of_a_car_do_not_depend_on_the_order_of_arrival() -> None:
     """The exit came before its entry, nine days after it, and one exit was missed."""
     lines = (
@@ -262,6 +263,7 @@ def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
     assert totals(history) == totals(other) == [1, 0, 0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("origin", [1, 2])
 @pytest.mark.parametrize(
     ("plate", "apart_ms", "denials"),
@@ -364,6 +366,7 @@ def test_a_correction_counts_although_it_is_replayed_before_the_oldest_line() ->
     assert changes == [0, 0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "inside"),
     [
@@ -587,6 +590,7 @@ def test_lines_that_arrive_between_the_steps_of_a_count_are_counted_once(
     assert totals(history) == [30 + steps, 0, 0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", range(4))
 @pytest.mark.parametrize("change", ["erasure", "own line", "pushed denial", "moved copy"])
 def test_a_quarter_that_changes_while_it_is_copied_is_counted_as_it_is_stored(

@@ -385,6 +385,7 @@ def random_batch(rng: random.Random, token: int, heads: dict[int, int]) -> Persi
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_both_stores_hold_the_same_data_after_any_sequence_of_batches(
     seed: int, tmp_path: Path
@@ -416,6 +417,7 @@ def test_both_stores_hold_the_same_data_after_any_sequence_of_batches(
     real.close()
 
 
+@pytest.mark.slow
 def test_an_entry_and_its_exit_are_stored_the_same_alone_and_among_other_batches(
     tmp_path: Path,
 ) -> None:

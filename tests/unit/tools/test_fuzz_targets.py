@@ -24,6 +24,7 @@ def run_seeds(name: str) -> None:
             run(data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", TARGETS)
 def test_every_seed_gives_a_value_or_a_refusal(name: str) -> None:
     run_seeds(name)

@@ -155,6 +155,7 @@ def test_the_total_includes_gates_that_do_not_fit() -> None:
     assert lines[-1].plain[-36:].split() == ["all", "40", "40", "0", "40", "0"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("inside", [0, 1, 99, 100, 101, 250, 5_000])
 @pytest.mark.parametrize("height", [7, 12, 40])
 def test_the_day_never_exceeds_its_height(inside: int, height: int) -> None:

@@ -75,6 +75,7 @@ def many_gates(count: int) -> Model:
 # --- sizes ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES, ids=str)
 @pytest.mark.parametrize(
     "ui", [Ui(), Ui(glyphs=ASCII), Ui(maximised=True)], ids=["plain", "ascii", "maximised"]
@@ -147,6 +148,7 @@ def test_a_tiny_window_shows_a_size_warning(size: Size) -> None:
         assert f"{size.width}x{size.height} is too small" in " ".join(lines)
 
 
+@pytest.mark.slow
 def test_a_printed_frame_has_every_line() -> None:
     model = replace(many_gates(40), events=demo_model().events[-5:])
     height = natural_height(model, Ui(), 80, NOW)
@@ -351,6 +353,7 @@ def test_the_bar_is_full_only_when_the_lot_is_and_empty_only_when_nobody_is_insi
         assert (UNICODE.full in made) == (inside > 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [SMALL, Size(120, 36)], ids=str)
 def test_a_gate_held_open_or_closed_shows_its_mode(size: Size) -> None:
     assert "MODE" not in text(quiet(), size)
@@ -397,6 +400,7 @@ def test_a_combining_character_stays_with_its_base() -> None:
     assert [cell.text for cell in cells(line("e\u0301x"), 3)] == ["e\u0301", "x", " "]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("majority", "said"),
     [

@@ -104,6 +104,7 @@ def test_misuse_is_exit_status_2_with_a_hint(
     assert says in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_failure_to_write_the_picture_is_reported(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:

@@ -78,6 +78,7 @@ def test_keys_are_decoded_including_a_lone_escape(terminal: Terminal) -> None:
         assert wakeup(screen).keys == ("escape",)
 
 
+@pytest.mark.slow
 def test_another_thread_can_wake_the_screen(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         waker = threading.Timer(0.05, screen.wake)

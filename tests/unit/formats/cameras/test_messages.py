@@ -165,6 +165,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(st.fixed_dictionaries(dict.fromkeys(("lpr", "lane", "way", "n", "at"), VALUES)))
 def test_arbitrary_field_values_raise_no_unexpected_exception(message: dict[str, Any]) -> None:
     assert every(OWN + 'time = "at"', as_json(message))

@@ -93,6 +93,7 @@ def _stray(column: str, row: int, text: str = "x") -> io.BytesIO:
     return workbook([["plate", "gate"], ["A1", 1]], more=cell)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("column", "row"), [("XFD", 3), ("B", 50_000)])
 def test_a_stray_cell_whose_grid_fits_is_read(column: str, row: int) -> None:
     first, stray = Workbook(_stray(column, row), NO_CHOICES)
@@ -101,6 +102,7 @@ def test_a_stray_cell_whose_grid_fits_is_read(column: str, row: int) -> None:
     assert stray.line == row
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("column", "row"), [("Z", 1_048_576), ("XFD", 2_000)])
 def test_a_stray_cell_whose_grid_is_too_large_is_refused(column: str, row: int) -> None:
     with pytest.raises(UsageError, match="within 140 MB and 8 s: it has a stray cell"):

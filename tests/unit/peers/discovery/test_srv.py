@@ -195,6 +195,7 @@ def test_an_absent_name_server_is_reported(stub: DnsStub) -> None:
     assert answer.state in ("timeout", "unreachable")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("long_timeouts")
 def test_a_truncated_response_is_retried_over_tcp_and_256_of_300_targets_are_used(
     stub: DnsStub,
@@ -214,6 +215,7 @@ def test_a_truncated_response_is_retried_over_tcp_and_256_of_300_targets_are_use
     assert all(len(found(target)) == 1 for target in answer.targets)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("long_timeouts")
 def test_at_most_256_targets_without_addresses_are_queried(stub: DnsStub) -> None:
     names = [f"pod-{number:03}.lot.test" for number in range(300)]
@@ -558,6 +560,7 @@ def test_a_look_up_runs_in_a_thread_of_its_own() -> None:
     assert len(oracle.threads) == 1
 
 
+@pytest.mark.slow
 def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> None:
     label = b"\x01x" * 125 + b"\x00"
 
@@ -596,6 +599,7 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
     assert turns > 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "useless",
     [

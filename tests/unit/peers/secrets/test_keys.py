@@ -58,6 +58,7 @@ def test_a_systemd_credential_is_not_reported_as_readable_by_others(
     assert load_cookie(text=None, file=file, home=None).warnings == ()
 
 
+@pytest.mark.slow
 def test_the_error_for_a_refused_scrypt_mentions_fips_mode(tmp_path: Path) -> None:
     settings = tmp_path / "openssl.cnf"
     settings.write_text(
@@ -213,6 +214,7 @@ def test_a_disk_failure_leaves_no_partial_cookie(
     assert os.listdir(tmp_path) == []
 
 
+@pytest.mark.slow
 def test_the_key_derivation_matches_the_known_answer() -> None:
     """The expected value was computed independently. A change would split every running cluster."""
     expected = hashlib.scrypt(
@@ -225,6 +227,7 @@ def test_the_key_derivation_matches_the_known_answer() -> None:
     assert pair.fingerprint == "d7ffd75ae6a7bb17"
 
 
+@pytest.mark.slow
 def test_another_cookie_or_cluster_gives_other_keys() -> None:
     pairs = [derive_keys("a", "x"), derive_keys("b", "x"), derive_keys("a", "y")]
     assert len({pair.secret for pair in pairs}) == 3
@@ -240,6 +243,7 @@ def test_secrets_do_not_appear_when_printed() -> None:
     assert pair.fingerprint == hashlib.blake2b(pair.public_z85, digest_size=8).hexdigest()
 
 
+@pytest.mark.slow
 def test_two_processes_that_start_together_share_one_cookie(tmp_path: Path) -> None:
     code = (
         "from parkingd.peers.secrets.keys import load_cookie; "

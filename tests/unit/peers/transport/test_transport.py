@@ -154,6 +154,7 @@ def test_a_frame_that_waited_too_long_is_not_sent(monkeypatch: pytest.MonkeyPatc
     play(act)
 
 
+@pytest.mark.slow
 def test_nothing_is_lost_silently_when_both_sides_send_in_bursts() -> None:
     """The descriptor is edge-triggered: a send may consume the signal for received data."""
     burst = 5_000
@@ -645,6 +646,7 @@ def lagging_consumer(options: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.slow
 def test_a_consumer_that_lags_does_not_abort_the_process() -> None:
     """libzmq issue 3937; the next test shows that this one can fail."""
     outcome = lagging_consumer("ours")
@@ -667,6 +669,7 @@ def has_ipv6() -> bool:
         return False
 
 
+@pytest.mark.slow
 def test_a_burst_to_a_peer_that_does_not_read_is_bounded_and_counted() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(), scene.station()

@@ -63,6 +63,7 @@ def test_a_token_works_on_every_node_until_it_is_removed_also_without_etcd(admis
     assert not accepts(a)
 
 
+@pytest.mark.slow
 @in_both_modes
 def test_a_removal_beats_a_later_password_from_behind_a_partition(admission: str) -> None:
     stage = Stage()
@@ -110,6 +111,7 @@ def restored(admission: str) -> tuple[Box, Box]:
     return a, b
 
 
+@pytest.mark.slow
 @in_both_modes
 def test_a_backup_is_not_trusted_until_a_member_has_supplied_the_removals(admission: str) -> None:
     a, b = restored(admission)
@@ -126,6 +128,7 @@ def test_a_backup_is_not_trusted_until_a_member_has_supplied_the_removals(admiss
     assert not warns(a, WarningKind.ACCESS_UNCONFIRMED)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_own_lot", [False, True])
 def test_a_new_machine_does_not_vouch_for_a_backup_but_an_operator_does(has_own_lot: bool) -> None:
     a, _ = restored("local")
@@ -253,6 +256,7 @@ def test_the_journal_of_every_node_names_the_author_of_each_change(admission: st
     assert b.lines("entered")[-1].detail == (("by", "track"),)
 
 
+@pytest.mark.slow
 @in_both_modes
 @pytest.mark.parametrize("gate", [1, 2])
 @pytest.mark.parametrize("passage", [False, True])

@@ -392,6 +392,7 @@ def test_a_partition_may_overbook_the_lot_and_every_node_reports_it() -> None:
         assert (lot.inside, lot.overbooked, lot.state) == (12, 2, "full")
 
 
+@pytest.mark.slow
 def test_requests_beyond_the_queue_limit_are_refused_at_once() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

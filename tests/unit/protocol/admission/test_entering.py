@@ -376,6 +376,7 @@ def test_a_request_from_a_node_whose_clock_was_set_back_is_still_decided() -> No
     assert decision(a, handle).decision == "admitted"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("before_ms", [300, 1_000, 2_000])
 def test_a_clock_that_is_set_back_after_a_delayed_heartbeat_costs_no_gate(before_ms: int) -> None:
     stage = Stage()
@@ -451,6 +452,7 @@ def test_a_request_that_arrives_before_the_founding_waits_for_the_lot() -> None:
 # --- idempotency --------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("receiver", ["a", "b", "c"])
 def test_a_retry_on_any_node_returns_the_admission_with_the_current_fencing_token(
     receiver: str,

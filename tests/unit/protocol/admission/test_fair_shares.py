@@ -63,6 +63,7 @@ def test_a_partition_overbooks_by_at_most_one_car_per_owner(
     assert {box.ask(ReadLot(), Lot).inside for box in boxes} == {inside}
 
 
+@pytest.mark.slow
 def test_free_spaces_reported_by_a_member_that_changes_sides_are_shared_too() -> None:
     stage = Stage()
     boxes = sharing(stage, "a", "b", "c")
@@ -139,6 +140,7 @@ def test_a_killed_member_keeps_its_share_for_a_restart_in_a_partition() -> None:
     assert arrive(stage, a, cars=15) == 10
 
 
+@pytest.mark.slow
 def test_a_member_that_said_goodbye_has_no_share_until_it_reaches_a_member() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
@@ -154,6 +156,7 @@ def test_a_member_that_said_goodbye_has_no_share_until_it_reaches_a_member() -> 
     assert not a.lines("setting_changed")[1:]
 
 
+@pytest.mark.slow
 def test_a_goodbye_is_known_after_a_restart_and_to_a_member_that_joins_later() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
@@ -166,6 +169,7 @@ def test_a_goodbye_is_known_after_a_restart_and_to_a_member_that_joins_later() -
     assert list(d.node._shared.goodbyes()) == ["a"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_simultaneous", [False, True])
 def test_after_all_said_goodbye_exactly_one_node_has_the_spaces(is_simultaneous: bool) -> None:
     stage = Stage()
@@ -184,6 +188,7 @@ def test_two_members_that_said_goodbye_cannot_give_each_other_a_share() -> None:
     assert arrive(stage, a, b, cars=3) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restarted", [False, True])
 @pytest.mark.parametrize("is_simultaneous", [False, True])
 def test_a_new_node_and_a_member_without_a_share_cannot_give_each_other_one(
@@ -212,6 +217,7 @@ def test_a_new_node_and_a_member_without_a_share_cannot_give_each_other_one(
     assert arrive(stage, waiting, new, cars=8) == SPACES - 20
 
 
+@pytest.mark.slow
 def test_a_member_that_says_goodbye_on_one_side_and_returns_on_the_other_adds_no_spaces() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
@@ -302,6 +308,7 @@ def with_dial_out_lanes(stage: Stage) -> list[Box]:
     return [office, *lanes]
 
 
+@pytest.mark.slow
 def test_lanes_that_only_dial_out_fill_the_lot_without_a_warning() -> None:
     stage = Stage()
     _, a, b = with_dial_out_lanes(stage)
@@ -313,6 +320,7 @@ def test_lanes_that_only_dial_out_fill_the_lot_without_a_warning() -> None:
     assert SPACES - 1 <= inside <= SPACES + 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cars", [0, 7])
 def test_the_shares_of_lanes_that_only_dial_out_add_up_without_their_office(cars: int) -> None:
     stage = Stage()
@@ -340,6 +348,7 @@ def test_a_node_without_a_share_is_critical_until_the_last_member_is_forgotten()
     assert arrive(stage, a, b, cars=2) == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_killed", [False, True])
 def test_a_restart_does_not_forget_a_member_that_has_just_returned(is_killed: bool) -> None:
     stage = Stage()
@@ -391,6 +400,7 @@ def test_a_rush_at_the_only_owner_leaves_a_member_without_gates_its_share() -> N
     assert SPACES - 2 <= inside + fill(stage, other) <= SPACES + 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_other_first", [False, True])
 def test_spaces_freed_behind_a_one_way_link_are_given_away_once(is_other_first: bool) -> None:
     stage = Stage()
@@ -421,6 +431,7 @@ def test_spaces_freed_by_a_member_that_hears_this_side_indirectly_are_not_reserv
     assert reserved(a) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("exits_ms", "is_rush"), [(0, False), (700, False), (400, True)])
 def test_spaces_freed_before_a_one_way_link_is_noticed_are_given_away_once(
     exits_ms: int, is_rush: bool
@@ -439,6 +450,7 @@ def test_spaces_freed_before_a_one_way_link_is_noticed_are_given_away_once(
     assert SPACES - 2 <= inside + fill(stage, other) + fill(stage, owner) <= SPACES + 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc"])
 def test_a_member_that_is_killed_before_it_commits_a_return_adds_no_spaces(names: str) -> None:
     stage = Stage()
@@ -453,6 +465,7 @@ def test_a_member_that_is_killed_before_it_commits_a_return_adds_no_spaces(names
     assert SPACES - 2 <= arrive(stage, a, b, *others, cars=35) <= SPACES + len(names)
 
 
+@pytest.mark.slow
 def test_a_member_that_is_killed_before_it_commits_a_join_adds_no_spaces() -> None:
     stage = Stage()
     a, b = sharing(stage, "a", "b")
@@ -465,6 +478,7 @@ def test_a_member_that_is_killed_before_it_commits_a_join_adds_no_spaces() -> No
     assert SPACES - 2 <= arrive(stage, a, c, b, cars=35) <= SPACES + 3
 
 
+@pytest.mark.slow
 def test_a_car_that_left_on_one_side_and_returns_on_the_other_takes_a_space() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
@@ -522,6 +536,7 @@ def test_a_rush_at_two_owners_leaves_a_member_that_has_just_stopped_hearing_its_
     assert inside + sum(fill(stage, box) for box in (a, b, c)) <= SPACES + 1
 
 
+@pytest.mark.slow
 def test_a_member_that_heard_both_ends_of_a_broken_link_keeps_its_whole_share() -> None:
     """Seed 774083. It has reserved nothing for either end, so it takes a third after a restart."""
     stage = Stage()

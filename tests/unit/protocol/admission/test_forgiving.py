@@ -18,6 +18,7 @@ def lot(stage, request):
     return lot
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gate", [1, 3])
 def test_a_car_whose_exit_was_missed_takes_its_own_space(lot, gate):
     lot.after(hours=0.1)

@@ -34,6 +34,7 @@ def takeovers(stage: Stage) -> int:
     return sum(box.node.counters["gates_taken_over"] for box in stage.boxes.values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("broken_ms", [0, 5_000])
 @pytest.mark.parametrize("directions", [("ac", "ca"), ("ac",), ("ca",)])
 def test_a_member_relays_the_request_around_a_broken_link(
@@ -51,6 +52,7 @@ def test_a_member_relays_the_request_around_a_broken_link(
     assert not takeovers(stage)
 
 
+@pytest.mark.slow
 def test_a_request_crosses_a_chain_that_has_just_formed(stage: Stage) -> None:
     a, _, _, d = stage.found(*"abcd")
     gate = min(serves(d))
@@ -72,6 +74,7 @@ def test_every_node_gets_a_decision_at_every_gate(stage: Stage, links: tuple[str
             stage.pass_ms(150)
 
 
+@pytest.mark.slow
 def test_two_lanes_that_only_dial_out_reach_each_others_gates_through_the_office(
     stage: Stage,
 ) -> None:
@@ -207,6 +210,7 @@ def test_gates_settle_when_the_only_relay_of_a_broken_link_returns(
     assert sorted(gate for box in (a, b, c) for gate in serves(box)) == [*range(1, gates + 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("chain", ["abcd", "daebc"])
 def test_no_gate_moves_in_a_chain_until_an_end_dies(stage: Stage, chain: str) -> None:
     boxes = stage.found(*chain, gates=5)
@@ -220,6 +224,7 @@ def test_no_gate_moves_in_a_chain_until_an_end_dies(stage: Stage, chain: str) ->
     assert {gate for box in boxes for gate in serves(box)} == {1, 2, 3, 4, 5}
 
 
+@pytest.mark.slow
 def test_gates_settle_in_a_chain_whose_members_report_no_sightings(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:

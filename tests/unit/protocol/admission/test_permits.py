@@ -391,6 +391,7 @@ def test_a_new_rule_shuts_out_version_0_2_0(command: SetRule | ListPlate) -> Non
     assert a.ask(ReadLot(), Lot).admission == "local"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("permit", "ABC")  # The checksum decides which node wins the tied vote.
 def test_a_repair_restores_the_terms_that_version_0_2_0_has_dropped(permit: str) -> None:
     a, b = lot_with("a", "b")

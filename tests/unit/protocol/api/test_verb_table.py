@@ -86,6 +86,7 @@ def _set(rule: Rule, value: object) -> Command:
     return command
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", RULES.values(), ids=lambda rule: rule.name)
 def test_a_setting_has_its_default_until_it_is_set_and_then_replicates(rule: Rule) -> None:
     stage = Stage()

@@ -73,6 +73,7 @@ def test_a_lone_node_uses_its_own_clock() -> None:
     assert clock_warnings(a) == {}
 
 
+@pytest.mark.slow
 def test_the_substituted_time_advances_with_the_monotonic_clock() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -100,6 +101,7 @@ def test_a_partitioned_node_continues_from_the_last_agreed_time() -> None:
     assert clock_warnings(a) == clock_warnings(b) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [-WALL_MS + HOUR_MS, HOUR_MS])
 def test_a_lone_node_keeps_the_offset_that_it_learned_from_a_member(skew_ms: int) -> None:
     stage = Stage()
@@ -132,6 +134,7 @@ def test_a_new_lone_node_expires_no_exit_by_its_own_clock() -> None:
     assert a.shown("KA1") == set()
 
 
+@pytest.mark.slow
 def test_two_nodes_with_the_same_wrong_date_do_not_expire_exits_at_once() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -380,6 +383,7 @@ def test_two_backlogs_do_not_confirm_that_a_clock_was_set_back(delayed_by, first
     assert b.shown("KA1") == {again}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_returning", [False, True])
 @pytest.mark.parametrize(("is_cut_off", "gap_ms"), [(False, 500), (True, 4_600)])
 def test_a_clock_that_is_a_few_seconds_fast_keeps_the_order_of_a_car(

@@ -84,6 +84,7 @@ def test_concurrent_admissions_never_exceed_the_capacity() -> None:
     assert {each.reason for each in responses if isinstance(each, Decision)} == {"ok", "full"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [
@@ -197,6 +198,7 @@ def test_a_delayed_run_is_not_committed_after_its_request_was_denied_or_has_expi
     assert not b.lines("removed")
 
 
+@pytest.mark.slow
 def test_an_exit_without_a_quorum_is_recorded_later() -> None:
     stage, (a, b, _) = found()
     enter(a, "KA1")
@@ -418,6 +420,7 @@ def test_fair_shares_cannot_be_enabled_in_the_mode_strong() -> None:
     assert "an etcd quorum decides" in a.ask(SetRule("apart", "share", None), Failure).reason
 
 
+@pytest.mark.slow
 def test_a_node_without_a_quorum_hands_its_gates_to_the_others() -> None:
     stage, (a, b, c) = found()
     stage.pass_ms(8_000)
@@ -430,6 +433,7 @@ def test_a_node_without_a_quorum_hands_its_gates_to_the_others() -> None:
     assert set(owners(c).values()) == {"a", "b", "c"}
 
 
+@pytest.mark.slow
 def test_a_partitioned_node_claims_no_gate_of_the_others() -> None:
     """The node reaches neither its members nor etcd; first the members return, then etcd."""
     stage, boxes = found()
@@ -451,6 +455,7 @@ def test_a_partitioned_node_claims_no_gate_of_the_others() -> None:
         assert not status(box).warnings
 
 
+@pytest.mark.slow
 def test_nodes_keep_their_gates_through_a_loss_of_quorum_that_affects_all() -> None:
     stage, boxes = found()
     stage.pass_ms(8_000)

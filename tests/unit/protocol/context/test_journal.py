@@ -119,6 +119,7 @@ def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
     assert line_document(line).keys() == line_document(own).keys()
 
 
+@pytest.mark.slow
 def test_a_node_that_follows_one_slow_clock_does_not_date_right_events_by_it() -> None:
     stage = Stage()
     a, b, slow = stage.found("a", "b", "slow", gates=1)
@@ -175,6 +176,7 @@ def test_a_setting_has_its_old_value_and_the_node_that_changed_it() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_every_change_of_a_member_state_gets_a_line() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=3)
@@ -297,6 +299,7 @@ def test_seqs_continue_after_a_power_cut_and_no_line_is_published_twice() -> Non
     assert [line.plate for line in a.lines("entered", "admitted")] == ["KA1", "KC3"]
 
 
+@pytest.mark.slow
 def test_retention_runs_in_the_first_second_and_then_once_a_minute() -> None:
     stage, a = alone(journal_ms=7 * DAY_MS)
     a.stop()
@@ -331,6 +334,7 @@ def test_the_reference_documents_every_event_type_in_order() -> None:
     assert explained == list(EVENT_TYPES)
 
 
+@pytest.mark.slow
 def test_a_delayed_correction_keeps_the_time_at_which_it_was_made() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

@@ -86,6 +86,7 @@ def test_a_node_that_restarts_without_its_camera_ends_its_warning() -> None:
     assert cameras(b) == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["a", "b"])
 def test_reports_are_renewed_if_a_rolled_back_disk_repeats_an_incarnation(name: str) -> None:
     a, b = with_camera("a", "b")
@@ -121,6 +122,7 @@ def test_a_relayed_report_does_not_outrank_a_new_process_with_the_same_incarnati
     assert cameras(b) == cameras(a) != ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("processes", [1, 3])
 def test_a_relayed_report_of_an_earlier_process_does_not_displace_an_acknowledged_one(
     processes: int,

@@ -65,6 +65,7 @@ def test_a_text_stays_until_its_successor_is_whole_and_changes_add_no_registers(
     assert (texts.whole(), len(keys)) == ({"n": before}, 5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("admission", ["local", "strong"])
 def test_apply_says_what_changes_and_a_new_node_gets_it(admission: str) -> None:
     a, b = Stage().found("a", "b", admission=admission)

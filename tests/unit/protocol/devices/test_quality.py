@@ -20,6 +20,7 @@ def drive(site: Site, camera: str, plates: list[str]) -> str:
     return site.camera(camera).state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("posts", ["all", "in turn"])
 def test_each_car_counts_once_by_its_best_reading_also_after_a_restart(posts: str) -> None:
     site = Site(names="abc", posts=posts, spaces=3)
@@ -43,6 +44,7 @@ def test_a_request_counts_for_the_camera_of_its_lane_for_a_day() -> None:
         assert site.camera(IN).unreadable_share == share
 
 
+@pytest.mark.slow
 def test_snow_is_a_warning_until_the_camera_reads_again() -> None:
     site = Site()
     assert drive(site, IN, PLATES[:10] + [UNREAD] * 11) == "ok"
@@ -51,6 +53,7 @@ def test_snow_is_a_warning_until_the_camera_reads_again() -> None:
     assert (drive(site, IN, PLATES[54:55]), faults(site.box)) == ("ok", [])
 
 
+@pytest.mark.slow
 def test_many_unmatched_exits_are_a_warning() -> None:
     site = Site()
     drive(site, IN, PLATES[:10])
@@ -59,6 +62,7 @@ def test_many_unmatched_exits_are_a_warning() -> None:
     assert faults(site.box) == ["camera_unmatched"]
 
 
+@pytest.mark.slow
 def test_a_lane_that_has_never_read_well_is_no_warning() -> None:
     site = Site()
     assert drive(site, IN, [UNREAD] * 25) == drive(site, OUT, PLATES[:25]) == "ok"

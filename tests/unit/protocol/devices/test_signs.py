@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
@@ -38,6 +40,7 @@ class Street:
         return next(box for box in self.boxes if box.name == owner)
 
 
+@pytest.mark.slow
 def test_one_node_writes_each_change_and_renews_it_while_the_others_only_read() -> None:
     street = Street()
     writer = street.writer().name
@@ -48,6 +51,7 @@ def test_one_node_writes_each_change_and_renews_it_while_the_others_only_read() 
     assert street.writes("lamp", READ_MS) == []
 
 
+@pytest.mark.slow
 def test_the_lamp_is_renewed_while_there_is_no_space_and_then_runs_out() -> None:
     street = Street()
     writer = street.writer()
@@ -71,6 +75,7 @@ def test_another_node_renews_the_lamp_before_it_goes_dark() -> None:
     assert (successor != writer.name, value) == (True, LIT_MS)
 
 
+@pytest.mark.slow
 def test_one_spare_node_writes_a_sign_while_the_writer_cannot() -> None:
     street = Street()
     writer = street.writer()

@@ -154,6 +154,7 @@ def test_an_idle_round_is_two_messages_of_under_500_bytes_together() -> None:
     assert len(b.encode(ask) + a.encode(changes)) < 500
 
 
+@pytest.mark.slow
 def test_a_stream_of_events_postpones_the_routine_round_for_a_bounded_time(monkeypatch) -> None:
     monkeypatch.setattr("parkingd.protocol.history.past_exchange.copying.BUSY_LINES", 1)
     stage = PastStage()
@@ -200,6 +201,7 @@ def test_a_page_waits_for_its_events_so_that_none_gets_two_lines() -> None:
     assert b.node.counters["past_lines_copied"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", PAST_KINDS[:4])
 def test_a_round_survives_a_lost_and_a_duplicated_message(kind: type[msg.Message]) -> None:
     stage, _ = lot_with_a_past()
@@ -232,6 +234,7 @@ def test_a_round_survives_a_pause_of_all_machines() -> None:
     assert b.node.counters["past_rounds_failed"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reasons", [None, Random(1)], ids=["short", "larger than a frame"])
 def test_a_quarter_with_more_lines_than_a_page_is_copied(reasons: Random | None) -> None:
     stage, a = lot_with_a_past()
@@ -249,6 +252,7 @@ def test_a_denial_is_on_another_disk_at_once() -> None:
     assert b.lines("denied") == []
 
 
+@pytest.mark.slow
 def test_a_flood_puts_a_bounded_number_of_lines_on_another_disk() -> None:
     stage = PastStage()
     a, b = stage.found("a", "b", gates=1)
@@ -347,6 +351,7 @@ def peak(box: Box) -> int:
     return rise
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_ephemeral", [False, True])
 def test_an_exit_that_two_nodes_have_recorded_counts_at_the_earlier_time(
     is_ephemeral: bool,
@@ -446,6 +451,7 @@ def test_a_line_that_is_repaired_to_a_time_before_an_erasure_loses_its_plate() -
     assert cars(a) == {("entered", None): 1, ("exited", None): 1}
 
 
+@pytest.mark.slow
 def test_a_line_of_1970_expires_although_that_clock_has_founded_the_lot() -> None:
     stage, a = lot_of_1970()
     a.stop()
@@ -473,6 +479,7 @@ def test_a_denial_that_was_copied_with_a_time_of_1970_keeps_one_line_after_its_r
     assert line.at_ms > WALL_MS
 
 
+@pytest.mark.slow
 def test_a_page_that_waits_for_a_hung_disk_brings_back_no_expired_line() -> None:
     stage = PastStage()
     a, b = stage.found("a", "b", gates=1, journal_ms=EXPIRY_MS // 2)
@@ -525,6 +532,7 @@ def test_a_node_behind_another_new_node_is_not_complete_before_that_one() -> Non
     assert cars(c) == THE_PAST
 
 
+@pytest.mark.slow
 def test_a_new_database_ends_the_cursors_of_both_sides() -> None:
     stage, a = lot_with_a_past()
     b = stage.box("b", 2).start(knows=["a"])

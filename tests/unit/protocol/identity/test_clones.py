@@ -148,6 +148,7 @@ def test_a_clone_with_the_incarnation_of_its_original_is_not_heard_as_the_member
     assert member(b, "a").replica == a.replica
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [-HOUR_MS, HOUR_MS])
 def test_a_handover_corrects_the_times_of_a_wrong_clock(skew_ms) -> None:
     stage = Stage()
@@ -168,6 +169,7 @@ def test_a_handover_corrects_the_times_of_a_wrong_clock(skew_ms) -> None:
     assert inside(a) == inside(b) == ["BACK1", "BACK2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_ids", [True, False])
 def test_a_handover_does_not_repeat_what_the_original_has_restamped(has_ids: bool) -> None:
     stage = Stage()
@@ -191,6 +193,7 @@ def test_a_handover_does_not_repeat_what_the_original_has_restamped(has_ids: boo
     assert not recoveries(a)
 
 
+@pytest.mark.slow
 def test_a_future_exit_in_a_handover_does_not_hide_the_next_visit() -> None:
     """The clone has rebooted since the exit, so the true time is unknown."""
     stage = Stage()
@@ -236,6 +239,7 @@ def test_a_corrected_stay_that_reaches_a_node_by_handover_first_follows_the_orig
     assert inside(a) == inside(b) == ([] if where == "original" else ["RIGHT1"])
 
 
+@pytest.mark.slow
 def test_records_that_were_recovered_with_a_slow_clock_get_their_times_back() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -259,6 +263,7 @@ def test_records_that_were_recovered_with_a_slow_clock_get_their_times_back() ->
     assert inside(a) == inside(slow) == ["BACK1"]
 
 
+@pytest.mark.slow
 def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=999)
@@ -334,6 +339,7 @@ def test_of_two_copies_that_boot_at_once_exactly_one_stays(names, delay_ms) -> N
     assert gates_are_settled([winner, *others])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clone_is", ["older", "admitted", "older and admitted"])
 def test_a_node_that_is_admitted_while_its_clone_refuses_it_is_judged_again(clone_is: str) -> None:
     stage = Stage()
@@ -368,6 +374,7 @@ def test_a_node_that_is_admitted_while_its_clone_refuses_it_is_judged_again(clon
     assert has_exited(a if clone_is == "older and admitted" else clone)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["kill", "stop"])
 @pytest.mark.parametrize("skew_ms", [-HOUR_MS, 0])
 def test_a_disk_that_moves_to_another_machine_at_once_keeps_the_name(ending, skew_ms) -> None:
@@ -404,6 +411,7 @@ def clone_in_place_of(box: Box) -> Iterator[Box]:
     stage.pass_ms(5_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc"])
 def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
     stage = Stage()
@@ -468,6 +476,7 @@ def test_a_repair_keeps_two_histories_that_differ_only_in_the_list(
         assert not warns(box, WarningKind.REPLICAS_DIFFER)
 
 
+@pytest.mark.slow
 def test_a_removal_from_the_list_spares_another_plate_with_the_same_dot() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)

@@ -69,6 +69,7 @@ def test_records_get_their_times_back_if_the_clock_of_the_receiver_was_the_wrong
     assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [0, -HOUR_MS])
 def test_a_future_record_from_the_disk_of_a_clone_precedes_its_start(skew_ms: int) -> None:
     """The clone does not have the fast clock, so the true times are unknown."""
@@ -88,6 +89,7 @@ def test_a_future_record_from_the_disk_of_a_clone_precedes_its_start(skew_ms: in
     assert since_ms(a, "STAYS1") == started_ms
 
 
+@pytest.mark.slow
 def test_records_from_before_the_boot_of_a_slow_receiver_get_their_times_back() -> None:
     stage = Stage()
     a, clone, recorded_ms = only_on_a_clone(stage, 0, after_ms=120_000)
@@ -103,6 +105,7 @@ def test_records_from_before_the_boot_of_a_slow_receiver_get_their_times_back() 
     assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [-HOUR_MS, HOUR_MS - WALL_MS])
 @pytest.mark.parametrize("up_ms", [0, 3_000])
 def test_records_of_a_slow_clock_that_is_set_just_before_the_handover_are_corrected(skew_ms, up_ms):

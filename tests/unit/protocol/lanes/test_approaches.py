@@ -50,6 +50,7 @@ def ignored(site: Site, camera: str) -> list[str]:
 # --- one passage ---------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @either_way
 @every_format
 def test_doubtful_readings_of_one_text_are_one_passage(format_: str, camera: str) -> None:
@@ -59,6 +60,7 @@ def test_doubtful_readings_of_one_text_are_one_passage(format_: str, camera: str
     assert (len(site.story), site.pulses) == (1, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scores", [(0.4, 0.9), (0.9, 0.4)])
 def test_a_doubtful_and_a_sure_reading_are_one_car(site: Site, scores: tuple[float]) -> None:
     for camera, inside in ((IN, [CAR]), (OUT, [])):
@@ -168,6 +170,7 @@ def test_reread_seconds_0_makes_every_reading_a_car() -> None:
 # --- the waiting driver --------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @either_way
 def test_a_driver_gets_his_pulse_when_the_relay_is_back(site: Site, camera: str) -> None:
     site.box.track(OTHER, gate=4)
@@ -209,6 +212,7 @@ def test_a_waiting_car_is_one_denial_and_is_admitted_when_a_space_is_free(site: 
 # --- one lane for both directions ----------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rear", "after_s"), [(CAR, 9), ("KAP1314", 9), ("API314", 4), (UNREAD, 4)]
 )
@@ -231,6 +235,7 @@ def test_the_last_message_about_a_rear_plate_is_no_exit_however_late(format_: st
     assert (site.inside, site.pulses) == ([CAR], 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_s", [3, 60])
 @pytest.mark.parametrize("second_id", [7, 8])
 def test_a_denied_car_that_reverses_records_and_opens_nothing(after_s: int, second_id: int) -> None:
@@ -276,6 +281,7 @@ def test_a_camera_withdraws_only_a_record_of_its_own_direction() -> None:
 # --- cars that are parked or gone ----------------------------------------------------------------
 
 
+@pytest.mark.slow
 @either_way
 @pytest.mark.parametrize("text", [CAR, UNREAD])
 def test_a_passage_pulses_only_just_after_its_first_pulse(
@@ -288,6 +294,7 @@ def test_a_passage_pulses_only_just_after_its_first_pulse(
     assert site.read(camera, text, 10).barrier == "opened"
 
 
+@pytest.mark.slow
 def test_a_node_that_has_missed_an_opening_has_the_line_of_its_pulse() -> None:
     site = Site(names="ab", posts="in turn")
     site.stage.holds = (Opening,)
@@ -326,6 +333,7 @@ def test_a_parked_car_gets_three_pulses_and_one_more_out_of_step(site: Site, cam
     assert site.read(camera, CAR, 12).barrier == "opened"
 
 
+@pytest.mark.slow
 @either_way
 @pytest.mark.parametrize(
     ("shortest_s", "longest_s", "most"), [(60, 60, 3), (600, 600, 3), (10, 400, 6)]
@@ -366,6 +374,7 @@ def test_the_other_nodes_know_the_car_of_a_node_that_dies(camera: str, victim: i
     assert (site.pulses, len(site.story)) == (2, 1)
 
 
+@pytest.mark.slow
 @either_way
 @with_ids
 @pytest.mark.parametrize("text", [CAR, "KAPI317"])
@@ -404,6 +413,7 @@ def test_a_car_that_is_reported_as_parked_opens_when_it_moves(camera: str) -> No
 # --- memory --------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_gate_remembers_a_bounded_number_of_texts_and_none_after_forget() -> None:
     site, rng = Site(names="ab"), Random(1)
     for text in [*(rng.randbytes(5).hex() for _ in range(TEXTS_MAX + 5)), CAR]:

@@ -50,6 +50,7 @@ def test_a_retry_at_another_node_has_no_effect_after_the_first_has_died(
         assert (box.node.state.inside, authors(box)) == (click is LET_IN, [("anna", "ticket seen")])
 
 
+@pytest.mark.slow
 @each_click
 @each_mode
 def test_a_click_at_two_nodes_at_once_pulses_once(click: LetIn | PulseGate, admission: str) -> None:
@@ -66,6 +67,7 @@ def test_a_click_at_two_nodes_at_once_pulses_once(click: LetIn | PulseGate, admi
     assert [box.node.state.inside for box in (a, b, c)] == [click is LET_IN] * 3
 
 
+@pytest.mark.slow
 @each_click
 @each_mode
 def test_a_node_that_is_cut_off_from_its_members_opens(
@@ -108,6 +110,7 @@ def test_a_strong_lot_pulses_without_a_quorum() -> None:
     assert (len(relay.commands), authors(a)) == (1, [("anna", "ticket seen")])
 
 
+@pytest.mark.slow
 @each_click
 @each_mode
 @pytest.mark.parametrize(

@@ -24,6 +24,7 @@ def test_without_a_fault_the_owner_sends_one_command() -> None:
     assert [len(box.lines("admitted")) for box in boxes] == [1, 1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill", "stop", "pause", "cut"])
 def test_an_owner_that_fails_before_it_decides_is_replaced_within_a_second(fault: str) -> None:
     relay, (a, b, c) = lane("a", "b", "c")
@@ -68,6 +69,7 @@ def test_an_owner_that_is_killed_after_the_pulse_causes_a_second_command_within_
     assert barrier_of(b, handle) == "opened"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("frozen_ms", [4_000, 61_000])
 @pytest.mark.parametrize("sockets_first", [True, False])
 def test_an_owner_that_freezes_before_the_pulse_does_not_pulse_later(

@@ -82,6 +82,7 @@ def test_an_entry_opens_after_its_commit_and_an_exit_before() -> None:
     assert len(relay.commands) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [CAR, EXIT, replace(CAR, passage=Passage(b"p" * 16, None))])
 def test_an_old_id_opens_nothing_at_any_node_even_after_a_restart(
     command: AskToEnter | RecordExit,
@@ -242,6 +243,7 @@ def test_a_node_does_not_object_to_an_id_that_is_new_by_the_cluster_time_of_a_me
     assert not any(it.is_outdated for it in b.has_sent(Opening))
 
 
+@pytest.mark.slow
 def test_a_node_that_gets_only_the_record_of_a_slow_clock_does_not_say_skipped() -> None:
     relay, (a, b) = lane("a", "b")
     stage = relay.stage
@@ -285,6 +287,7 @@ def test_a_new_record_of_an_unknown_slow_clock_stops_no_pulse(
     assert barrier_of(a, handle) == "opened"
 
 
+@pytest.mark.slow
 def test_a_node_that_has_just_received_an_old_record_does_not_pulse_for_it() -> None:
     relay, (a, b, c) = lane("a", "b", "c")
     stage = relay.stage
@@ -310,6 +313,7 @@ def test_a_node_objects_only_to_an_id_that_is_old_by_the_clock_of_the_sender_too
     assert any(it.is_outdated for it in b.has_sent(Opening))
 
 
+@pytest.mark.slow
 def test_a_node_does_not_object_to_a_new_record_that_a_slow_clock_has_stamped() -> None:
     relay, (a, b, c) = lane("a", "b", "c")
     c.submit(EXIT)
@@ -324,6 +328,7 @@ def test_a_node_does_not_object_to_a_new_record_that_a_slow_clock_has_stamped() 
     assert any(it.is_outdated for it in b.has_sent(Opening))
 
 
+@pytest.mark.slow
 def test_a_node_does_not_object_to_the_record_of_a_clock_that_was_just_set_back() -> None:
     relay, (a, b, c) = lane("a", "b", "c")
     c.submit(EXIT)
@@ -476,6 +481,7 @@ def test_a_client_that_cannot_wait_is_told_that_the_pulse_is_pending() -> None:
     assert barrier_of(a, handle) == "pending"
 
 
+@pytest.mark.slow
 def test_a_manual_pulse_opens_once_for_its_id_and_is_in_every_journal() -> None:
     relay, (a, b) = lane("a", "b")
     for box, wait_ms in ((b, 0), (a, 70_000), (b, 1_000)):
@@ -490,6 +496,7 @@ def test_a_manual_pulse_opens_once_for_its_id_and_is_in_every_journal() -> None:
     assert b.answer(handle).code == "barrier_failed"
 
 
+@pytest.mark.slow
 def test_a_car_that_is_let_in_is_recorded_and_opened_for_once_despite_the_rules() -> None:
     relay, (a, b) = lane("a", "b", spaces=1)
     b.ask(SetMode(1, "closed", None), Change)

@@ -79,6 +79,7 @@ def test_an_owner_keeps_deciding_under_a_new_id_whose_join_no_member_can_store()
     assert admits(b, "KB1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc"])
 def test_restarted_nodes_serve_the_gates_if_no_exchange_completes(names: str) -> None:
     stage = Stage()
@@ -93,6 +94,7 @@ def test_restarted_nodes_serve_the_gates_if_no_exchange_completes(names: str) ->
     assert all(admits(box, f"KB{box.name.upper()}") for box in boxes)
 
 
+@pytest.mark.slow
 def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
@@ -102,6 +104,7 @@ def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve(
     assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
 
 
+@pytest.mark.slow
 def test_a_node_without_an_exchange_takes_the_gates_of_a_leaving_member_if_no_other_can() -> None:
     """Seed 797757."""
     stage = Stage()
@@ -117,6 +120,7 @@ def test_a_node_without_an_exchange_takes_the_gates_of_a_leaving_member_if_no_ot
     assert a.node._gates.served() == served != []
 
 
+@pytest.mark.slow
 def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_gates() -> None:
     """Members rely on a node whose heartbeats list gates."""
     stage = Stage()
@@ -133,6 +137,7 @@ def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_ga
     assert sorted(a.node._gates.served() + b.node._gates.served()) == list(range(1, 21))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("full_ms", range(8_000, 14_000, 1_500))
 @pytest.mark.parametrize("is_owner_alive", [True, False])
 def test_a_clone_that_gets_its_own_id_late_claims_only_the_gates_of_a_dead_original(

@@ -141,6 +141,7 @@ def test_a_restarted_process_may_reuse_a_nonce() -> None:
     assert len(a.has_sent(SnapshotHeader)) == 2
 
 
+@pytest.mark.slow
 def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfer() -> None:
     """Seed 3303: chunks of the second snapshot were joined under the context of the first."""
     stage, a, c = a_joiner()
@@ -159,6 +160,7 @@ def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfe
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None:
     """The original of a cloned disk has recorded a car since the last exchange."""
     stage, a, c = a_joiner()

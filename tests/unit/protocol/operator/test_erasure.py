@@ -118,6 +118,7 @@ def test_an_absent_member_erases_the_plate_when_it_returns() -> None:
     assert len(roots(a, b, c)) == 1
 
 
+@pytest.mark.slow
 def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corruption() -> None:
     """The node that erased the plate relays an old entry, and stops before its own events are
     sent."""
@@ -314,6 +315,7 @@ def test_a_plate_is_erased_in_all_its_regions() -> None:
     assert traces(a) == traces(a, "KA3141")
 
 
+@pytest.mark.slow
 def test_the_register_of_a_spelling_is_written_once_although_the_clock_was_set_back() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

@@ -38,6 +38,7 @@ def counts(stage, *boxes):
     return shown
 
 
+@pytest.mark.slow
 def test_the_count_changes_the_free_spaces_and_not_the_list(stage, pair):
     a, b = pair
     assert a.ask(SetInside(1, None, reason="closing time"), Change).what == "inside: 4 -> 1"
@@ -50,6 +51,7 @@ def test_the_count_changes_the_free_spaces_and_not_the_list(stage, pair):
     assert counts(stage, *pair) == (2, 5)
 
 
+@pytest.mark.slow
 def test_admission_follows_the_count(stage, pair):
     a, b = pair
     a.ask(SetSpaces(6, None), Change)
@@ -61,6 +63,7 @@ def test_admission_follows_the_count(stage, pair):
     assert b.ask(AskToEnter("NEW1", 1, None), Decision).decision == "admitted"
 
 
+@pytest.mark.slow
 def test_two_people_do_not_correct_twice(stage, pair):
     a, b = pair
     stage.partition(a.name)
@@ -73,6 +76,7 @@ def test_two_people_do_not_correct_twice(stage, pair):
     assert counts(stage, a, b) == (2, 4)
 
 
+@pytest.mark.slow
 def test_a_retry_does_not_undo_the_cars_since(stage, pair):
     a, b = pair
     command = SetInside(2, b"r" * 16)
@@ -84,6 +88,7 @@ def test_a_retry_does_not_undo_the_cars_since(stage, pair):
     assert counts(stage, *pair) == (3, 5)
 
 
+@pytest.mark.slow
 def test_a_car_that_had_left_is_not_subtracted_twice(stage, pair):
     a, b = pair
     a.ask(SetInside(2, None), Change)
@@ -100,6 +105,7 @@ def test_a_car_that_had_left_is_not_subtracted_twice(stage, pair):
     assert counts(stage, *pair) == (2, 2)
 
 
+@pytest.mark.slow
 def test_an_unlisted_car_leaves_once_also_after_a_restart(stage, pair):
     a, b = pair
     a.ask(SetInside(6, None), Change)
@@ -112,6 +118,7 @@ def test_an_unlisted_car_leaves_once_also_after_a_restart(stage, pair):
     assert {box.ask(ReadLot(), Lot).inside for box in pair} == {5}
 
 
+@pytest.mark.slow
 def test_a_settled_exit_returns_the_unlisted_car(stage, pair):
     a, b = pair
     a.ask(SetInside(6, None), Change)
@@ -122,6 +129,7 @@ def test_a_settled_exit_returns_the_unlisted_car(stage, pair):
     assert counts(stage, *pair) == (5, 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_once", [False, True])
 def test_a_count_that_was_too_low_swallows_no_later_car(stage, pair, at_once):
     a, b = pair
@@ -138,6 +146,7 @@ def test_a_count_that_was_too_low_swallows_no_later_car(stage, pair, at_once):
     assert counts(stage, *pair) == (1, 3)
 
 
+@pytest.mark.slow
 def test_a_removal_behind_a_partition_does_not_override_a_later_count(stage, pair):
     a, b = pair
     a.ask(SetInside(1, None), Change)

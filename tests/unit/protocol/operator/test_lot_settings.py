@@ -182,6 +182,7 @@ def test_a_lot_stays_almost_full_down_to_the_clear_level_on_all_nodes() -> None:
     assert (a.node.state.root(), lot(a).inside) == (b.node.state.root(), 16)
 
 
+@pytest.mark.slow
 def test_the_almost_full_state_survives_a_restart_and_reaches_a_new_node() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100)

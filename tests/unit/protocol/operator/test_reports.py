@@ -197,6 +197,7 @@ def test_the_log_lists_the_events_that_a_member_may_still_lack() -> None:
     assert stage.mono_ms
 
 
+@pytest.mark.slow
 def test_members_are_listed_with_their_state_and_the_local_node_first() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")

@@ -71,6 +71,7 @@ def test_two_entries_that_yield_to_each_other_are_a_conflict(
     assert cars_after_healing(stage, a, b) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [None, "exit", "remove"])
 def test_two_entries_that_replace_each_other_leave_one_stay_unless_it_has_ended(
     stage: Stage, pair: tuple[Box, Box], ending: str | None

@@ -78,6 +78,7 @@ def test_a_retried_entry_returns_the_original_response_and_records_nothing() -> 
         assert box.ask(ReadLot(), Lot).inside == 1
 
 
+@pytest.mark.slow
 def test_a_retried_exit_returns_the_original_response_and_leaves_no_second_mark() -> None:
     stage, a, b = pair()
     a.track("KA1")
@@ -152,6 +153,7 @@ def test_a_request_is_remembered_by_a_node_that_joined_by_snapshot() -> None:
     assert c.ask(RecordExit("KA2", 1, b"t" * 16), Exit).dot == leave.dot
 
 
+@pytest.mark.slow
 def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cluster_clock, "LASTING_MS", 1_000)
     stage, a, b = pair()
@@ -174,6 +176,7 @@ def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> No
         assert REQUEST not in box.node.state.stays.requests
 
 
+@pytest.mark.slow
 def test_request_ids_expire_by_age_on_a_node_that_restarts_twice_a_day(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -42,6 +42,7 @@ def with_future_stay(stage: Stage) -> tuple[Box, Box, int]:
     return a, b, asked_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_entry_later", [True, False])
 @pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
 def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
@@ -68,6 +69,7 @@ def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
         assert not a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_postponed_entry_that_yields_leaves_its_retry_at_another_node_open() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
@@ -87,6 +89,7 @@ def test_a_postponed_entry_that_yields_leaves_its_retry_at_another_node_open() -
     assert retry in a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_late_entry_at_another_gate_conflicts_with_a_stay_that_turns_out_later() -> None:
     stage = Stage()
     a, b, asked_ms = with_future_stay(stage)
@@ -97,6 +100,7 @@ def test_a_late_entry_at_another_gate_conflicts_with_a_stay_that_turns_out_later
     assert "KA1" in b.node.state.stays.conflicts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_exit_later", [True, False])
 def test_the_restamped_time_orders_a_future_exit_against_a_late_entry(is_exit_later: bool) -> None:
     stage = Stage()
@@ -113,6 +117,7 @@ def test_the_restamped_time_orders_a_future_exit_against_a_late_entry(is_exit_la
     assert a.shown("KA1") == b.shown("KA1") == (set() if is_exit_later else {came.dot})
 
 
+@pytest.mark.slow
 def test_a_second_reading_belongs_to_the_late_entry_and_not_to_the_future_stay() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
@@ -128,6 +133,7 @@ def test_a_second_reading_belongs_to_the_late_entry_and_not_to_the_future_stay()
     assert a.shown("KA1") == {again}
 
 
+@pytest.mark.slow
 def test_a_late_exit_ends_a_future_stay_whose_node_never_returns() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
@@ -142,6 +148,7 @@ def test_a_late_exit_ends_a_future_stay_whose_node_never_returns() -> None:
     assert not a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_late_entry_that_ends_a_corrected_stay_does_not_reveal_its_misread_copy() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
@@ -194,6 +201,7 @@ def with_a_future_exit() -> tuple[Stage, Box, Box]:
     return stage, a, c
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_left", [True, False])
 def test_a_late_entry_after_a_future_exit_yields_to_what_followed(has_left: bool) -> None:
     stage, a, c = with_a_future_exit()
@@ -208,6 +216,7 @@ def test_a_late_entry_after_a_future_exit_yields_to_what_followed(has_left: bool
     assert a.shown("KA1") == c.shown("KA1") == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("enters", [True, False])
 def test_a_late_reading_at_a_node_without_the_time_does_not_yield_to_an_earlier_visit(
     enters: bool,
@@ -252,6 +261,7 @@ def test_a_clock_step_that_restamps_nothing_does_not_reorder_a_postponed_reading
     assert a.shown("KA1") == b.shown("KA1") == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
 def test_a_late_second_reading_from_before_a_wrong_clock_step_is_restamped(
     kind: type[RecordExit | Track], outcome: type
@@ -271,6 +281,7 @@ def test_a_late_second_reading_from_before_a_wrong_clock_step_is_restamped(
     assert abs((left_ms or since_ms(b, "KA1")) - read_ms) < 100
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("enters", [True, False])
 def test_a_late_second_reading_does_not_backdate_the_future_record_of_a_later_visit(
     enters: bool,
@@ -295,6 +306,7 @@ def test_a_late_second_reading_does_not_backdate_the_future_record_of_a_later_vi
     assert len(a.shown("KA1")) == len(c.shown("KA1")) == enters
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_stay", [True, False])
 def test_a_postponed_decision_about_a_future_record_survives_a_restart(is_stay: bool) -> None:
     stage = Stage()
@@ -313,6 +325,7 @@ def test_a_postponed_decision_about_a_future_record_survives_a_restart(is_stay: 
     assert bool(a.shown("KA1")) != is_stay
 
 
+@pytest.mark.slow
 def test_a_restored_decision_keeps_a_stay_that_its_node_has_restamped_to_a_later_time() -> None:
     stage = Stage()
     a, b, asked_ms = with_future_stay(stage)

@@ -71,6 +71,7 @@ def test_a_misread_exit_hides_the_most_similar_stay_and_then_the_latest(lot):
     assert (lot.after(), lot.gone()) == (1, ["VAN4010", "VAN4012"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reading", ["KAPI3I4", "KXPI914", UNREAD])
 @pytest.mark.parametrize("end", ["enter", "track", "remove", "settle", "soft"])
 def test_an_unmatched_exit_counts_once_when_the_stay_of_its_car_ends(lot, reading, end):
@@ -133,6 +134,7 @@ def test_a_withdrawn_exit_does_not_count(lot, has_visited):
     assert lot.after() == 1
 
 
+@pytest.mark.slow
 def test_exits_whose_entries_arrive_after_a_partition_take_no_other_car(lot):
     lot.come("KAPI315", "OLXY77")
     lot.stage.partition("a")
@@ -188,6 +190,7 @@ def test_a_lot_that_fills_without_any_exit_names_the_setting(lot):
     assert (lot.after(hours=4), lot.warnings()) == (0, {})
 
 
+@pytest.mark.slow
 def test_a_count_by_hand_holds_while_the_missed_cars_expire_and_then_ends(lot):
     lot.come(*PLATES[:4])
     lot.after(hours=12)
@@ -216,6 +219,7 @@ def test_a_stay_that_no_longer_counts_frees_its_group_and_its_permit(lot, why):
     assert lot.enter("OLXY77").group == "staff"
 
 
+@pytest.mark.slow
 def test_a_stay_is_removed_when_it_has_not_counted_for_as_long_as_the_journal_is_kept(lot):
     lot.come("KAPI314")
     lot.live(days=30)
@@ -227,6 +231,7 @@ def test_a_stay_is_removed_when_it_has_not_counted_for_as_long_as_the_journal_is
     ]
 
 
+@pytest.mark.slow
 def test_an_upgrade_keeps_the_count_for_a_day_and_the_stays_for_a_month(stage, monkeypatch):
     lot = CountedLot(stage)
     with monkeypatch.context() as older:
@@ -246,6 +251,7 @@ def test_an_upgrade_keeps_the_count_for_a_day_and_the_stays_for_a_month(stage, m
     assert lot.gone() == []
 
 
+@pytest.mark.slow
 def test_old_stays_are_kept_after_the_count_has_changed(lot):
     lot.do("set_count", count="listed")
     lot.come("KAPI314")
@@ -264,6 +270,7 @@ def test_a_car_that_returns_at_once_and_is_misread_leaves_twice(lot):
     assert lot.after() == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reading", ["KAPI314", "ZZZ999"])
 def test_an_exit_that_both_sides_of_a_partition_record_counts_once(stage, lot, reading):
     lot.come(*PLATES[1:])

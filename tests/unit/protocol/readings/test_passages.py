@@ -66,6 +66,7 @@ def lot(request: pytest.FixtureRequest) -> list[Box]:
     return Stage().found("a", "b", admission=request.param, spaces=3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", ["track", "enter"])
 def test_a_later_message_corrects_the_plate_but_not_to_unreadable(
     lot: list[Box], verb: str
@@ -89,6 +90,7 @@ def test_a_retried_message_does_not_undo_a_correction_after_a_restart(lot: list[
     assert inside(a) == ["KA1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("last", "expected"),
     [("track", ["KA0", "KA1"]), ("exit", ["KA0"]), ("back_out", ["KA0", "KA1"])],
@@ -265,6 +267,7 @@ def test_unreadable_readings_of_a_waiting_car_are_one_car(lot: list[Box]) -> Non
     assert "KA1" in inside(a)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("second", "has_left", "cars"),
     [("M77", False, 2), ("M77", True, 1), ("KA1", False, 1), ("KAI", False, 1), ("KA1", True, 0)],
@@ -289,6 +292,7 @@ def test_two_cars_that_a_partition_takes_for_one_unreadable_car_both_stay(
         assert len(inside(a, b)) == cars - gone
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("log_events_max", [1, 1_000], ids=["snapshot", "log"])
 @pytest.mark.parametrize("first", ["unknown", "KAI"])
 @pytest.mark.parametrize("is_exit_first", [True, False])
@@ -425,6 +429,7 @@ def test_buffered_look_alikes_merge_after_a_later_car(lot: list[Box]) -> None:
     assert inside(a, b) == ["KA10", "M1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", ["track", "enter"])
 @pytest.mark.parametrize("passage", ["1", "2"])
 @pytest.mark.parametrize(
@@ -443,6 +448,7 @@ def test_a_second_reading_while_a_member_is_away_leaves_no_stay_behind(
     assert inside(a) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("passage", ["2", "3", None])
 @pytest.mark.parametrize("second", ["KA100", "KA1O0"])
 def test_an_exit_that_is_read_again_while_a_member_is_away_can_be_withdrawn(

@@ -40,6 +40,7 @@ def import_rows(box: Box, *rows: ImportRow) -> tuple[int, int]:
 # --- long retries -------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_long_retried_exit_ends_no_stay_that_began_meanwhile(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -54,6 +55,7 @@ def test_a_long_retried_exit_ends_no_stay_that_began_meanwhile(
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
+@pytest.mark.slow
 def test_a_long_retried_entry_does_not_bring_back_a_car_that_has_left_meanwhile(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -66,6 +68,7 @@ def test_a_long_retried_entry_does_not_bring_back_a_car_that_has_left_meanwhile(
     assert a.shown("KA1") == b.shown("KA1") == set()
 
 
+@pytest.mark.slow
 def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -89,6 +92,7 @@ def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
+@pytest.mark.slow
 def test_a_long_retried_duplicate_reading_has_no_effect(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -109,6 +113,7 @@ def test_a_long_retried_duplicate_reading_has_no_effect(
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
+@pytest.mark.slow
 def test_a_delayed_exit_ends_an_earlier_stay_that_a_fast_clock_has_stamped(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -125,6 +130,7 @@ def test_a_delayed_exit_ends_an_earlier_stay_that_a_fast_clock_has_stamped(
 # --- imports ------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_an_imported_entry_gets_the_timestamp_of_its_row(
     pair: tuple[Box, Box],
 ) -> None:
@@ -135,6 +141,7 @@ def test_an_imported_entry_gets_the_timestamp_of_its_row(
     assert physical_ms(stay[TIME]) == since_ms
 
 
+@pytest.mark.slow
 def test_an_import_at_a_node_that_lacks_the_exit_does_not_bring_the_car_back(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -152,6 +159,7 @@ def test_an_import_at_a_node_that_lacks_the_exit_does_not_bring_the_car_back(
     assert not b.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_row_that_was_removed_or_corrected_by_an_operator_is_not_recorded_again(
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -170,6 +178,7 @@ def test_a_row_that_was_removed_or_corrected_by_an_operator_is_not_recorded_agai
     assert not b.shown("KA2")
 
 
+@pytest.mark.slow
 def test_an_imported_exit_ends_the_stay_before_it_and_no_later_one(
     pair: tuple[Box, Box],
 ) -> None:
@@ -184,6 +193,7 @@ def test_an_imported_exit_ends_the_stay_before_it_and_no_later_one(
     assert a.shown("KA2")
 
 
+@pytest.mark.slow
 def test_a_row_with_entry_and_exit_records_a_completed_stay(pair: tuple[Box, Box]) -> None:
     a, _ = pair
     now_ms = a.now.wall_ms
@@ -194,6 +204,7 @@ def test_a_row_with_entry_and_exit_records_a_completed_stay(pair: tuple[Box, Box
     assert import_rows(a, entry("KA1", now_ms - 2 * STEP_MS)) == (0, 1)
 
 
+@pytest.mark.slow
 def test_an_entry_older_than_the_retained_exit_marks_is_skipped_with_a_warning(
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -278,6 +289,7 @@ def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(st
 # --- operators ----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_backdated_exit_ends_only_the_stays_that_existed_at_its_time(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -294,6 +306,7 @@ def test_a_backdated_exit_ends_only_the_stays_that_existed_at_its_time(
     assert a.shown("KA2"), "it came after that exit"
 
 
+@pytest.mark.slow
 def test_a_backdated_entry_before_an_exit_does_not_bring_the_car_back(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -306,6 +319,7 @@ def test_a_backdated_entry_before_an_exit_does_not_bring_the_car_back(
     assert not a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_backdated_entry_before_a_later_entry_is_not_a_second_car(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -318,6 +332,7 @@ def test_a_backdated_entry_before_a_later_entry_is_not_a_second_car(
     assert a.shown("KA1") == b.shown("KA1") == {later}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [Track, RecordExit])
 def test_a_future_timestamp_is_refused(
     pair: tuple[Box, Box], kind: type[Track] | type[RecordExit]

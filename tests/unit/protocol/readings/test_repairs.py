@@ -170,6 +170,7 @@ def test_an_exit_that_matched_is_not_listed() -> None:
     assert unmatched(a) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("request_id", [REQUEST, None], ids=["with an id", "without"])
 def test_the_list_is_the_same_after_a_restart_and_on_a_node_that_joins_later(
     request_id: bytes | None, monkeypatch: pytest.MonkeyPatch

@@ -52,6 +52,7 @@ def unmatched(box: Box) -> list[str]:
 # --- duplicate readings -------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_car_that_waits_at_the_barrier_has_entered_once(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -102,6 +103,7 @@ def test_a_duplicate_reading_at_the_exit_is_not_an_unmatched_exit(pair: tuple[Bo
     assert unmatched(a) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [Track, RecordExit])
 def test_a_later_retry_of_a_duplicate_reading_has_no_effect(
     stage: Stage, pair: tuple[Box, Box], kind: type[Track] | type[RecordExit]
@@ -189,6 +191,7 @@ def test_a_car_that_came_back_elsewhere_and_left_during_a_partition_is_outside(
     assert unmatched(a) == unmatched(b) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_entry", [True, False])
 @pytest.mark.parametrize("other", ["unmet", "left"])
 def test_a_passage_at_a_node_that_need_not_run_does_not_override_the_second_reading(
@@ -215,6 +218,7 @@ def test_a_passage_at_a_node_that_need_not_run_does_not_override_the_second_read
     assert inside(a) == inside(b) == is_entry
 
 
+@pytest.mark.slow
 def test_a_resumed_node_restamps_a_second_reading_until_it_has_asked_every_member(
     stage: Stage,
 ) -> None:
@@ -249,6 +253,7 @@ def test_a_car_that_is_read_again_during_a_partition_is_one_car(
     assert inside(a) == inside(b) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("then", ["nothing", "exit", "remove", "correct"])
 def test_a_retry_that_is_a_second_reading_at_one_node_and_an_entry_at_another_is_one_car(
     stage: Stage, pair: tuple[Box, Box], then: str
@@ -314,6 +319,7 @@ def decided(box: Box, command: Command) -> Decision:
     return box.ask(command, Decision)
 
 
+@pytest.mark.slow
 def test_soft_anti_passback_admits_a_car_that_left_under_a_misread_plate(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -346,6 +352,7 @@ def test_a_car_stays_inside_if_its_request_is_a_second_reading_and_settles_an_ex
     assert inside(a) == inside(b) == 1
 
 
+@pytest.mark.slow
 def test_the_line_that_settles_a_misread_exit_is_earlier_than_that_of_the_new_entry(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -425,6 +432,7 @@ def test_an_exit_that_matches_no_car_may_be_that_of_a_car_without_a_readable_pla
 # --- an exit that was read as an entry -----------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_an_entry_that_was_an_exit_is_corrected_with_one_command(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
@@ -473,6 +481,7 @@ def test_the_duplicate_window_shrinks_while_events_may_be_missing(
         assert len(box.lines("unmatched_exit")) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gap_ms", [2_000, 7_000, 9_900])
 def test_a_reading_that_is_a_duplicate_here_and_an_entry_there_leaves_one_stay(
     stage: Stage, pair: tuple[Box, Box], gap_ms: int
@@ -509,6 +518,7 @@ def test_a_disputed_reading_that_is_read_again_leaves_one_stay(
     assert a.shown("KA1") == b.shown("KA1") == {last.dot}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("outside_ms", [2_000, 7_000])
 @pytest.mark.parametrize("is_inside", [True, False])
 def test_a_second_reading_follows_a_passage_that_waits_for_the_disk_of_a_member(

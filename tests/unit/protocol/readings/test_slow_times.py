@@ -75,6 +75,7 @@ def test_a_backdated_reading_spares_the_later_stay_of_a_slow_clock(kind: str, cl
     assert abs(since_ms(a, "KA1") - came_ms) < 1_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ENTRIES)
 def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) -> None:
     stage = Stage()
@@ -86,6 +87,7 @@ def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) 
     assert since_ms(a, "KA1") == came_ms + 20_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["imported entry", "imported exit", "imported visit"])
 def test_an_import_spares_a_late_entry_that_a_slow_cluster_time_hides(kind: str) -> None:
     """The last exit of the car has the right time, which lies in the future for both nodes."""
@@ -114,6 +116,7 @@ def test_an_import_spares_a_late_entry_that_a_slow_cluster_time_hides(kind: str)
     assert abs(since_ms(a, "KA1") - came_ms) < 1_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("read_as", ["KB1", "XY9"])
 @pytest.mark.parametrize("is_exit", [True, False])
 def test_an_import_keeps_a_late_entry_that_an_imported_future_exit_hides(
@@ -135,6 +138,7 @@ def test_an_import_keeps_a_late_entry_that_an_imported_future_exit_hides(
     assert since_ms(a, "KB1") == since_ms(b, "KB1") == pytest.approx(past_ms + 57_000, abs=100)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", READINGS)
 def test_a_repair_keeps_a_time_that_was_given_just_after_the_clock_was_corrected(kind: str) -> None:
     """Seed 772650. The slow clock has shown that time too."""
@@ -191,6 +195,7 @@ def test_a_given_time_that_a_slow_clock_could_not_use_survives_a_restart() -> No
     assert a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_new_node_expires_no_request_by_two_fast_clocks_that_its_own_contradicts() -> None:
     """Seed 774586."""
     stage = Stage()

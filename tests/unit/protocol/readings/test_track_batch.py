@@ -21,6 +21,7 @@ from parkingd.protocol.wire.messages import Delta, Goodbye, Want
 from tests.support.sample_requests import ODD, REGULARS
 
 
+@pytest.mark.slow
 def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pair):
     a, b = pair
     plates = [letter * 5 for letter in "ABCD"]
@@ -114,6 +115,7 @@ def stream(box, count, pause_ms=1):
     return len(box.has_sent(Delta)) - before
 
 
+@pytest.mark.slow
 def test_a_stream_of_entries_is_published_in_batches_with_a_bounded_delay(stage, roomy):
     a, b = roomy
     assert stream(a, STREAM_EVENTS) == STREAM_EVENTS
@@ -133,6 +135,7 @@ def test_a_few_commits_of_many_entries_also_count_as_a_stream(roomy):
     assert stream(a, 3, pause_ms=0) == 0
 
 
+@pytest.mark.slow
 def test_a_node_stops_batching_when_waiting_gathers_no_more_entries(roomy):
     a, _ = roomy
     stream(a, STREAM_EVENTS, pause_ms=0)
@@ -141,6 +144,7 @@ def test_a_node_stops_batching_when_waiting_gathers_no_more_entries(roomy):
     assert stream(a, 5, pause_ms=0) == 5
 
 
+@pytest.mark.slow
 def test_pending_entries_are_published_before_the_goodbye(stage, roomy):
     a, b = roomy
     assert stream(a, STREAM_EVENTS + 5, pause_ms=0) == STREAM_EVENTS

@@ -24,6 +24,7 @@ CYCLES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cycle", CYCLES)
 def test_requests_that_are_merged_into_each_other_leave_one_stay(cycle: str) -> None:
     assert stays_after_delivery(*play(CYCLES[cycle])) == 1
@@ -58,6 +59,7 @@ def test_a_cycle_is_found_in_the_stored_marks_after_a_restart() -> None:
     assert stays_after_delivery(stage, boxes) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", ["a1 b9 a9 b1 500", "a1 a>b a2 11000 b2"])
 def test_replacements_by_older_versions_are_repaired_without_a_named_successor(
     script: str, monkeypatch: pytest.MonkeyPatch

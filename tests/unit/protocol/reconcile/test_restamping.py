@@ -63,6 +63,7 @@ def test_a_request_made_before_the_daemon_started_is_restamped_to_its_true_time(
     assert since_ms(a, "KB1") == since_ms(b, "KB1")
 
 
+@pytest.mark.slow
 def test_correcting_a_clock_restamps_its_entries_and_exits() -> None:
     for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
         stage = Stage()
@@ -88,6 +89,7 @@ def test_correcting_a_clock_restamps_its_entries_and_exits() -> None:
         assert sorted(restamped) == [("KB1", "entry"), ("KB2", "exit")]
 
 
+@pytest.mark.slow
 def test_a_restarted_daemon_restamps_the_events_of_its_earlier_run() -> None:
     """The machine has not rebooted, so its monotonic clock is still valid."""
     for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
@@ -187,6 +189,7 @@ def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     return a, b
 
 
+@pytest.mark.slow
 def test_an_import_reenters_a_car_whose_exit_is_ahead_of_the_slow_local_clock() -> None:
     stage = Stage()
     a, b = with_an_exit_from_the_future(stage)
@@ -306,6 +309,7 @@ def test_events_restamped_by_a_wrong_clock_are_restamped_back() -> None:
         assert (physical_ms(mark[TIME]), mark[SINCE]) == (left_ms + skew_ms, came_ms + skew_ms)
 
 
+@pytest.mark.slow
 def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry() -> None:
     stage = Stage()
     a, b = wrong_from_boot(stage, -21 * 24 * HOUR_MS, running_ms=60_000)
@@ -613,6 +617,7 @@ def test_a_restart_after_the_repair_does_not_move_a_reported_time() -> None:
     assert physical_ms(b.node.state.stays.latest_mark_time("KB1")) == left_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reporter", ["a", "b"])
 @pytest.mark.parametrize("is_import", [True, False])
 def test_a_past_exit_does_not_end_a_later_stay_that_awaits_restamping(

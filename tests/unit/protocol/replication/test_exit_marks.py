@@ -111,6 +111,7 @@ def restart_with_a_new_id(stage: Stage, box: Box) -> None:
     assert box.node.replica_id != before
 
 
+@pytest.mark.slow
 def test_a_mark_waits_for_an_absent_member_also_when_its_node_has_a_new_id(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -196,6 +197,7 @@ def run_with_a_clock_years_ahead(stage, hours):
     return a
 
 
+@pytest.mark.slow
 def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_restart(stage):
     a = run_with_a_clock_years_ahead(stage, hours=0)
     assert a.node.state.stays.marks_of("KA1")
@@ -203,6 +205,7 @@ def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_rest
     assert max(batch.journal_before or 0 for batch in a.batches) < a.lines()[0].at_ms
 
 
+@pytest.mark.slow
 def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(stage):
     a = run_with_a_clock_years_ahead(stage, hours=9)
     assert not a.node.state.stays.marks_of("KA1")

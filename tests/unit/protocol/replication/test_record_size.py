@@ -154,6 +154,7 @@ def many_replicas(box: Box, source: Box, count: int) -> None:
     give(box, source, ((FAR + rng.getrandbits(62), 1, Join("pod", True)) for _ in range(count)))
 
 
+@pytest.mark.slow
 def test_a_pull_reply_with_long_vectors_has_fewer_events() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
@@ -186,6 +187,7 @@ def test_the_last_replica_id_joins_and_the_next_is_refused_with_a_warning() -> N
     assert len(a.start().node.state.context.vector) == ORIGINS_MAX
 
 
+@pytest.mark.slow
 def test_the_gaps_of_all_origins_together_fit_a_message() -> None:
     _, a, b = a_pair()
     seqs = range(2**40, 2**40 + 2 * INTERVALS_MAX, 2)

@@ -167,6 +167,7 @@ def test_the_head_in_a_heartbeat_reveals_a_lost_tail() -> None:
     assert packet.message == Want(((*entry, entry[DOT_SEQ]),))
 
 
+@pytest.mark.slow
 def test_a_gap_request_goes_to_any_member_after_two_failures_and_stops_after_four() -> None:
     stage = Stage()
     a, b, *_ = stage.found("a", "b", "c", "d", "e", "f", gates=1)
@@ -329,6 +330,7 @@ def test_events_that_every_members_disk_has_are_trimmed_from_the_log() -> None:
         assert log.floor(a.replica) == a.node.own_seq
 
 
+@pytest.mark.slow
 def test_events_that_a_member_lacks_stay_in_the_log_however_long_it_is_silent() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)

@@ -172,6 +172,7 @@ def test_a_repair_survives_a_restart(how: str) -> None:
     assert b.node.state.stays.stay_count == 3
 
 
+@pytest.mark.slow
 def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -> None:
     """The sender has not received a removal, and a removal leaves no mark that hides the stay."""
     stage, a, b, c = damaged_one_of_three("lost stay")
@@ -215,6 +216,7 @@ def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence()
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["lost stay", "another plate", "another time"])
 @pytest.mark.parametrize("damaged", ["a", "b"])
 def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, damaged: str) -> None:
@@ -230,6 +232,7 @@ def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, dam
     assert not is_alarmed(b)
 
 
+@pytest.mark.slow
 def test_a_node_that_holds_more_events_has_no_vote() -> None:
     """Roots are comparable only at equal contexts."""
     stage, a, b, c = damaged_one_of_three("lost stay")

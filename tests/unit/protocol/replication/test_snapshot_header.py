@@ -123,6 +123,7 @@ def test_transfers_that_keep_failing_are_retried_with_backoff() -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     stage, a, c = a_joiner()
     stage.pass_ms(HEADER_MS - 200)
@@ -133,6 +134,7 @@ def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_the_chunks_have_a_longer_timeout_than_the_header() -> None:
     stage, a, c = a_joiner()
     stage.deliver(header(stage))

@@ -44,6 +44,7 @@ def test_the_chunks_in_flight_are_limited_by_the_credit() -> None:
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT
 
 
+@pytest.mark.slow
 def test_a_node_serves_four_transfers_at_a_time_and_refuses_a_fifth() -> None:
     stage = Stage()
     a, *_ = stage.found("a", "b", "c", "d", "e", "f")

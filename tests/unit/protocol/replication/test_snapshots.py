@@ -55,6 +55,7 @@ def lagging_member() -> tuple[Stage, Box, Box, Dot]:
 # --- streamed ----------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_an_empty_joiner_has_the_whole_state_after_a_streamed_snapshot() -> None:
     stage, a, c = a_joiner()
     stage.release()
@@ -97,6 +98,7 @@ def test_the_highest_hybrid_time_travels_in_the_header(monkeypatch: pytest.Monke
     assert b.shown("KA1") == a.shown("KA1") == {entry}
 
 
+@pytest.mark.slow
 def test_nothing_is_minted_or_answered_from_a_half_joined_state() -> None:
     stage, _, c = a_joiner()
     stage.deliver(header(stage))
@@ -255,6 +257,7 @@ def test_a_streamed_join_commits_in_one_transaction() -> None:
 # --- staged ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_staged_join_changes_nothing_before_the_trailer() -> None:
     stage, a, c, gone = lagging_member()
     before = (c.node.state.root(), c.node.state.context.parts())
@@ -302,6 +305,7 @@ def test_a_staged_join_is_all_or_nothing(how: str) -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_own_events_of_a_member_survive_a_staged_join_and_reach_the_others() -> None:
     stage, a, c, _ = lagging_member()
     own = c.track("KC1")
@@ -315,6 +319,7 @@ def test_own_events_of_a_member_survive_a_staged_join_and_reach_the_others() -> 
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_usual() -> None:
     stage, a, c, _ = lagging_member()
     stage.deliver(header(stage))
@@ -327,6 +332,7 @@ def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_usual() ->
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ignored() -> None:
     """Event 1 covers event 0 at a. The snapshot has 1, and 0 arrives in a delta."""
     stage, a, c, _ = lagging_member()
@@ -348,6 +354,7 @@ def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ign
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_header", [True, False])
 def test_no_message_interrupts_a_join_between_two_slices(is_header: bool) -> None:
     stage, a, c, _ = lagging_member()
@@ -365,6 +372,7 @@ def test_no_message_interrupts_a_join_between_two_slices(is_header: bool) -> Non
     assert c.node.state.root() == a.node.state.root()
 
 
+@pytest.mark.slow
 def test_a_request_that_is_repeated_under_a_new_replica_id_gets_no_second_freeze() -> None:
     stage, _, c, _ = lagging_member()
     c.node._own_id.give_up("test")
@@ -375,6 +383,7 @@ def test_a_request_that_is_repeated_under_a_new_replica_id_gets_no_second_freeze
     assert len(stage.waiting(SnapshotHeader)) == 1
 
 
+@pytest.mark.slow
 def test_a_request_is_not_repeated_before_the_join_of_a_new_replica_id_is_on_disk() -> None:
     stage, _, c = a_joiner()
     c.commits = False

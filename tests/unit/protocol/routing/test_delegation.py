@@ -114,6 +114,7 @@ def test_a_refusal_by_the_member_reaches_the_client(pair: tuple[Box, Box]) -> No
     assert a.ask(Track("???", 1, REQUEST), Failure).code != ErrorCode.STORAGE_FAILED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "outcome"), [(Track, Entry), (RecordExit, Exit), (AskToEnter, Decision)]
 )
@@ -146,6 +147,7 @@ def test_a_member_drops_the_enter_of_a_client_that_has_given_up(stage: Stage) ->
     assert not b.shown("KA1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_paused", [False, True])
 @pytest.mark.parametrize(
     "command",
@@ -283,6 +285,7 @@ def test_a_retry_after_the_deadline_has_no_negative_time_left(pair: tuple[Box, B
     assert decoded(a.encode(request)).remaining_ms == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("patience_ms", [500, 1_500])
 @pytest.mark.parametrize("verb", [AskToEnter, LetIn, Track])
 def test_only_a_reading_is_delegated_after_its_client_has_given_up(

@@ -76,6 +76,7 @@ def test_late_readings_are_recorded_and_undo_nothing(admission: str, pause_ms: i
         assert [bool(box.shown(it)) for it in ("LEFT2", "GONE3", "CAME4")] == [False, False, True]
 
 
+@pytest.mark.slow
 def test_a_late_exit_that_was_also_reported_elsewhere_is_not_unmatched() -> None:
     stage, a, b = found()
     a.track("KA1")
@@ -88,6 +89,7 @@ def test_a_late_exit_that_was_also_reported_elsewhere_is_not_unmatched() -> None
     assert (late.dot, late.matched, late.warnings) == (left, "exact", ("read_again",))
 
 
+@pytest.mark.slow
 def test_a_stale_retry_does_not_make_the_next_entry_a_second_reading() -> None:
     stage, a, _ = found()
     first = Track("KA1", 1, REQUEST, asked_ms=stage.mono_ms)
@@ -176,6 +178,7 @@ def test_a_late_entry_that_was_also_reported_elsewhere_is_no_conflict() -> None:
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
+@pytest.mark.slow
 def test_a_late_exit_ends_a_stay_with_a_future_time_but_not_the_next_stay() -> None:
     stage, a, b = found()
     stage.partition("b")

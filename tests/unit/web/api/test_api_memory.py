@@ -45,6 +45,7 @@ def messages(size: int) -> dict[str, tuple[str, bytes]]:
 SMALL = messages(2 * VALUE_BYTES_MAX)
 
 
+@pytest.mark.slow
 def test_the_pictures_of_a_message_are_never_in_memory() -> None:
     for name, message in messages(600_000).items():
         tracemalloc.start()

@@ -46,6 +46,7 @@ def test_a_password_needs_no_particular_characters(password: str) -> None:
     assert weakness(password, "anna") is None
 
 
+@pytest.mark.slow
 def test_a_password_matches_however_its_accents_are_encoded() -> None:
     assert is_password("gru\u0308ne Schranke", hash_password("gr\u00fcne Schranke"))
 

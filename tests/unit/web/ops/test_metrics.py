@@ -457,6 +457,7 @@ def test_an_unknown_path_gives_404_with_the_list_of_paths(ops: OpsOnStage) -> No
         assert b"/livez, /readyz, /metrics, /v1/status, /v1/lot" in reply.body
 
 
+@pytest.mark.slow
 @given(st.text("?&=verbos%/#+ ", max_size=30))
 def test_any_query_string_is_parsed_or_ignored(query: str) -> None:
     (box,) = Stage().found("gary", gates=1)

@@ -60,6 +60,7 @@ def test_an_owner_steps_down_as_soon_as_a_greater_claim_arrives() -> None:
     assert lost not in serves(a)
 
 
+@pytest.mark.slow
 def test_after_a_partition_each_gate_goes_to_the_owner_with_the_greatest_fencing_token() -> None:
     stage = Stage()
     a, b, c = partitioned(stage)
@@ -164,6 +165,7 @@ def test_a_gate_is_contested_while_some_node_hears_two_nodes_that_serve_it() -> 
     assert gates_are_settled([a, b, c])
 
 
+@pytest.mark.slow
 def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not_arrived() -> None:
     """Heartbeats are delivered but claims are not. Each gate has one owner, known to all."""
     stage = Stage()
@@ -184,6 +186,7 @@ def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not
     assert warns(a, WarningKind.GATES_CONTESTED) or a.lines("gate_contested")
 
 
+@pytest.mark.slow
 def test_an_unseen_claim_expires_when_its_owner_is_gone() -> None:
     """a steps down for b, whose claims never arrive. b disappears, returns, and dies."""
     stage = Stage()
@@ -359,6 +362,7 @@ def test_a_node_that_resumes_behind_a_partition_serves_nothing_until_all_others_
     assert gates_are_settled([a, b, c])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sockets_first", [True, False])
 def test_a_node_that_was_alone_before_a_pause_checks_for_new_members_first(
     sockets_first: bool,
@@ -393,6 +397,7 @@ def test_a_lone_node_serves_again_soon_after_a_pause() -> None:
     assert serves(a) == {1, 2, 3, 4}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", [Box.stop, Box.kill, lambda box: box.submit(Leave(), 10_000)])
 def test_an_owner_that_is_gone_causes_no_dispute_warning(
     end: Callable[[Box], object],

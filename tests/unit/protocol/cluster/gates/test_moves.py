@@ -85,6 +85,7 @@ def test_a_node_that_died_three_times_in_a_minute_gets_no_gate_for_half_a_minute
     assert not warns(a, WarningKind.MEMBER_FLAPPING)
 
 
+@pytest.mark.slow
 def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:
     """b has been a member all along, and becomes eligible again when its disk recovers."""
     stage = Stage()
@@ -101,6 +102,7 @@ def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:
     assert able_ms + 290 <= stage.mono_ms <= able_ms + 1_000
 
 
+@pytest.mark.slow
 def test_the_same_gate_moves_at_most_every_five_seconds() -> None:
     """b has just received two gates when c and d become entitled to one each."""
     stage = Stage()
@@ -118,6 +120,7 @@ def test_the_same_gate_moves_at_most_every_five_seconds() -> None:
     assert joined_ms < moved_ms
 
 
+@pytest.mark.slow
 def test_a_gate_does_not_move_for_five_seconds_when_a_snapshot_hides_a_rival_claim() -> None:
     """Seed 20334. Both nodes claim every gate, and the snapshot has only the greatest claims."""
     stage = Stage()
@@ -135,6 +138,7 @@ def test_a_gate_does_not_move_for_five_seconds_when_a_snapshot_hides_a_rival_cla
     assert len(serves(b)) == 8
 
 
+@pytest.mark.slow
 def test_the_owner_releases_and_the_target_accepts_at_the_next_epoch() -> None:
     stage = Stage()
     (a,) = stage.found("a")
@@ -158,6 +162,7 @@ def test_the_owner_releases_and_the_target_accepts_at_the_next_epoch() -> None:
         assert claims(b)[gate] == (3, "b")
 
 
+@pytest.mark.slow
 def test_an_owner_that_has_released_a_gate_serves_it_no_more() -> None:
     stage = Stage()
     (a,) = stage.found("a")
@@ -187,6 +192,7 @@ def released_and_unheard(stage: Stage) -> tuple[Box, Box, int]:
     return a, b, gate
 
 
+@pytest.mark.slow
 def test_an_unanswered_release_is_reclaimed_after_two_seconds_two_epochs_higher() -> None:
     stage = Stage()
     a, _, gate = released_and_unheard(stage)
@@ -198,6 +204,7 @@ def test_an_unanswered_release_is_reclaimed_after_two_seconds_two_epochs_higher(
     assert a.node.counters["releases_unanswered"] >= 1
 
 
+@pytest.mark.slow
 def test_a_reclaimed_gate_is_not_offered_again_for_five_seconds() -> None:
     """Otherwise the gate would be unserved for as long as the target does not respond."""
     stage = Stage()
@@ -210,6 +217,7 @@ def test_a_reclaimed_gate_is_not_offered_again_for_five_seconds() -> None:
     assert stage.mono_ms < taken_ms + 6_000
 
 
+@pytest.mark.slow
 def test_a_late_acceptance_loses_to_the_reclaim() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
@@ -229,6 +237,7 @@ def test_a_late_acceptance_loses_to_the_reclaim() -> None:
     assert gate not in serves(b)
 
 
+@pytest.mark.slow
 def test_a_gate_whose_target_died_is_reclaimed_at_once() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
@@ -238,6 +247,7 @@ def test_a_gate_whose_target_died_is_reclaimed_at_once() -> None:
     assert gates_are_settled([a])
 
 
+@pytest.mark.slow
 def test_a_gate_whose_releaser_died_is_accepted_by_its_target() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
@@ -251,6 +261,7 @@ def test_a_gate_whose_releaser_died_is_accepted_by_its_target() -> None:
     assert gates_are_settled([b])
 
 
+@pytest.mark.slow
 def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
     """The release has reached c, but not b."""
     stage = Stage()
@@ -272,6 +283,7 @@ def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
     assert serves(c) == {1, 2, 3, 4}
 
 
+@pytest.mark.slow
 def test_a_release_is_not_accepted_once_heartbeats_show_that_the_owner_has_reclaimed_the_gate() -> (
     None
 ):
@@ -284,6 +296,7 @@ def test_a_release_is_not_accepted_once_heartbeats_show_that_the_owner_has_recla
     assert claims(b)[gate] == (2, "a")
 
 
+@pytest.mark.slow
 def test_a_release_with_an_unseen_acceptance_is_reclaimed_when_the_target_dies() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
@@ -423,6 +436,7 @@ def test_a_node_that_leaves_gets_no_gate_back_and_takes_no_orphan() -> None:
     assert not serves(b)
 
 
+@pytest.mark.slow
 def test_an_orphan_that_a_snapshot_reveals_is_claimed_at_once() -> None:
     """Seed 740609. The other node's claims are trimmed from its log, and it has restarted since."""
     stage = Stage()

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.protocol.wire.messages import Want
 from tests.support.scripted import Stage
 
 
+@pytest.mark.slow
 def test_orphans_do_not_wait_for_a_suspect_whose_death_a_witness_cannot_confirm() -> None:
     """The witness has had a request from the suspect but no hello, so it counts it as alive.
     With 13 gates, neither running node's plan gives it gate 13."""

@@ -74,6 +74,7 @@ def test_a_claim_is_not_published_before_it_is_on_disk() -> None:
     assert beats(a)[-1].gates == ((1, 1), (2, 1), (3, 1), (4, 1))
 
 
+@pytest.mark.slow
 def test_a_joiner_claims_nothing_before_one_exchange() -> None:
     """The joiner knows the lot, but none of its claims."""
     stage = Stage()
@@ -88,6 +89,7 @@ def test_a_joiner_claims_nothing_before_one_exchange() -> None:
     assert gates_are_settled([a, b])
 
 
+@pytest.mark.slow
 def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
     """According to its outdated disk, it owns every gate."""
     stage = Stage()
@@ -108,6 +110,7 @@ def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
     assert gates_are_settled([a, b])
 
 
+@pytest.mark.slow
 def test_an_exchange_with_an_empty_joiner_does_not_permit_claims() -> None:
     """a restarts and hears only c, which has just joined and is waiting for its snapshot."""
     stage = Stage()
@@ -148,6 +151,7 @@ def test_a_restarted_node_does_not_assume_it_is_alone_when_its_first_contact_lea
     wait_until(stage, lambda: gates_are_settled([a, c]))
 
 
+@pytest.mark.slow
 def test_no_orphan_is_claimed_before_the_first_heartbeat_of_a_new_member() -> None:
     """Seed 60113348: a returned and had all of c's events; b's claim was trimmed from the logs."""
     stage = Stage()
@@ -326,6 +330,7 @@ def test_removed_gates_are_not_served_and_admit_no_car() -> None:
     assert gates_are_settled(boxes)
 
 
+@pytest.mark.slow
 def test_nodes_that_start_together_serve_every_gate_once() -> None:
     stage = Stage()
     names = "abcde"
@@ -338,6 +343,7 @@ def test_nodes_that_start_together_serve_every_gate_once() -> None:
     assert not any(box.lines("gate_contested") for box in boxes)
 
 
+@pytest.mark.slow
 def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", gates=7)
@@ -450,6 +456,7 @@ def test_a_gate_is_moving_while_its_release_is_not_accepted() -> None:
     assert gates_are_settled([a])
 
 
+@pytest.mark.slow
 def test_wait_for_gates_holds_when_each_is_served_once_and_none_is_contested() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")

@@ -45,6 +45,7 @@ def test_a_node_whose_peer_is_silent_serves_its_first_request(
     assert is_served(a.answer(handle))
 
 
+@pytest.mark.slow
 @each_request
 @pytest.mark.parametrize("asked", ["a", "b", "ab"])
 def test_two_new_nodes_serve_their_first_requests_in_one_lot(command: Command, asked: str) -> None:

@@ -153,6 +153,7 @@ def test_a_write_whose_deadline_has_passed_in_a_pause_is_not_recorded(sockets_fi
     assert not a.shown("KA1")
 
 
+@pytest.mark.slow
 def test_a_joiner_mints_only_its_join_event_until_a_member_has_stored_it() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -280,6 +281,7 @@ def test_two_lots_merge_and_no_replica_id_changes() -> None:
         assert box.ask(Track("KB1", 1, REQUEST), Entry).warnings == ("repeated",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("left_at", ["a", "b"])
 def test_a_car_that_entered_in_one_lot_and_left_in_the_other_is_outside(left_at: str) -> None:
     stage, a, b = two_lots()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import Leave, ReadLot, Track
 from parkingd.protocol.api.effects import Stop
@@ -120,6 +122,7 @@ def test_every_client_that_requested_the_shutdown_gets_a_response() -> None:
     assert len(a.has_sent(Goodbye)) >= 1
 
 
+@pytest.mark.slow
 def test_nobody_waits_for_an_ephemeral_node_that_has_left() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", ephemeral=True)

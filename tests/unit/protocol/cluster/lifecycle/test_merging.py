@@ -77,6 +77,7 @@ def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     assert len({status(box).root for box in boxes}) == 1
 
 
+@pytest.mark.slow
 def test_a_setting_that_a_merge_dropped_can_be_restored() -> None:
     stage = Stage()
     lanes = car_park(stage)
@@ -90,6 +91,7 @@ def test_a_setting_that_a_merge_dropped_can_be_restored() -> None:
         assert not warns(box, WarningKind.SETTING_DROPPED, key="spaces")
 
 
+@pytest.mark.slow
 def test_a_healed_partition_is_not_treated_as_a_merge() -> None:
     """That holds even if a machine joined one side and the setting was changed there."""
     stage = Stage()
@@ -110,6 +112,7 @@ def test_a_healed_partition_is_not_treated_as_a_merge() -> None:
         assert not warns(box, WarningKind.SETTING_DROPPED)
 
 
+@pytest.mark.slow
 def test_a_lot_keeps_its_settings_against_a_spare_that_has_received_one_of_its_events() -> None:
     stage = Stage()
     lanes = car_park(stage)
@@ -215,6 +218,7 @@ def test_a_member_that_missed_a_merge_does_not_undo_a_later_setting() -> None:
     assert {settings(box)[0] for box in (older, near, far)} == {50}
 
 
+@pytest.mark.slow
 def test_a_busy_node_yields_to_a_lot_with_more_names_although_that_lot_is_down() -> None:
     stage = Stage()
     lanes = stage.found(*LANES, spaces=400)
@@ -234,6 +238,7 @@ def test_a_busy_node_yields_to_a_lot_with_more_names_although_that_lot_is_down()
     assert {settings(box)[0] for box in (single, *lanes)} == {400}
 
 
+@pytest.mark.slow
 def test_a_replacement_that_joins_the_other_lot_adds_no_weight_to_it() -> None:
     stage = Stage()
     lanes = stage.found(*LANES, spaces=400)

@@ -151,6 +151,7 @@ def test_two_members_that_a_third_contacts_at_the_same_moment_learn_of_each_othe
     assert state(b, "c") == state(c, "b") == "alive"
 
 
+@pytest.mark.slow
 def test_periodic_gossip_connects_two_members_that_missed_each_other() -> None:
     stage = Stage()
     _, b, c = two_nodes_with_a_common_peer(stage)
@@ -206,6 +207,7 @@ def test_the_latest_address_of_a_member_wins_whichever_node_saw_it() -> None:
     assert str(old) not in kept_by(a) | kept_by(b)
 
 
+@pytest.mark.slow
 def test_gossip_of_a_nodes_own_address_causes_no_disk_writes() -> None:
     """An address has passed to another machine, and some members still list its old holder."""
     stage = Stage()

@@ -108,6 +108,7 @@ def test_a_member_that_said_goodbye_is_listed_as_left_and_is_no_warning() -> Non
     assert_c_is_forgotten(stage, a, d)
 
 
+@pytest.mark.slow
 def test_a_stopped_member_that_stays_away_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attendance, "STOPPED_MS", 15_000)
     stage = Stage()

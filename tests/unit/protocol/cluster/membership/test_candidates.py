@@ -178,6 +178,7 @@ def silent_candidate(number: int) -> Candidate:
     return Candidate(Address(f"10.1.{number // 250}.{number % 250}", 7744), "mdns")
 
 
+@pytest.mark.slow
 def test_a_candidate_that_finds_the_table_full_gets_its_turn() -> None:
     stage = Stage()
     (a,) = stage.found("a")

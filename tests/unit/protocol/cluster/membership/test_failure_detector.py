@@ -72,6 +72,7 @@ def test_a_suspect_is_dead_after_two_seconds_if_three_or_all_witnesses_confirm(
     assert (state(a, "x") == "dead") is dead
 
 
+@pytest.mark.slow
 def test_a_suspect_that_one_witness_of_four_still_hears_is_dead_only_when_it_stops() -> None:
     stage = Stage()
     a, x, *rest = stage.found(*"axcdef")
@@ -208,6 +209,7 @@ def test_two_nodes_do_not_echo_the_suspicion_of_a_departed_node_for_ever() -> No
     assert suspected_by(beats(b)[-1]) == suspected_by(beats(c)[-1]) == {"a"}
 
 
+@pytest.mark.slow
 def test_gates_are_reassigned_when_the_replacement_node_has_an_earlier_clock() -> None:
     """c returns without its disk, and dies before it has learned which gates it owned."""
     stage = Stage()
@@ -219,6 +221,7 @@ def test_gates_are_reassigned_when_the_replacement_node_has_an_earlier_clock() -
     wait_until(stage, lambda: gates_are_settled([a, b]), 6_000)
 
 
+@pytest.mark.slow
 def test_a_claim_by_a_greater_incarnation_does_not_prove_that_the_known_one_has_ended() -> None:
     """The claim may come from a lost disk. c owned the last gate, which is removed while c returns
     and a restarts. When the gate is added again, a cannot hear c."""
@@ -242,6 +245,7 @@ def test_a_claim_by_a_greater_incarnation_does_not_prove_that_the_known_one_has_
     wait_until(stage, lambda: gates_are_settled(boxes))
 
 
+@pytest.mark.slow
 def test_a_node_that_returns_with_an_earlier_clock_serves_although_one_member_cannot_hear_it() -> (
     None
 ):
@@ -267,6 +271,7 @@ def test_a_node_that_returns_with_an_earlier_clock_serves_although_one_member_ca
 # --- one-way links ---------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_member_that_only_one_node_cannot_hear_stays_suspect_and_keeps_its_gates() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -388,6 +393,7 @@ def test_a_lone_node_needs_no_confirmation_that_an_unknown_owner_is_dead() -> No
     assert serves(a) == {1, 2, 3, 4}
 
 
+@pytest.mark.slow
 def test_an_unknown_owner_keeps_its_gates_while_other_members_hear_it() -> None:
     stage = Stage()
     a, c, x = stage.found("a", "c", "x")
@@ -502,6 +508,7 @@ def four_with_two_unconnected(stage: Stage) -> list[Box]:
     return [a, b, c, x]
 
 
+@pytest.mark.slow
 def test_a_node_confirms_the_death_of_an_unknown_node_to_each_member_that_suspects_it() -> None:
     """Only b could not hear x. c has echoed that suspicion for a while, and then stopped."""
     stage = Stage()
@@ -515,6 +522,7 @@ def test_a_node_confirms_the_death_of_an_unknown_node_to_each_member_that_suspec
     assert states(a) == {"b": "dead", "c": "alive", "x": "dead"}
 
 
+@pytest.mark.slow
 def test_a_node_resumes_echoing_a_long_standing_suspicion_of_an_unknown_node() -> None:
     """a could not hear x, but b could. Now b and x are gone, and only c can confirm."""
     stage = Stage()
@@ -549,6 +557,7 @@ def test_an_unknown_node_is_no_longer_suspected_once_nobody_names_it() -> None:
     assert states(a) == {"b": "alive", "c": "alive"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restart", [False, True])
 def test_an_end_is_confirmed_at_once_to_a_member_that_has_long_suspected_the_node(
     is_restart: bool,

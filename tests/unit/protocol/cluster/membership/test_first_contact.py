@@ -14,6 +14,7 @@ NOWHERE = Address("10.9.9.9", PORT)
 NO_NAME = LookUp("srv", "_gossip._tcp.lot.test", "nxdomain", "there is no such name")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fact", [Candidate(NOWHERE, "static"), Candidate(NOWHERE, "srv"), NO_NAME])
 def test_a_node_that_reaches_no_configured_peer_serves_but_is_not_ready(
     fact: Candidate | LookUp,
@@ -33,6 +34,7 @@ def test_a_node_that_reaches_no_configured_peer_serves_but_is_not_ready(
     assert not b.node.awaits_first_contact
 
 
+@pytest.mark.slow
 def test_a_member_of_a_running_lot_stays_ready_when_partitioned_or_restarted() -> None:
     stage = Stage()
     a, *_ = stage.found("a", "b", "c")

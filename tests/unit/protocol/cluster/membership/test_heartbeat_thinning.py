@@ -72,6 +72,7 @@ def test_a_small_cluster_publishes_every_heartbeat() -> None:
     assert min(heard(stage, a, 5_000)[name] for name in "bc") >= 18
 
 
+@pytest.mark.slow
 def test_a_frozen_node_is_dead_for_all_after_two_seconds() -> None:
     stage = Stage()
     boxes = large_cluster(stage)
@@ -85,6 +86,7 @@ def test_a_frozen_node_is_dead_for_all_after_two_seconds() -> None:
     assert gates_are_settled(boxes), "its gate is served by another node"
 
 
+@pytest.mark.slow
 def test_a_node_that_freezes_together_with_its_watchers_is_detected_just_as_fast() -> None:
     stage = Stage()
     boxes = large_cluster(stage)
@@ -95,6 +97,7 @@ def test_a_node_that_freezes_together_with_its_watchers_is_detected_just_as_fast
     assert max(took.values()) <= 2_050, took
 
 
+@pytest.mark.slow
 def test_a_killed_node_is_dead_for_all_at_once() -> None:
     stage = Stage()
     boxes = large_cluster(stage)
@@ -121,6 +124,7 @@ def test_both_sides_of_a_partition_declare_the_other_dead_after_two_seconds(side
     assert all(set(states(box).values()) == {"alive"} for box in boxes)
 
 
+@pytest.mark.slow
 def test_an_update_reaches_all_members_within_one_heartbeat() -> None:
     stage = Stage()
     boxes = large_cluster(stage)

@@ -123,6 +123,7 @@ def test_a_message_up_to_100_ms_after_a_refusal_counts_as_sent_before_it(
     assert state(a, "b") == verdict
 
 
+@pytest.mark.slow
 def test_a_refused_connection_counts_against_the_new_holder_of_an_address_not_the_former() -> None:
     """b has moved to another address; n was started at its old one, and is killed there."""
     stage = Stage()
@@ -325,6 +326,7 @@ def test_a_request_under_a_taken_name_is_rejected_even_without_a_hello() -> None
     assert not serves(older)
 
 
+@pytest.mark.slow
 def test_a_node_serves_gates_again_when_its_name_conflict_ends() -> None:
     stage = Stage()
     older, newer, (a, c) = conflicting_nodes(stage, discovered=False)
@@ -350,6 +352,7 @@ def die(stage: Stage, box: Box, times: int) -> None:
         stage.pass_ms(1_000)
 
 
+@pytest.mark.slow
 def test_a_member_that_died_three_times_in_a_minute_gets_no_moved_gates_for_half_a_minute() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -387,6 +390,7 @@ def test_a_clock_set_back_by_an_hour_changes_nothing_of_members_and_gates() -> N
     assert not warns(a, WarningKind.CLOCK_SKEW)
 
 
+@pytest.mark.slow
 def test_a_node_started_with_its_clock_set_back_is_still_the_newer_incarnation() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")

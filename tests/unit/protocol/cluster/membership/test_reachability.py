@@ -101,6 +101,7 @@ def test_a_lane_that_cannot_subscribe_either_gets_copies_on_its_own_connection()
     assert lane.shown("KA1")
 
 
+@pytest.mark.slow
 def test_two_lanes_behind_one_router_are_told_apart() -> None:
     stage, office = an_office()
     one = a_lane(stage, "one", BOTH)
@@ -186,6 +187,7 @@ def test_members_dial_and_gossip_the_advertised_address() -> None:
     assert any(outer in hello.peers for hello in office.has_sent(Hello))
 
 
+@pytest.mark.slow
 def test_lanes_without_a_link_to_each_other_learn_what_the_others_have_on_disk() -> None:
     stage, _ = an_office()
     lanes = [a_lane(stage, name, BOTH, dials_out_only=True) for name in ("one", "two", "three")]
@@ -212,6 +214,7 @@ def test_a_member_is_followed_to_a_new_address_while_its_heartbeats_come_as_copi
     assert_steady(office, lane)
 
 
+@pytest.mark.slow
 def test_a_lane_whose_router_gets_a_new_address_stays_a_steady_member() -> None:
     stage, office = an_office()
     lane = a_lane(stage, "lane", BOTH)

@@ -32,6 +32,7 @@ def test_an_isolated_node_warns_until_a_member_returns() -> None:
     assert a.has_logged("alone_ended")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_restarted", [False, True])
 @pytest.mark.parametrize("alone_ms", range(15_000, 16_000, 250))
 def test_status_never_reports_isolation_together_with_a_live_member(
@@ -51,6 +52,7 @@ def test_status_never_reports_isolation_together_with_a_live_member(
     assert not warns(a, WarningKind.ISOLATED)
 
 
+@pytest.mark.slow
 def test_a_node_that_restarts_alone_warns_of_its_missing_members() -> None:
     stage = Stage()
     a, *others = stage.found("a", "b", "c", "d", "e")
@@ -133,6 +135,7 @@ def test_another_cluster_on_the_network_is_reported_only_by_a_node_without_membe
     assert warns(c, WarningKind.PEER_REJECTED)
 
 
+@pytest.mark.slow
 def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_stalls() -> None:
     stage = Stage()
     (a,) = stage.found("a", log_events_max=1)
