@@ -32,8 +32,8 @@ if TYPE_CHECKING:
     from tests.sim.workloads.workload import ClientCall, Workload
 
 
-COPIED_MS: Final = 15_000
-"""Every node has the lines of a passage after this time. An earlier erasure is a limit of P16."""
+ROUND_MS: Final = 12_000
+"""A node copies the lines of one member in this time. An earlier erasure is a limit of P16."""
 
 REGIONS: Final = ("CA", "NV")
 """A messy plate has one of these regions, or none. Some plates use Cyrillic letters."""
@@ -66,7 +66,7 @@ class Erasures:
             return
         plates = [car.plate for car in workload.cars] + workload.messy
         if cluster.options.tier is Tier.EXACT and cluster.options.keeps_lines:
-            before_ms = cluster.time_ms - COPIED_MS
+            before_ms = cluster.time_ms - ROUND_MS * (cluster.options.nodes - 1)
             plates = [it.plate for it in workload.cars if it.rests_since_ms < before_ms] or ["NONE"]
         plate = self._rng.choice(plates)
         regional = (f"{plate}{REGION_MARK}{region}" for region in REGIONS)
