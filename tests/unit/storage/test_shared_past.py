@@ -17,6 +17,7 @@ from parkingd.protocol.values.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_
 from parkingd.protocol.values.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.values.past import (
     Census,
+    ListChanges,
     Part,
     QuarterCounts,
     ReadPage,
@@ -91,6 +92,17 @@ def test_a_verdict_is_copied_by_a_node_whose_slow_clock_has_not_reached_the_eras
     pull(slow, one, erased=erasure("A", -DAY_MS))
     pull(one, slow)
     assert all_counts(slow).lot == all_counts(one).lot == [[FIRST, 2, 2]]
+
+
+def test_a_final_verdict_replaces_one_that_was_judged_without_the_erased_line() -> None:
+    """An erasure under a slow clock has taken the plate only from the line in the middle."""
+    first, middle, last = (line(at_ms, "entered", "A") for at_ms in (0, 20_000, 30_000))
+    one = history_of(first, middle, last)
+    other = history_of(first, middle._replace(plate=None, request=None), last)
+    for _ in range(2):
+        pull(one, other, erased=erasure("A", -DAY_MS))
+        pull(other, one, erased=erasure("A", -DAY_MS))
+    assert one.run(ListChanges(0)).quarters == other.run(ListChanges(0)).quarters
 
 
 @pytest.mark.slow

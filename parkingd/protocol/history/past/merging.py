@@ -8,7 +8,13 @@ from typing import Final
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import without_region
-from parkingd.protocol.history.past.verdicts import VERDICT, IsGone, Line, stored_verdict
+from parkingd.protocol.history.past.verdicts import (
+    VERDICT,
+    IsGone,
+    Line,
+    LineVerdict,
+    stored_verdict,
+)
 from parkingd.protocol.values.lines import AFTER, MOVED, SECOND_PLATES, ErasedLines, Occurrence
 from parkingd.protocol.values.past import Anchor, QuarterCounts
 
@@ -84,9 +90,18 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
     if AFTER in other.detail and AFTER not in own.detail:  # Version 0.2.0 wrote the own line.
         line = line._replace(detail=line.detail | {AFTER: other.detail[AFTER]})
     verdict, held = stored_verdict(other), stored_verdict(own)
-    if verdict is None or (held is not None and held.precedence <= verdict.precedence):
+    if verdict is None or verdict == held:
         return line
-    if own.plate is None or other.plate is None or is_gone(own.plate, verdict.basis_ms):
+
+    def is_final(it: LineVerdict) -> bool:
+        return own.plate is None or other.plate is None or is_gone(own.plate, it.basis_ms)
+
+    if held is not None and held.precedence < verdict.precedence:
+        # The other node takes only a final verdict, and its replay keeps one with a later basis.
+        is_outdated = held.is_counted and held.basis_ms <= verdict.basis_ms and not is_final(held)
+        if not is_outdated:
+            return line
+    if is_final(verdict):
         line = line._replace(detail=line.detail | {VERDICT: verdict.text})
     return line
 
