@@ -21,6 +21,9 @@ GATE_SEEDS: Final = {
 
 ONCE_FAILED: Final[dict[Seed, str]] = {
     ("site", 25, "power-cut"): "a buffered reading meets a record of a slow clock",
+    ("site", 148, "power-cut"): "a slow cluster time lets an expired line be copied again",
+    ("site", 164, "power-cut"): "a second reading counts as the rear plate of an oncoming car",
+    ("site", 238, "power-cut"): "an erasure under a slow clock left two verdicts for one line",
     ("site", 44): "the policy forgiving admits a car that is inside and like a listed plate",
     ("storm", 15): "one plate is inside both with and without its region",
 }

@@ -22,6 +22,7 @@ from parkingd.protocol.values.lines import LineFilter, Occurrence
 from parkingd.protocol.values.past import ListChanges, ReadPast, Taken
 from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.sim.engine.clock import EPOCH_MS
+from tests.sim.promises.excuses import Excuse
 from tests.sim.promises.past_oracle import PastOracle, StoredLine, stored_lines
 from tests.sim.safety.history import Violation
 
@@ -101,9 +102,13 @@ class PastChecker:
             if count > 1:
                 raise Violation("P16", f"{machine.name} has {count} lines for {identity}")
         expired_ms = self._due_ms.get(machine.index, 0)
+        excuse = Excuse.WRONG_CLOCK if self._cluster.boot_clocks.is_repair_pending else None
+        if excuse:  # A copy that a slow clock has let in stays hidden until the next deletion.
+            self._due_ms.pop(machine.index, None)
         for line in lines:
             if line.is_copy and not line.is_moved and line.at_ms < expired_ms:
-                raise Violation("P16", f"{machine.name} has an expired copy: {line}")
+                with self._cluster.checkers.excuses.under(excuse):
+                    raise Violation("P16", f"{machine.name} has an expired copy: {line}")
             for plate in line.plates if erased else ():
                 if self._is_erased(line, erased.get(erased_key(plate), 0)):
                     raise Violation("P16", f"{machine.name} has an erased plate: {line}", plate)

@@ -220,6 +220,8 @@ class Relay:
             raise Violation("P12", f"{machine.name} says that {request.hex()} has got a pulse")
         is_fresh = self._cluster.time_ms - first_ms < FRESH_MS
         is_news = not {"superseded", "passage_ended", "repeated"} & set(outcome.warnings)
+        if request in self._passages and "opposite_direction" in outcome.warnings:
+            is_news = False  # A second reading has met an oncoming car at this two-way gate.
         is_plain = is_news and machine.awake_ms < first_ms - PROMISED_MS and not machine.slow_ms
         if said == "skipped" and is_fresh and is_plain and not self._cluster.options.is_storm:
             raise Violation("P12", f"{machine.name} skips the pulse for {request.hex()}")

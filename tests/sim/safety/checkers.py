@@ -335,6 +335,8 @@ class Checkers:
         match outcome:
             case outcomes.Entry() | outcomes.Exit() | outcomes.Change():
                 dots = outcome.created if isinstance(outcome, outcomes.Change) else (outcome.dot,)
+                # A reading that the rule for passages ignores has no event, and so the seq 0.
+                dots = tuple((origin, seq) for origin, seq in dots if seq)
                 for dot in dots:
                     if self.admissions.acknowledgement(machine, dot).machine == machine.index:
                         self.acknowledge(machine, dot)
