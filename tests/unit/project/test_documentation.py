@@ -110,9 +110,7 @@ def test_a_documented_shell_script_parses(page: Path, script: str) -> None:
 def test_a_documented_daemon_command_is_valid(
     arguments: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if (
-        arguments and arguments[0] in PARSERS
-    ):  # Only tests/system/deploy/test_install.py runs these.
+    if arguments and arguments[0] in PARSERS:  # Only `tests/system/deploy` runs these.
         assert PARSERS[arguments[0]]().parse_known_args(arguments[1:])[1] == []
         return
     monkeypatch.setenv("HOME", str(tmp_path))

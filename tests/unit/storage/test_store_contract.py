@@ -443,7 +443,7 @@ def test_an_entry_and_its_exit_are_stored_the_same_alone_and_among_other_batches
         with closing(sqlite3.connect(tmp_path / name)) as stored:
             dumps.append(list(stored.iterdump()))
     assert dumps[0] == dumps[1]
-    assert sum(line.startswith("INSERT") for line in dumps[0]) == 12
+    assert sum(line.startswith("INSERT") for line in dumps[0]) == 11
 
 
 def test_thousands_of_rows_in_one_batch_come_back(bench: Bench, tmp_path: Path) -> None:

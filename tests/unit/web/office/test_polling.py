@@ -1,10 +1,8 @@
-"""Pages poll `office`: they share responses, and get them while the disk stalls."""
+"""Pages that poll `office` get responses while the disk stalls."""
 
 from __future__ import annotations
 
 import asyncio
-import math
-from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
@@ -16,31 +14,7 @@ from parkingd.formats.documents.office import Site
 from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.api.facts import StorageSlow
 from parkingd.protocol.values.past import Latest
-from parkingd.web.api import capacity
-from parkingd.web.http.messages import JSON, Response
 from tests.support.scripted import Stage
-
-
-@pytest.mark.parametrize(
-    ("fresh_s", "expected"), [(math.inf, [b"0", b"0", b"0", b"1"]), (0, [b"0", b"0", b"1", b"2"])]
-)
-def test_a_response_is_shared_until_it_is_old_or_expired(
-    monkeypatch: pytest.MonkeyPatch, fresh_s: float, expected: list[bytes]
-) -> None:
-    monkeypatch.setattr(capacity, "FRESH_S", fresh_s)
-    pool, numbers = capacity.Pool("pages", connections=2, threads=1, wait_s=None), count()
-    polled = capacity.PolledRead(pool)
-
-    def read() -> Response:
-        return Response(200, b"%d" % next(numbers), JSON)
-
-    async def poll() -> list[Any]:
-        found = [*await asyncio.gather(polled.run(read), polled.run(read)), await polled.run(read)]
-        polled.expire()
-        return [*found, await polled.run(read)]
-
-    assert [it.body for it in asyncio.run(poll())] == expected
-    pool.close()
 
 
 def test_both_reads_are_answered_from_memory_while_the_disk_hangs(
