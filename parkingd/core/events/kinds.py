@@ -128,7 +128,7 @@ class Removal(NamedTuple):
 
     @property
     def is_bookkeeping(self) -> bool:
-        """Whether the event only closes or remembers requests: see `car_events.removals`."""
+        """Whether the event only closes or remembers requests: see `values.removals`."""
         return not (self.covers or self.withdrawn)
 
 
