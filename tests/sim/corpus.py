@@ -70,7 +70,7 @@ CAUGHT_BY: Final[dict[str, Seed]] = {
     "no-objection-to-an-old-id": ("storm", 5, "barriers,stragglers"),
     "no-restamping-after-a-clock-correction": ("site", 0, "power-cut"),
     "no-timeout-for-a-hung-disk": ("site", 11, "disks"),
-    "occupancy-summed-by-type": ("exact", 1, "past"),
+    "occupancy-summed-by-type": ("exact", 2, "past"),
     "only-the-owner-pulses": ("site", 28, "barriers"),
     "owner-asked-only-directly": ("site", 1, "broken-links"),
     "permit-used-by-two-cars": ("exact", 1, "permits"),
