@@ -190,7 +190,11 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
                 assert lines, response
                 response = response._replace(out="\n".join(lines))
             said[f"{number}. {words}"] = response
-    return {words: form_of(response) for words, response in said.items()}
+    forms = {words: form_of(response) for words, response in said.items()}
+    for words, form in forms.items():
+        if " invite " in words:  # Its warnings depend on the addresses of this machine.
+            form.pop(".warnings[]", None)
+    return forms
 
 
 def two_with_a_conflict(cluster: Cluster, command: Sequence[str]) -> tuple[Daemon, Daemon]:

@@ -15,10 +15,10 @@ GATES = 4
 
 
 def old_lot(cluster, release, *names):
-    """Daemons of the release, with one car."""
+    """Daemons of the release, with one car, which is on the disk of the second."""
     nodes = [cluster.start(name, command=release.daemon) for name in names]
     nodes[0].wait_for(f"members={len(names)}", "synced")
-    nodes[0].read("track", "A1", 1)
+    nodes[1].read("track", "A1", 1)
     until(lambda: all(node.plates() == ["A1"] for node in nodes), "all have the car")
     return nodes
 
