@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from functools import partial
 from typing import Final, TypeAlias
 
@@ -24,6 +24,10 @@ from parkingd.system.clock import boot_ms
 
 READ_START_MS: Final = 500
 """The time in which a read must be sent. A pulse has as much, so a read shows if it is enough."""
+
+HEAD_START_S: Final = 0.002
+"""The event loop waits this long for a write while no other order is pending. Otherwise the thread
+of the device would wait for the interpreter after each system call."""
 
 Device: TypeAlias = Relay | Display | CommandRelay
 Result: TypeAlias = Callable[[BarrierFault | None, str], Fact]
@@ -91,7 +95,10 @@ class BarrierService:
     def _start(self, device: Device, value: int | None, not_after_ms: int, result: Result) -> None:
         if device not in self._workers:
             self._workers[device] = _Worker(device)
-        request = asyncio.wrap_future(self._workers[device].start(value, not_after_ms))
+        started = self._workers[device].start(value, not_after_ms)
+        if value is not None and not self._pending:
+            wait([started], HEAD_START_S)
+        request = asyncio.wrap_future(started)
         self._pending[request] = result
         request.add_done_callback(self._report)
 
