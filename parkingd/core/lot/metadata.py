@@ -300,10 +300,6 @@ class LotMetadata:
         """The event that wrote this register last; None: it was never written."""
         return self.events.get(("setting", key, 0))
 
-    def join_event(self, replica: ReplicaId) -> Event | None:
-        """The first event of this replica; None if it has not arrived."""
-        return self.events.get(("join", replica, 0))
-
     def founding_event(self) -> Event | None:
         """The event that created the lot."""
         return self.events.get(("found", 0, 0))

@@ -2,11 +2,11 @@
 
 A lane computer often has no battery for its clock and no time server. Three problems follow:
 
-1. Which clock is right? `source.selection` chooses among the clocks of the members, and
-   `source.cluster_clock` gives the node that time.
-2. When may data expire? `source.lower_bound` keeps a lower bound of the current time on disk.
-3. What happens to events with a wrong time? `source.offsets` records which clock offset each own
-   event used, and `repair` restamps those events when the error is known.
+1. Which clock is right? `selection` chooses among the clocks of the members, and
+   `cluster_clock` gives the node that time.
+2. When may data expire? `lower_bound` keeps a lower bound of the current time on disk.
+3. What happens to events with a wrong time? `offsets` records which clock offset each own
+   event used, and `reconcile.restamping` restamps those events when the error is known.
 
 The order of events does not depend on any of this: see `parkingd.core.time.hybrid`.
 """

@@ -1,6 +1,6 @@
 """Clock repair: after its time is corrected, a node restamps the events that got a wrong time.
 
-The monotonic clock gives the true time of each entry and exit (see `source.offsets`). The new event
+The monotonic clock gives the true time of each entry and exit (see `clock.offsets`). The new event
 covers the old one, so all replicas converge on the correct time. Events from before the last boot
 keep their times, because a reboot resets the monotonic clock.
 """
