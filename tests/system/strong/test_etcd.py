@@ -6,7 +6,6 @@ import os
 import shutil
 import signal
 import subprocess
-import urllib.error
 from pathlib import Path
 
 from parkingd.client.control.client import Trouble
@@ -191,10 +190,8 @@ def is_full(etcd: EtcdCluster) -> bool:
     """Try to write one more large value, and return whether etcd refuses it."""
     try:
         etcd.put("filler", "x" * 1_000_000)
-    except urllib.error.HTTPError:
-        return True
-    except OSError:
-        pass  # A busy disk.
+    except OSError as error:  # A busy disk causes a timeout.
+        return "space exceeded" in str(error)
     return False
 
 
