@@ -185,19 +185,19 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
     assert "lane-1: alive" in joined
     assert "#link=" not in joined
     assert "parkingd1." not in two.type("sudo journalctl; sudo cat /etc/parkingd/parkingd.toml")
-    site.opens_for(token, "CAR1")
-    until(lambda: "CAR1" in plates(two), "the second machine has the car", START_S)
+    site.opens_for(token, "KAPI314")
+    until(lambda: "KAPI314" in plates(two), "the second machine has the car", START_S)
 
     site.destroy(one)
-    site.opens_for(token, "CAR2")
+    site.opens_for(token, "MTX42")
     until(
         lambda: "alive" not in two.type("sudo parkingd-ctl members | grep lane-1"), "dead", START_S
     )
     new = site.machine()
     new.type(two.ask("invite lane-1")["command"])
     site.destroy(two)
-    site.opens_for(token, "CAR3")
-    assert plates(new) == {"CAR1", "CAR2", "CAR3"}
+    site.opens_for(token, "HB9876")
+    assert plates(new) == {"KAPI314", "MTX42", "HB9876"}
     assert [user["name"] for user in new.ask("users")["items"]] == ["manager"]
 
     new.type("parkingd install --address none")
