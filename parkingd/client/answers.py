@@ -498,6 +498,7 @@ class DeviceChangeList(ListAnswer[DeviceChange]):
     items: tuple[DeviceChange, ...]
     dry_run: bool
     warnings: tuple[str, ...] = ()
+    removed: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

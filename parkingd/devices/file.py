@@ -12,7 +12,6 @@ from typing import Any, Final, TypeAlias
 from parkingd.core.lot.device_tables import (
     CAMERAS,
     GATES,
-    PASSWORD,
     PASSWORDS,
     SIGNS,
     devices_of,
@@ -20,7 +19,10 @@ from parkingd.core.lot.device_tables import (
     place_of_camera,
     text_of,
 )
-from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint
+from parkingd.core.lot.devices import LOOP, NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
+from parkingd.core.lot.endpoint_tables import PASSWORD, TLS_KEYS
+from parkingd.core.lot.relay_tables import RELAY_KINDS
+from parkingd.devices.command_checks import check_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
 from parkingd.formats.cameras.tables import read_replicated_camera
@@ -29,6 +31,18 @@ from parkingd.protocol.api.commands import DeviceTables
 PASSWORD_LENGTH_MAX: Final = 2_048
 MANUAL_REGISTERS: Final = range(40_001, 50_000)
 """How many manuals number the holding registers."""
+
+_SELECTING_KEYS: Final = (
+    "topic",
+    "format",
+    "plate",
+    "camera",
+    "only",
+    "in_zone",
+    "state",
+    "occupied",
+)
+"""The keys that decide which messages a camera takes."""
 
 Seal: TypeAlias = Callable[[str, Endpoint], tuple[str, str]]
 """Given a password and its device, returns the name of its text, and that text if it is new."""
@@ -41,6 +55,7 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
     devices = NO_DEVICES
     for each in found.values():
         devices |= each
+    _check_authorities(devices)
     warnings = (*_check_cameras(devices), *_check_topics(devices), *_check_outputs(devices))
     passwords: dict[str, str] = {}
     for name, each in found.items():
@@ -55,7 +70,18 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
                 login[PASSWORD] = secret
                 passwords |= {secret: sealed} if sealed else {}
     texts = {name: text_of(table) for name, table in tables.items()}
-    return DeviceTables(texts, passwords, warnings)
+    newer = {
+        name: part for name, each in found.items() for part in _newer_parts(each, tables[name])
+    }
+    return DeviceTables(texts, passwords, warnings, newer)
+
+
+def _newer_parts(devices: Devices, table: dict[str, object]) -> Iterator[str]:
+    """See `DeviceTables.newer`."""
+    for relay in (it for it in devices.endpoints() if isinstance(it, Relay)):
+        yield from (f"the key {key}" for key in TLS_KEYS if key in login_table(table))
+        if relay.kind not in RELAY_KINDS:
+            yield f"the kind {relay.kind}"
 
 
 def _tables(text: str) -> Iterator[tuple[str, Any]]:
@@ -87,20 +113,26 @@ def _check_cameras(devices: Devices) -> Iterator[str]:
         yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))
         if camera.topic and not camera.format.id:
             yield f"{where}: without id or time, only the owner of the gate records a message"
-        elif not camera.format.id:
+        elif not camera.format.id and table.get("format") != LOOP:
             yield f"{where}: without id or time, copies at several nodes may count twice"
         has_barrier = isinstance(camera.gate, int) and devices.barrier(camera.gate)
         if has_barrier and not camera.ask and (camera.is_two_way or camera.direction != OUT):
             yield f"{where}: without ask = true, a car that comes in does not open the barrier"
 
 
+def _check_authorities(devices: Devices) -> None:
+    for it in (it for it in devices.endpoints() if it.ca):
+        if isinstance(it, Relay) and "PRIVATE KEY" in it.ca:
+            raise UsageError(f"{it.name}: ca contains a private key", "give only the certificate")
+        try:
+            ssl.create_default_context(cadata=it.ca)
+        except (ssl.SSLError, TypeError, ValueError):
+            hint = "give the whole PEM certificate"
+            raise UsageError(f"{it.name}: ca is not valid", hint) from None
+
+
 def _check_topics(devices: Devices) -> Iterator[str]:
     """Refuses what cannot connect, and warns of cameras that take each other's messages."""
-    if devices.mqtt is not None and devices.mqtt.ca:
-        try:
-            ssl.create_default_context(cadata=devices.mqtt.ca)
-        except (ssl.SSLError, TypeError, ValueError):
-            raise UsageError("mqtt: ca is not valid", "give the whole PEM certificate") from None
     takers: dict[str, str] = {}
     for name, table in devices.cameras.items():
         where = place_of_camera(name)
@@ -110,7 +142,7 @@ def _check_topics(devices: Devices) -> Iterator[str]:
         elif devices.mqtt is None:
             raise UsageError(f"{where}: a topic needs a broker", "add the table [mqtt]")
         else:
-            taken = repr([table.get(it) for it in ("topic", "format", "plate", "camera", "only")])
+            taken = repr([table.get(it) for it in _SELECTING_KEYS])
             if (first := takers.setdefault(taken, where)) != where:
                 yield f"{where} takes the same messages as {first}: give each its camera or only"
 
@@ -122,8 +154,11 @@ def _check_outputs(devices: Devices) -> Iterator[str]:
         if isinstance(it, Display) and it.register in MANUAL_REGISTERS:
             address = it.register - MANUAL_REGISTERS.start
             yield f"{it.name}: register counts from 0, so a manual's {it.register} is {address}"
-        output = (it.address, getattr(it, "relay", None))
-        if (first := users.setdefault(output, it.name)) != it.name and output[1] is not None:
+        if not isinstance(it, Relay):
+            continue
+        yield from check_command(it, devices)
+        output = (it.address, it.relay, it.topic, it.texts, it.http and it.secret)
+        if (first := users.setdefault(output, it.name)) != it.name:
             what = f"{it.name} has the same relay as {first}"
             if it.name.startswith(SIGNS):
                 raise UsageError(what, "give the lamp a relay of its own")

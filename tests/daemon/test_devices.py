@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
+
 import pytest
 
 import parkingd
 from parkingd.devices.barriers.stand_in import StandInRelay
 from tests.support.api import Api, tokens
-from tests.support.harness import Cluster
+from tests.support.harness import CTL_COMMAND, Cluster
 from tests.support.polling import until
 
 PASSWORD = "hunter2-hunter2"
@@ -77,3 +80,28 @@ def test_the_api_and_the_barrier_work_after_the_runtime_directory_is_lost(cluste
     assert (car["barrier"], len(pulses)) == ("opened", 1)
     for path in ("vehicles", "export", "journal?newest=9", "journal?after=0&wait=1", "office"):
         assert "AB123" in str(Api(gary).ask("GET", f"/v1/{path}")[1]), path
+
+
+@pytest.mark.slow
+def test_on_a_terminal_apply_asks_before_it_removes_a_device(cluster: Cluster) -> None:
+    gary, file = cluster.start("gary"), cluster.root / "devices.toml"
+    file.write_text(FILE)
+    gary.read("devices", "apply", file)
+
+    def apply(text: str, typed: bytes, *flags: str) -> tuple[int, bool, int]:
+        file.write_text(text)
+        keyboard, terminal = os.openpty()
+        os.write(keyboard, typed)
+        words = [*CTL_COMMAND, "devices", "apply", file, "--name", "gary", *flags]
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
+        status = subprocess.call(words, env=cluster.environment(), **streams)
+        is_asked = b"[y/N]" in os.read(keyboard, 4_096)
+        os.close(keyboard)
+        os.close(terminal)
+        return status, is_asked, len(gary.read("devices")["items"])
+
+    without_barrier = FILE.partition("barrier")[0]
+    assert apply(without_barrier, b"\n") == (1, True, 4)
+    assert apply(without_barrier, b"y\n")[:2] == (0, True)
+    assert "barrier" not in gary.read("devices", "export")["file"]
+    assert apply("#", b"", "--yes")[:2] == (0, False)

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from parkingd.core.lot import device_tables as tables
+from parkingd.core.lot import relay_tables as relays
 
 _TABLES = {
     "`[gates.N]`": tables.GATE_KEYS,
-    "`barrier` of a gate": tables.BARRIER_KEYS,
+    "`barrier` of a gate": relays.BARRIER_KEYS,
+    "Further keys of a preset": relays.PRESET_KEYS,
+    "Further keys of the kind `http`": relays.HTTP_KEYS,
+    "Further keys of the kind `mqtt`": relays.MESSAGE_KEYS,
     "`[mqtt]`": tables.MQTT_KEYS,
     "`[signs.NAME]`: a display": tables.DISPLAY_KEYS,
-    "`[signs.NAME]`: a FULL lamp": tables.LAMP_KEYS,
+    "`[signs.NAME]`: a FULL lamp": relays.LAMP_KEYS,
 }
 
 
@@ -27,7 +31,7 @@ def reference() -> str:
         "| kind | port | user | first relay |",
         "|---|---|---|---|",
     ]
-    for name, kind in tables.RELAY_KINDS.items():
+    for name, kind in relays.RELAY_KINDS.items():
         first = "by name" if kind.first_relay is None else kind.first_relay
         lines.append(f"| `{name}` | {kind.port} | {kind.user or 'none'} | {first} |")
     return "\n".join(lines)

@@ -2,8 +2,14 @@
 
 from __future__ import annotations
 
+import sys
+import tomllib
+from pathlib import Path
+
+from parkingd.cli.commands.device_trust import offered_certificates, pinned_line, with_ca_files
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.client.control.client import Trouble
+from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
@@ -21,9 +27,19 @@ def _show(session: Session) -> int:
 
 def _apply(session: Session) -> int:
     given = session.args
-    file = read_text(given.subject, DEVICE_FILE_BYTES_MAX)
+    file = with_ca_files(
+        read_text(given.subject, DEVICE_FILE_BYTES_MAX), Path(given.subject).parent
+    )
     args = {"file": file, "dry_run": given.dry_run, "reason": given.reason}
-    answer = session.call("devices_apply", args)
+    if _has_person(session) and not (given.yes or given.dry_run):
+        preview = session.call("devices_apply", args | {"dry_run": True})
+        if isinstance(preview, Trouble):
+            return session.fail(preview)
+        if (removed := preview.get("removed")) and not _may_remove(session, removed):
+            hint = "to keep them, edit the file that `parkingd-ctl devices export` prints"
+            session.note("declined", "nothing was changed", session.with_target(hint))
+            return EXIT_NO
+    answer = session.call_batch("devices_apply", args)
     if isinstance(answer, Trouble) or session.wants_json:
         return session.emit(answer)
     if session.output == "table":
@@ -37,6 +53,19 @@ def _apply(session: Session) -> int:
     elif given.dry_run:
         session.note("dry_run", "nothing was changed, because of --dry-run")
     return EXIT_DONE
+
+
+def _has_person(session: Session) -> bool:
+    """Whether somebody can be asked. A program that pipes the file or reads the output is not."""
+    streams = (sys.stdin, session.out, session.err)
+    return session.output == "table" and all(it is not None and it.isatty() for it in streams)
+
+
+def _may_remove(session: Session, names: list[str]) -> bool:
+    session.close()  # The answer may take longer than an idle connection lasts.
+    session.write(["The file lacks these devices:", *(f"  {printable(it)}" for it in names)])
+    print("Remove them from the car park? [y/N] ", end="", file=session.out, flush=True)
+    return sys.stdin.readline().strip().lower() in ("y", "yes")
 
 
 def _export(session: Session) -> int:
@@ -53,4 +82,23 @@ def _test(session: Session) -> int:
     status = session.emit(answer)
     if isinstance(answer, Trouble):
         return status
+    if not session.wants_json:
+        _propose_fingerprint(session, answer["items"])
     return EXIT_DONE if all(it["state"] == "ok" for it in answer["items"]) else EXIT_NO
+
+
+def _propose_fingerprint(session: Session, rows: list[Document]) -> None:
+    offers = offered_certificates(it["reason"] or "" for it in rows)
+    if len(offers) > 1:
+        session.warn(["the nodes see different certificates: check who has the relay's address"])
+    if len(offers) != 1 or isinstance(export := session.call_batch("devices_export", {}), Trouble):
+        return
+    gate = str(int(session.args.subject))
+    barrier = tomllib.loads(export["file"]).get("gates", {}).get(gate, {}).get("barrier", {})
+    if barrier.keys() & {"host", "url"}:
+        session.out.flush()
+        what = f"if this certificate is your relay's, write this line in [gates.{gate}]"
+        session.note(
+            "fingerprint", f"{what}, add the password if there is one, and apply the file:"
+        )
+        print(pinned_line(barrier, *offers.pop()), file=session.err)

@@ -56,14 +56,19 @@ def add_devices(parser: argparse.ArgumentParser) -> None:
         help="a TOML file or - for standard input; a gate",
     )
     parser.add_argument("--dry-run", action="store_true", help="only say what apply would change")
+    parser.add_argument(
+        "--yes", action="store_true", help="on a terminal, do not ask before apply removes a device"
+    )
     parser.add_argument("--reason", metavar="TEXT", help="why, for the journal; default: none")
 
 
 def check_devices(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     subjects = {"apply": "FILE", "export": "", "test": "GATE"}
-    if (given.dry_run or given.reason is not None) and given.action != "apply":
-        raise UsageError("only apply takes --dry-run and --reason", f"{PROGRAM} devices apply FILE")
+    if (given.dry_run or given.yes or given.reason is not None) and given.action != "apply":
+        raise UsageError(
+            "only apply takes --yes, --dry-run and --reason", f"{PROGRAM} devices apply FILE"
+        )
     if given.action is None:
         return
     if given.action not in subjects:

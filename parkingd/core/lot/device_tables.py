@@ -9,11 +9,12 @@ from contextlib import suppress
 from functools import reduce
 from itertools import starmap
 from operator import or_
-from typing import Final, NamedTuple, TypedDict
+from typing import Final
 
 from parkingd.core.lot.devices import (
     BOTH,
     IN,
+    MQTT,
     NO_DEVICES,
     OUT,
     Broker,
@@ -22,84 +23,39 @@ from parkingd.core.lot.devices import (
     Lane,
     Relay,
 )
+from parkingd.core.lot.endpoint_tables import (
+    HOST_KEY,
+    LOGIN_KEYS,
+    PASSWORD,
+    TLS_KEYS,
+    endpoint_fields,
+    has_tls,
+)
 from parkingd.core.lot.registers import GATES_MAX
+from parkingd.core.lot.relay_tables import LAMP_KEYS, LAMP_KINDS, barrier_of, preset_relay
 from parkingd.core.lot.table_keys import CheckedTable, Key, Table
 from parkingd.core.lot.texts import head_of
 from parkingd.errors import UsageError
 
 GATES: Final = "gates"
 CAMERAS: Final = "cameras"
-MQTT: Final = "mqtt"
 SIGNS: Final = "signs"
-PASSWORD: Final = "password"
 PASSWORDS: Final = "passwords"
 """The start of the name of a text that holds a sealed password."""
 MODBUS: Final = "modbus"
 
-
-class RelayKind(NamedTuple):
-    """The defaults of one kind of relay."""
-
-    first_relay: int | None
-    """The number of the device's first relay; None if its relays have names."""
-    port: int = 80
-    user: str | None = "admin"
-    """None if the device has no authentication."""
-    takes_time: bool = False
-    """Whether a command says how long the relay stays closed, and replaces the time of the last
-    one. A lamp needs that."""
-    has_fixed_pulse: bool = False
-    """Whether the device's own setting decides the length of a pulse."""
-    last_relay: int = 255
-
-
-RELAY_KINDS: Final = {
-    "shelly": RelayKind(0, takes_time=True),
-    "shelly1": RelayKind(0, takes_time=True),
-    "tasmota": RelayKind(1, takes_time=True),
-    "esphome": RelayKind(None, has_fixed_pulse=True),
-    "waveshare": RelayKind(0, port=502, user=None, takes_time=True, last_relay=31),
-    "axis": RelayKind(1, user="root"),
-    "hikvision": RelayKind(1, has_fixed_pulse=True),
-    "dahua": RelayKind(1, has_fixed_pulse=True),
-}
-LAMP_KINDS: Final = tuple(name for name, kind in RELAY_KINDS.items() if kind.takes_time)
-
-_HOST: Final = Key("`HOST` or `HOST:PORT`. The default port is that of the kind.", is_required=True)
-_LOGIN: Final = {
-    "user": Key("The user. The default is that of the kind."),
-    PASSWORD: Key('The password. Without this key, the stored one is kept. `""` removes it.'),
-}
-_RELAY: Final = Key(
-    "The number of the relay, as the device counts. Default: its first. For `esphome`, the id of "
-    "the switch.",
-    (int, str),
-)
 
 GATE_KEYS: Final = {
     "direction": Key("Which way cars pass.", (IN, OUT, BOTH), is_required=True),
     "plates": Key("The camera, or several.", (dict, list)),
     "barrier": Key("The relay that opens the barrier.", (dict,)),
 }
-BARRIER_KEYS: Final = {
-    "kind": Key("The make of the relay.", tuple(RELAY_KINDS), is_required=True),
-    "host": _HOST,
-    "relay": _RELAY,
-    "input": Key(
-        "Confirms that the relay is wired to an input that only opens. A second pulse would stop "
-        "or close a barrier on a step-by-step input.",
-        ("open-only",),
-        is_required=True,
-    ),
-    "pulse_ms": Key("How long the relay stays closed. Default: 1000.", range(100, 10_001)),
-    **_LOGIN,
-}
 MQTT_KEYS: Final = {
     "broker": Key("`HOST` or `HOST:PORT`. Default port: 1883, with TLS 8883.", is_required=True),
     "user": Key("The user."),
-    PASSWORD: _LOGIN[PASSWORD],
+    PASSWORD: LOGIN_KEYS[PASSWORD],
     "tls": Key("Connect by TLS, and verify the broker's certificate.", (bool,)),
-    "ca": Key("The PEM text of the CA to trust instead of the system's. It implies `tls`."),
+    "ca": TLS_KEYS["ca"],
     "prefix": Key(
         "The start of every published topic. Default: parkingd, a slash and the cluster."
     ),
@@ -109,26 +65,14 @@ MQTT_KEYS: Final = {
 }
 DISPLAY_KEYS: Final = {
     "kind": Key("A sign that shows the free spaces.", (MODBUS,), is_required=True),
-    "host": _HOST,
+    "host": HOST_KEY,
     "register": Key("The address of its holding register.", range(65_536), is_required=True),
     "unit": Key("The Modbus unit id. Default: 1.", range(256)),
-}
-LAMP_KEYS: Final = {
-    "kind": Key("The make of the lamp's relay.", LAMP_KINDS, is_required=True),
-    "host": _HOST,
-    "relay": _RELAY,
-    **_LOGIN,
 }
 
 _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,39}", re.ASCII)
 _GATE: Final = re.compile(r"[1-9][0-9]{0,3}", re.ASCII)
 _GATE_CAMERA: Final = re.compile(r"gate-([0-9]{1,4})(?:-([0-9]{1,9}))?", re.ASCII)
-_ADDRESS: Final = re.compile(
-    r"(?:\[([0-9a-f:.]{2,45})\]|((?:[\w-]{1,63}\.){0,9}[\w-]{1,63}\.?))(?::([0-9]{1,5}))?", re.ASCII
-)
-_OCTET: Final = r"(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])"
-_MISTYPED_IP: Final = re.compile(rf"(?!{_OCTET}(?:\.{_OCTET}){{3}}$)[0-9.]+")
-"""The resolver would take 10.0.21 for 10.0.0.21, and 10.0.0.021 for 10.0.0.17."""
 
 
 def text_of(table: Table) -> str:
@@ -222,28 +166,8 @@ def _gate(gate: int, given: CheckedTable) -> Devices:
         cameras[camera_name(gate, number)] = implied | camera
     barrier = given.values.get("barrier")
     where = f"{given.where}.barrier"
-    relay = None if barrier is None else _relay(CheckedTable(barrier, BARRIER_KEYS, where))
+    relay = None if barrier is None else barrier_of(barrier, where)
     return Devices({gate: Lane(direction, relay)}, cameras)
-
-
-def _relay(given: CheckedTable) -> Relay:
-    kind = given.text("kind")
-    known = RELAY_KINDS[kind]
-    relay: int | str = given.number("relay", known.first_relay or 0)
-    if known.first_relay is None:
-        relay = given.text("relay")
-        if not (relay and relay.isprintable()):
-            raise given.invalid("relay", 'give the id of the switch, as "barrier"')
-    elif not Key("", range(known.first_relay, known.last_relay + 1)).accepts(
-        given.values.get("relay", relay)
-    ):
-        raise given.invalid("relay", f"give its number; {kind} counts from {known.first_relay}")
-    if known.user is None and (given.text("user") or given.text(PASSWORD)):
-        raise UsageError(f"{given.where}: {kind} has no user and no password", "omit them")
-    if known.has_fixed_pulse and "pulse_ms" in given.values:
-        raise given.invalid("pulse_ms", f"{kind} takes no length: set it in the device")
-    login = _endpoint(given, kind, "host", known.port, known.user or "")
-    return Relay(**login, relay=relay, pulse_ms=given.number("pulse_ms", 1_000))
 
 
 def _sign(name: str, table: Table) -> Display | Relay:
@@ -251,16 +175,13 @@ def _sign(name: str, table: Table) -> Display | Relay:
     if not kinds.accepts(table.get("kind")):
         raise UsageError(f"{name}: kind is missing or not valid", f"give {kinds.wanted}")
     if table["kind"] != MODBUS:
-        return _relay(CheckedTable(table, LAMP_KEYS, name))
+        return preset_relay(CheckedTable(table, LAMP_KEYS, name))
     given = CheckedTable(table, DISPLAY_KEYS, name)
-    endpoint = _endpoint(given, MODBUS, "host", 502)
+    endpoint = endpoint_fields(given, MODBUS, "host", 502)
     return Display(**endpoint, register=given.number("register"), unit=given.number("unit", 1))
 
 
 def _broker(given: CheckedTable) -> Broker:
-    tls = given.flag("tls", default=bool(given.text("ca")))
-    if given.text("ca") and not (tls and "-----BEGIN CERTIFICATE-----" in given.text("ca")):
-        raise given.invalid("ca", "give the text of a PEM certificate, and do not turn tls off")
     for key in ("prefix", "discovery"):
         topic = given.text(key)
         if not topic.isprintable() or re.search(r"[+#]|^[$/]|/$|.{201}", topic):
@@ -268,45 +189,11 @@ def _broker(given: CheckedTable) -> Broker:
     if given.text(PASSWORD) and not given.text("user"):
         raise given.missing("user", "MQTT sends a password only with a user")
     return Broker(
-        **_endpoint(given, MQTT, "broker", 8883 if tls else 1883),
-        tls=tls,
-        ca=given.text("ca"),
+        **endpoint_fields(given, MQTT, "broker", 8883 if has_tls(given) else 1883),
         prefix=given.text("prefix"),
         publish=given.flag("publish", default=True),
         plates=given.flag("plates"),
         discovery=given.text("discovery"),
-    )
-
-
-class _EndpointFields(TypedDict):
-    name: str
-    kind: str
-    host: str
-    port: int
-    user: str
-    secret: str
-    password: str | None
-
-
-def _endpoint(
-    given: CheckedTable, kind: str, key: str, port: int, user: str = ""
-) -> _EndpointFields:
-    found = _ADDRESS.fullmatch(given.text(key).lower())
-    if found is None or not 1 <= int(found[3] or port) <= 65_535:
-        raise given.invalid(key, f'give HOST or HOST:PORT, as "10.0.0.21:{port}", and no URL')
-    if _MISTYPED_IP.fullmatch(found[2] or ""):
-        raise given.invalid(key, "an IP address has four numbers up to 255, without leading zeros")
-    user, secret = given.text("user", user), given.text(PASSWORD)
-    if not user.isprintable():
-        raise given.invalid("user", "give a name without control characters")
-    return _EndpointFields(
-        name=given.where,
-        kind=kind,
-        host=found[1] or found[2],
-        port=int(found[3] or port),
-        user=user,
-        secret=secret,
-        password=None if secret else "",
     )
 
 

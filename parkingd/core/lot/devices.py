@@ -11,13 +11,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 from parkingd.core.lot.table_keys import Table
 
 IN: Final = "in"
 OUT: Final = "out"
 BOTH: Final = "both"
+
+HTTP: Final = "http"
+MQTT: Final = "mqtt"
+LOOP: Final = "loop"
+"""The format of an induction loop or a light beam. It has a camera table, and reads no plates."""
+
+PULSE_MS: Final = 1_000
+"""The default length of a pulse."""
+
+HANDSHAKE_MS: Final = 3_000
+"""The additional time for a request over TLS. A small chip needs about 1 s for a handshake, and may
+first have to finish those of two other nodes."""
 
 STILL_SEALED: Final = "this node cannot unseal the password"
 """The fault of an endpoint whose `password` is None."""
@@ -38,6 +50,17 @@ class Endpoint:
     """The name of the text with its sealed password; empty if it has no password."""
     password: str | None = field(default="", repr=False)
     """None if it has a password that is not unsealed, as always in the pure node."""
+    tls: bool = False
+    ca: str = ""
+    """The trusted certificates in PEM; empty: those of the system."""
+    fingerprint: str = ""
+    """The SHA-256 of the only trusted certificate, in hexadecimal."""
+    verify: bool = True
+
+    @property
+    def handshake_ms(self) -> int:
+        """The time that a request gets for TLS."""
+        return HANDSHAKE_MS if self.tls else 0
 
     @property
     def address(self) -> str:
@@ -50,13 +73,65 @@ class Endpoint:
         return self.kind, self.host, self.port, self.user
 
 
+class HttpRequest(NamedTuple):
+    """A request to a relay. Its texts may have placeholders, such as ``{ms}``."""
+
+    method: str
+    target: str
+    body: str = ""
+    headers: tuple[tuple[str, str], ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HttpCommand:
+    """The requests of a relay that speaks HTTP, and the responses that confirm them."""
+
+    pulse: HttpRequest
+    pulsed: str
+    """A pattern that the body of the response must contain. Many devices report an error with the
+    status 200."""
+    status: int = 0
+    """The status of that response; 0: any that means success."""
+    read: HttpRequest | None
+    state: str = ""
+    """The pattern for the response to ``read``."""
+    login: str = ""
+    """The end of each target, if the device takes its password there."""
+    login_rejected: str | None = None
+    """The pattern of a body that rejects this login."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Relay(Endpoint):
     """The relay of a barrier or of a lamp."""
 
-    relay: int | str
-    """Its number as the device counts, or the id of an ESPHome switch."""
-    pulse_ms: int = 1_000
+    relay: int | str = ""
+    """For a preset: its number as the device counts, or the name of an ESPHome switch."""
+    pulse_ms: int = PULSE_MS
+    http: HttpCommand | None = None
+    """For the kind `HTTP`."""
+    topic: str = ""
+    payload: str = ""
+    broker: Broker | None = None
+    """The kind `MQTT` has these three, and no host. `Devices.barrier` fills in the broker."""
+
+    @property
+    def handshake_ms(self) -> int:
+        """The time that a request gets for TLS, to the device or to its broker."""
+        return HANDSHAKE_MS if (self.broker or self).tls else 0
+
+    @property
+    def texts(self) -> tuple[str, ...]:
+        """The parts of the command that the table has given."""
+        if self.http is None:
+            return (self.payload,)
+        _, target, body, headers = self.http.pulse
+        check = self.http.read.target if self.http.read else ""
+        return target, body, check, *map(": ".join, headers)
+
+    def uses(self, placeholder: str) -> bool:
+        """Whether the `texts` have the placeholder of this name."""
+        return any(f"{{{placeholder}}}" in text for text in self.texts)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -71,9 +146,6 @@ class Display(Endpoint):
 class Broker(Endpoint):
     """The MQTT broker."""
 
-    tls: bool = False
-    ca: str = ""
-    """Certificates in PEM; empty: those of the system."""
     prefix: str = ""
     """Empty: the default."""
     publish: bool = True
@@ -107,7 +179,7 @@ class Devices:
     @property
     def has_cameras(self) -> bool:
         """Whether any camera is replicated. A node may have more in its own file."""
-        return bool(self.cameras)
+        return any(it.get("format") != LOOP for it in self.cameras.values())
 
     @property
     def sees_exits(self) -> bool:
@@ -119,18 +191,20 @@ class Devices:
     def barrier(self, gate: int) -> Relay | None:
         """The barrier of this gate, if it has one."""
         lane = self.gates.get(gate)
-        return None if lane is None else lane.barrier
+        relay = None if lane is None else lane.barrier
+        return replace(relay, broker=self.mqtt) if relay and relay.kind == MQTT else relay
 
     def camera_at(self, gate: int, *, is_entry: bool) -> str | None:
         """The name of the first camera that reads the cars of this gate in this direction."""
         for name, table in self.cameras.items():
-            if table.get("gate") == gate and table.get("direction") != (OUT if is_entry else IN):
+            is_here = table.get("gate") == gate and table.get("format") != LOOP
+            if is_here and table.get("direction") != (OUT if is_entry else IN):
                 return name
         return None
 
     def endpoints(self) -> Iterator[Endpoint]:
         """The barriers, the broker and the signs."""
-        barriers = (lane.barrier for lane in self.gates.values())
+        barriers = map(self.barrier, self.gates)
         return (it for it in (*barriers, self.mqtt, *self.signs.values()) if it is not None)
 
     def with_passwords(self, unseal: Callable[[Endpoint], str | None]) -> Devices:

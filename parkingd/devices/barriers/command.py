@@ -16,7 +16,8 @@ import subprocess
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.core.lot.device_tables import BARRIER_KEYS, gate_number
+from parkingd.core.lot.device_tables import gate_number
+from parkingd.core.lot.relay_tables import BARRIER_KEYS
 from parkingd.core.lot.table_keys import CheckedTable, Key
 from parkingd.devices.barriers.failure import DeviceError, check_deadline
 from parkingd.errors import ConfigError, UsageError
@@ -38,7 +39,7 @@ _log = logging.getLogger("parkingd")
 
 @dataclass(frozen=True, slots=True)
 class CommandRelay:
-    """The `presets.Driver` of one gate's program. The exit status 0 confirms a pulse."""
+    """The `drivers.Driver` of one gate's program. The exit status 0 confirms a pulse."""
 
     gate: int
     command: tuple[str, ...]

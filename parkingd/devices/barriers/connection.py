@@ -1,10 +1,11 @@
-"""Sends one request to a device, either in time or not at all.
+"""Sends a command to a device, either in time or not at all.
 
 The kernel retransmits a request for minutes, even after its sender has closed the socket or has
-been killed, and a barrier would then open for nobody. So every request has a new connection with
+been killed, and a barrier would then open for nobody. So every command has a new connection with
 two options: ``SO_LINGER`` 0 discards unsent data when the socket is closed, and
 ``TCP_USER_TIMEOUT`` discards it while the sender is frozen. The request is written with one call,
-directly after a last check of its deadline. Nothing here repeats a request.
+after the TLS handshake and directly after a last check of its deadline. Nothing here repeats a
+request.
 
 Host names are resolved on another thread, and the last result is used meanwhile. A name server that
 is slow or down therefore delays no command.
@@ -16,14 +17,16 @@ import contextlib
 import io
 import os
 import socket
+import ssl
 import struct
 import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from parkingd.core.lot.devices import STILL_SEALED, Endpoint
 from parkingd.devices.barriers.failure import DeviceError, check_deadline
+from parkingd.devices.barriers.tls import fingerprint_of, secured
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.wire.messages import Address
 from parkingd.system.clock import boot_ms
 
 if TYPE_CHECKING:
@@ -31,6 +34,9 @@ if TYPE_CHECKING:
 
 DELIVERY_MS: Final = 1_000
 """The kernel drops a request that the device has not acknowledged after this time."""
+
+CONNECT_MS: Final = 500
+"""Before TLS, the time for TCP. A new try is sooner than the kernel's retransmission."""
 
 RESPONSE_MS: Final = 1_500
 """The time for the whole response. A server may take 1 s to reject a password."""
@@ -44,8 +50,8 @@ _RESET_ON_CLOSE: Final = struct.pack("ii", 1, 0)
 class Connector:
     """Makes the connections to one device."""
 
-    def __init__(self, host: str, port: int) -> None:
-        self.address = Address(host, port)
+    def __init__(self, device: Endpoint) -> None:
+        self.device = device
         self._found: list[tuple[socket.AddressFamily, tuple[object, ...]]] = []
         self._lookup: threading.Thread | None = None
         self._lookup_due_ms = 0
@@ -53,21 +59,32 @@ class Connector:
         self._is_numeric = self._resolve(socket.AI_NUMERICHOST)
 
     @contextlib.contextmanager
-    def request(self, data: bytes, not_after_ms: int) -> Iterator[io.BufferedReader]:
-        """Send ``data`` on a new connection, and yield the stream of the response.
+    def connect(self, not_after_ms: int) -> Iterator[Connection]:
+        """Yield a new connection to the device, whose certificate is trusted if it has TLS.
 
         ``not_after_ms`` is the `boot_ms` after which nothing is sent. Raises DeviceError.
         """
-        with self._connect(not_after_ms) as connection:
-            try:
-                check_deadline(not_after_ms)
-                connection.sendall(data)
-                yield io.BufferedReader(_Response(connection, boot_ms() + RESPONSE_MS))
-            except OSError as error:
-                raise DeviceError(BarrierFault.NO_ANSWER, _reason(error)) from None
+        device = self.device
+        if device.password is None:
+            raise DeviceError(BarrierFault.UNAUTHORIZED, STILL_SEALED)
+        check_deadline(not_after_ms)
+        tcp_ms = min(not_after_ms, max(not_after_ms - device.handshake_ms, boot_ms() + CONNECT_MS))
+        try:
+            with contextlib.ExitStack() as cleanup:
+                peer = cleanup.enter_context(self._connect(tcp_ms))
+                if device.tls:
+                    peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    peer.settimeout(_seconds_until(not_after_ms))
+                    peer = cleanup.enter_context(secured(peer, device))
+                if device.fingerprint and fingerprint_of(peer) != device.fingerprint:
+                    raise DeviceError(BarrierFault.UNTRUSTED, "it is not the pinned one")
+                if hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
+                    peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, DELIVERY_MS)
+                yield Connection(peer, not_after_ms, boot_ms() + device.handshake_ms)
+        except OSError as error:
+            raise DeviceError(BarrierFault.NO_ANSWER, _reason(error)) from None
 
     def _connect(self, not_after_ms: int) -> socket.socket:
-        check_deadline(not_after_ms)
         candidates = self._candidates(not_after_ms)
         problem = "the host name does not resolve"
         for tried, (family, target) in enumerate(candidates):
@@ -75,17 +92,13 @@ class Connector:
                 with contextlib.ExitStack() as on_failure:
                     connection = on_failure.enter_context(socket.socket(family))
                     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
-                    if hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
-                        connection.setsockopt(
-                            socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, DELIVERY_MS
-                        )
                     connection.settimeout(_seconds_until(not_after_ms) / (len(candidates) - tried))
                     connection.connect(target)
                     on_failure.pop_all()
                     return connection
             except OSError as error:
                 problem = _reason(error)
-        raise DeviceError(BarrierFault.UNREACHABLE, f"{self.address}: {problem}")
+        raise DeviceError(BarrierFault.UNREACHABLE, f"{self.device.address}: {problem}")
 
     def _candidates(self, until_ms: int) -> list[tuple[socket.AddressFamily, tuple[object, ...]]]:
         """The last known addresses of the host. Waits only if the name has never resolved."""
@@ -104,7 +117,7 @@ class Connector:
         return self._found
 
     def _resolve(self, flags: int = 0) -> bool:
-        host, port = self.address.host, self.address.port
+        host, port = self.device.host, self.device.port
         try:
             found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=flags)
         except (OSError, ValueError):
@@ -113,21 +126,42 @@ class Connector:
         return True
 
 
+class Connection:
+    """A connection that sends nothing after its deadline. Its methods raise OSError too."""
+
+    def __init__(self, peer: socket.socket, not_after_ms: int, busy_ms: int) -> None:
+        """``busy_ms``: until when the handshakes of other nodes may delay a response."""
+        self.peer = peer
+        self._not_after_ms = not_after_ms
+        self.until_ms = min(busy_ms, not_after_ms)
+        """The deadline of the response."""
+
+    def send(self, data: bytes) -> None:
+        """Write a request. Raises DeviceError."""
+        check_deadline(self._not_after_ms)
+        self.peer.sendall(data)
+        self.until_ms = max(self.until_ms, boot_ms() + RESPONSE_MS)
+
+    def makefile(self, _mode: str = "rb") -> io.BufferedReader:
+        """A stream of the responses. This is all that `http.client.HTTPResponse` needs."""
+        return io.BufferedReader(_Response(self))
+
+
 class _Response(io.RawIOBase):
     """A stream with one deadline for all reads, so that a slow device cannot hold its thread."""
 
-    def __init__(self, connection: socket.socket, until_ms: int) -> None:
+    def __init__(self, connection: Connection) -> None:
         self._connection = connection
-        self._until_ms = until_ms
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: WriteableBuffer) -> int:
-        if boot_ms() > self._until_ms:
+        peer, until_ms = self._connection.peer, self._connection.until_ms
+        if boot_ms() > until_ms:
             raise TimeoutError
-        self._connection.settimeout(_seconds_until(self._until_ms))
-        return self._connection.recv_into(buffer)
+        peer.settimeout(_seconds_until(until_ms))
+        return peer.recv_into(buffer)
 
 
 def _seconds_until(until_ms: int) -> float:
@@ -135,4 +169,6 @@ def _seconds_until(until_ms: int) -> float:
 
 
 def _reason(error: OSError) -> str:
+    if isinstance(error, ssl.SSLError):
+        return "the TLS connection has failed"
     return os.strerror(error.errno).lower() if error.errno else "timed out"

@@ -9,90 +9,122 @@ other request is sent twice: only the status 401 proves that the device has not 
 from __future__ import annotations
 
 import http.client
-import io
+import re
 import socket
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import replace
 from http import HTTPStatus
-from typing import Final, NamedTuple, cast
+from typing import Final, cast
 
+from parkingd.core.lot.devices import HANDSHAKE_MS, HttpRequest, Relay
+from parkingd.core.lot.relay_tables import HTTP_PORT, HTTPS_PORT
 from parkingd.devices.barriers.authentication import Challenge, strongest_challenge
-from parkingd.devices.barriers.connection import Connector
+from parkingd.devices.barriers.connection import Connection, Connector
 from parkingd.devices.barriers.failure import DeviceError
-from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.devices.barriers.tls import fingerprint_of
+from parkingd.protocol.api.device_refusals import CERTIFICATE_OFFER, BarrierFault
 
 BODY_BYTES_MAX: Final = 16 * 1024
 """The part of a response that is read. Devices confirm a command in less than 1 KiB."""
 
-
-class HttpRequest(NamedTuple):
-    """A request to a device."""
-
-    method: str
-    target: str
-    xml: str = ""
-    """The body."""
+_TO_HTTPS: Final = re.compile(r"https://[^/?]*?(?::([0-9]{1,5}))?(?:[/?]|$)", re.IGNORECASE)
 
 
 class HttpClient:
     """Sends requests to one device, with a user and password if the device asks for them."""
 
-    def __init__(self, connector: Connector, user: str, password: str) -> None:
-        self._connector = connector
-        self._user = user
-        self._password = password
+    def __init__(self, relay: Relay) -> None:
+        self._relay = relay
+        self._connector = Connector(relay)
         self._challenge: Challenge | None = None
+        self._https_port = relay.port if relay.tls or relay.port == HTTPS_PORT else None
+        """The port at which the device is known to have TLS."""
 
-    def send(self, request: HttpRequest, not_after_ms: int) -> str:
-        """Return the body of a successful response. Raises DeviceError."""
-        status, headers, body = self._exchange(request, not_after_ms)
-        if status == HTTPStatus.UNAUTHORIZED and self._password:
-            offered = headers.get_all("WWW-Authenticate")
-            if offered:
-                self._challenge = strongest_challenge(offered)
-                status, _, body = self._exchange(request, not_after_ms)
-        if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+    def send(self, request: HttpRequest, not_after_ms: int, wanted: int = 0) -> str:
+        """Return the body of a response with the status ``wanted``, by default any of success.
+        Raises DeviceError."""
+        response, body = self._authenticated(request, not_after_ms)
+        status, relay = response.status, self._relay
+        if status == HTTPStatus.UNAUTHORIZED:
             self._challenge = None  # Cameras lock an account after a few wrong passwords.
-            detail = f"HTTP status {status}" if self._password else "no password is set"
+            detail = f"HTTP status {status}" if relay.password else "no password is set"
             raise DeviceError(BarrierFault.UNAUTHORIZED, detail)
-        if status not in (HTTPStatus.OK, HTTPStatus.NO_CONTENT):
+        secure = _TO_HTTPS.match(response.headers.get("Location", ""))
+        if secure and status // 100 == 3 and not relay.tls:
+            self._https_port = int(secure[1] or HTTPS_PORT)
+            raise DeviceError(BarrierFault.NEEDS_TLS)
+        if not relay.tls and status // 100 == 2:
+            self._https_port = None
+        if not (status == wanted if wanted else status // 100 == 2):
             raise DeviceError(BarrierFault.REJECTED, f"HTTP status {status}")
         return body
 
-    def _exchange(
+    def reach(self, not_after_ms: int) -> None:
+        """Connect, and send no request. Raises DeviceError."""
+        with self._connector.connect(not_after_ms):
+            if self._https_port and not self._relay.tls:
+                raise DeviceError(BarrierFault.NEEDS_TLS)
+
+    def with_fingerprint(self, error: DeviceError, not_after_ms: int) -> DeviceError:
+        """The error of a read, with the device's fingerprint if that would correct it. This only
+        shakes hands, and only with the configured host."""
+        relay, port = self._relay, self._https_port
+        if port is None or (relay.tls and error.fault is not BarrierFault.UNTRUSTED):
+            return error
+        unchecked = Connector(replace(relay, port=port, tls=True, verify=False, fingerprint=""))
+        until_ms = not_after_ms - relay.handshake_ms + HANDSHAKE_MS
+        with suppress(DeviceError), unchecked.connect(until_ms) as connection:
+            offer = CERTIFICATE_OFFER.format(port=port, fingerprint=fingerprint_of(connection.peer))
+            if relay.tls:
+                return DeviceError(error.fault, f"{error}; {offer}")
+            return DeviceError(BarrierFault.NEEDS_TLS, offer)
+        return error
+
+    def _authenticated(
         self, request: HttpRequest, not_after_ms: int
-    ) -> tuple[int, http.client.HTTPMessage, str]:
-        with (
-            self._connector.request(self._encode(request), not_after_ms) as stream,
-            http.client.HTTPResponse(cast(socket.socket, _Readable(stream))) as response,
-        ):
+    ) -> tuple[http.client.HTTPResponse, str]:
+        """Over TLS, a challenge is answered on its own connection, which saves a handshake."""
+        relay = self._relay
+        with self._connector.connect(not_after_ms) as connection:
+            response, body = self._exchange(connection, request)
+            offered = response.headers.get_all("WWW-Authenticate")
+            has_login = relay.password and (relay.user or relay.http is None)
+            if not (response.status == HTTPStatus.UNAUTHORIZED and has_login and offered):
+                return response, body
+            self._challenge = strongest_challenge(offered)
+            if relay.tls and not (response.will_close or response.length):
+                return self._exchange(connection, request)
+        with self._connector.connect(not_after_ms) as connection:
+            return self._exchange(connection, request)
+
+    def _exchange(
+        self, connection: Connection, request: HttpRequest
+    ) -> tuple[http.client.HTTPResponse, str]:
+        connection.send(self._encode(request))
+        with http.client.HTTPResponse(cast(socket.socket, connection)) as response:
             try:
                 response.begin()
-                is_needed = response.status == HTTPStatus.OK
+                is_reusable = self._relay.tls and not response.will_close
+                is_needed = response.status < HTTPStatus.BAD_REQUEST or is_reusable
                 body = response.read(BODY_BYTES_MAX) if is_needed else b""
             except (http.client.HTTPException, ValueError):
                 raise DeviceError(BarrierFault.NO_ANSWER, "no valid HTTP response") from None
-        return response.status, response.headers, body.decode(errors="replace")
+        return response, body.decode(errors="replace")
 
     def _encode(self, request: HttpRequest) -> bytes:
-        method, target, body = request.method, request.target, request.xml.encode()
-        headers = {"Host": str(self._connector.address).removesuffix(":80"), "Connection": "close"}
-        challenge = self._challenge
+        relay, challenge = self._relay, self._challenge
+        method, target, body = request.method, request.target, request.body.encode()
+        headers = [
+            ("Host", relay.address.removesuffix(f":{HTTPS_PORT if relay.tls else HTTP_PORT}"))
+        ]
+        if not relay.tls:
+            headers.append(("Connection", "close"))
         if challenge is not None:
-            headers["Authorization"] = challenge.answer(self._user, self._password, method, target)
-        if body:
-            headers["Content-Type"] = "application/xml"
-        if method != "GET":
-            headers["Content-Length"] = str(len(body))
-        lines = (f"{method} {target} HTTP/1.1", *map(": ".join, headers.items()), "", "")
+            answer = challenge.answer(relay.user, relay.password or "", method, target)
+            headers.append(("Authorization", answer))
+        headers += ((name, value.encode().decode("latin-1")) for name, value in request.headers)
+        if body or method != "GET":
+            headers.append(("Content-Length", str(len(body))))
+        unique = {name.lower(): f"{name}: {value}" for name, value in headers}
+        lines = (f"{method} {target} HTTP/1.1", *unique.values(), "", "")
         return "\r\n".join(lines).encode("latin-1") + body
-
-
-@dataclass(frozen=True, slots=True)
-class _Readable:
-    """The part of a socket that `http.client.HTTPResponse` uses."""
-
-    stream: io.BufferedReader
-
-    def makefile(self, _mode: str) -> io.BufferedReader:
-        """The stream of the response."""
-        return self.stream

@@ -43,7 +43,8 @@ def call(connector: Connector, request: Request, not_after_ms: int) -> None:
     """Send one request and check its response. Raises DeviceError."""
     sent = REQUEST.pack(*request)
     frame = HEADER.pack(_TRANSACTION, 0, len(sent)) + sent
-    with connector.request(frame, not_after_ms) as stream:
+    with connector.connect(not_after_ms) as connection, connection.makefile() as stream:
+        connection.send(frame)
         header = stream.read(HEADER.size)
         if len(header) < HEADER.size or header[:4] != frame[:4]:
             raise DeviceError(BarrierFault.NO_ANSWER, "the response is not Modbus TCP")

@@ -15,8 +15,8 @@ from typing import Final, TypeAlias
 
 from parkingd.core.lot.devices import NO_DEVICES, Devices, Display, Relay
 from parkingd.devices.barriers.command import CommandRelay
+from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
-from parkingd.devices.barriers.presets import driver_of
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import DeviceOrder, Pulse, SignOrder
 from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked, Fact
@@ -42,7 +42,7 @@ class _Worker:
         self._writer = ThreadPoolExecutor(1, "device-write")
         self._reader = ThreadPoolExecutor(1, "device-read")
 
-    def start(self, value: int | None, not_after_ms: int) -> Future[None]:
+    def start(self, value: int | None, not_after_ms: int) -> Future[str | None]:
         """Write this value; None: only read."""
         if value is None:
             return self._reader.submit(self._driver.read, not_after_ms)
@@ -62,7 +62,7 @@ class BarrierService:
         self._observe = observe
         self._devices = NO_DEVICES
         self._workers: dict[Device, _Worker] = {}
-        self._pending: dict[asyncio.Future[None], Result] = {}
+        self._pending: dict[asyncio.Future[str | None], Result] = {}
 
     def submit(self, order: DeviceOrder, devices: Devices) -> None:
         """Start to execute an order. ``devices`` have their passwords unsealed."""
@@ -83,7 +83,8 @@ class BarrierService:
         elif isinstance(order, Pulse):
             self._start(relay, order.length_ms, order.not_after_ms, answer)
         else:
-            self._start(relay, None, boot_ms() + READ_START_MS, answer)
+            tls_ms = relay.handshake_ms if isinstance(relay, Relay) else 0
+            self._start(relay, None, boot_ms() + READ_START_MS + tls_ms, answer)
 
     def close(self) -> None:
         """Drop the orders that have not begun. A running program may finish its pulse."""
@@ -102,13 +103,13 @@ class BarrierService:
         self._pending[request] = result
         request.add_done_callback(self._report)
 
-    def _report(self, request: asyncio.Future[None]) -> None:
+    def _report(self, request: asyncio.Future[str | None]) -> None:
         result = self._pending.pop(request)
         if request.cancelled():
             return
         try:
-            request.result()
+            remark = request.result()
         except DeviceError as error:
             self._observe(result(error.fault, str(error)))
         else:
-            self._observe(result(None, ""))
+            self._observe(result(None, remark or ""))

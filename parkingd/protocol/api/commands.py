@@ -332,6 +332,8 @@ class DeviceTables(NamedTuple):
     passwords: Mapping[str, str] = {}
     """The sealed passwords that are new."""
     warnings: tuple[str, ...] = ()
+    newer: Mapping[str, str] = {}
+    """Table -> the part of it that needs `LEVEL_OF_GENERAL_DEVICES`."""
 
 
 @dataclass(frozen=True, slots=True)

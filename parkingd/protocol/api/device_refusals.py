@@ -73,13 +73,18 @@ class BarrierFault(Enum):
 
     # fmt: off
     UNREACHABLE = ("it cannot be reached",
-        "check its power, its cable and its `host`")
+        "check its power, its cable and its address")
     NO_ANSWER = ("it does not answer",
         "check its network connection, and its `kind`")
     UNAUTHORIZED = ("it refuses the user or the password",
-        "give the right ones with `parkingd-ctl devices apply`")
+        "give the right ones with `parkingd-ctl devices apply`; after a change in the device, run"
+        " `parkingd-ctl devices test GATE`")
     REJECTED = ("it rejects the command",
-        "check its `kind` and its `relay`")
+        "check its `kind`, its `relay` or command, and the rights of its user")
+    NEEDS_TLS = ("it accepts only HTTPS",
+        "add its `fingerprint`, which `parkingd-ctl devices` shows")
+    UNTRUSTED = ("its certificate is not trusted",
+        "check its `ca` or its `fingerprint`; `parkingd-ctl devices` shows the present one")
     TOO_LATE = ("the command could not be sent in time",
         "check its network connection, and the load of that node")
     # fmt: on
@@ -88,5 +93,8 @@ class BarrierFault(Enum):
         self.code = self.name.lower()
         self.text, self.hint = text, hint
 
+
+CERTIFICATE_OFFER: Final = 'port {port} has fingerprint = "{fingerprint}"'
+"""The end of the detail of `NEEDS_TLS` and `UNTRUSTED`, from which clients propose a table."""
 
 BARRIER_FAULTS: Final = {fault.code: fault for fault in BarrierFault}

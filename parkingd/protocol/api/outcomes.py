@@ -468,6 +468,8 @@ class DeviceChangeList:
     dry_run: bool
     """True: nothing was changed."""
     warnings: tuple[str, ...] = ()
+    removed: tuple[str, ...] = ()
+    """The devices that the file lacks, also those of a gate that stays."""
 
 
 @dataclass(frozen=True, slots=True)

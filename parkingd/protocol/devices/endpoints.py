@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from itertools import count
 from typing import Final
 
-from parkingd.core.lot.device_tables import MQTT
+from parkingd.core.lot.devices import MQTT, STILL_SEALED
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -107,6 +107,12 @@ class Endpoints:
                 yield WarningKind.DEVICE_FAILED.of(name=name, nodes=at, reason=reason)
             else:
                 yield WarningKind.BARRIER_FAILED.of(gate=gate, nodes=at, reason=reason)
+
+
+def is_login_refused(fault: BarrierFault | None, detail: str) -> bool:
+    """Whether the device itself has refused the login. No timer may repeat such a request, because
+    cameras lock out an address after a few."""
+    return fault is BarrierFault.UNAUTHORIZED and detail != STILL_SEALED
 
 
 def barrier_name(gate: int) -> str:

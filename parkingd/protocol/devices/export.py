@@ -7,7 +7,8 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from parkingd.core.lot.device_tables import PASSWORD, login_table, tables_in
+from parkingd.core.lot.device_tables import login_table, tables_in
+from parkingd.core.lot.endpoint_tables import PASSWORD
 
 _HEADER: Final = "# The devices of the car park, for `parkingd-ctl devices apply`."
 _KEPT: Final = "# Its password is not shown. It is kept while kind, host, port and user stay."

@@ -22,7 +22,9 @@ def device_list(
 ) -> DeviceList:
     """``cameras``: one row for each camera and node. The devices in a node's own file are included,
     without their type."""
-    tables = {it.name: (it.kind, it.address) for it in devices.endpoints()}
+    tables = {
+        it.name: (it.kind, getattr(it, "topic", "") or it.address) for it in devices.endpoints()
+    }
     for name, table in devices.cameras.items():
         gate = gate_of_camera(name)
         path = f"/v1/cameras/{name}" if gate is None else f"/v1/gates/{gate}/plates"

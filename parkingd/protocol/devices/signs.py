@@ -6,6 +6,7 @@ writer reports that it cannot use a sign, the first node that can writes it too.
 
 A sign is a level: it is written at each change and every `RENEW_MS`, which also repairs a failed
 write. A lamp is lit by a pulse that is renewed before it ends, so it goes dark without a node.
+After a refused login, a node tries a lamp again only when the number of free spaces changes.
 """
 
 from __future__ import annotations
@@ -16,9 +17,10 @@ from typing import Final, NamedTuple
 from parkingd.core.lot.devices import Display, Relay
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import SignOrder
+from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.api.outcomes import Lot
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.devices.endpoints import FAILED, OK, Endpoints
+from parkingd.protocol.devices.endpoints import FAILED, OK, Endpoints, is_login_refused
 
 WRITER_GATE: Final = 1
 
@@ -43,6 +45,8 @@ def free_on_signs(lot: Lot) -> int:
 class _Ordered(NamedTuple):
     value: int | None
     next_ms: int
+    refused_at: int | None = None
+    """The free spaces when the sign refused the login."""
 
 
 class Signs:
@@ -63,6 +67,14 @@ class Signs:
         self._read_lot = read_lot
         self._ordered: dict[Display | Relay, _Ordered] = {}
 
+    def on_answer(self, answer: EndpointChecked, now: Now) -> None:
+        """Note whether a sign has refused the login."""
+        for sign, last in self._ordered.items():
+            if sign.name == answer.name:
+                is_refused = is_login_refused(answer.fault, answer.detail)
+                free = free_on_signs(self._read_lot(now)) if is_refused else None
+                self._ordered[sign] = last._replace(refused_at=free)
+
     def tick(self, now: Now) -> None:
         """Order the writes and reads that are due. Call this once a second."""
         signs = self._shared.replica.state.metadata.devices.signs
@@ -70,12 +82,17 @@ class Signs:
         for name, sign in signs.items():
             free = free_on_signs(self._read_lot(now)) if self._is_writer(sign) else None
             last, value = self._ordered[sign], free
+            if last.refused_at is not None and last.refused_at == free_on_signs(
+                self._read_lot(now)
+            ):
+                continue
             if isinstance(sign, Relay) and free is not None:
                 value = LIT_MS if free == 0 else LAST_LIT_MS if last.value == LIT_MS else None
             if value not in (None, last.value) or now.mono_ms >= last.next_ms:
                 interval_ms = READ_MS if value is None else RENEW_MS
                 self._ordered[sign] = _Ordered(value, now.mono_ms + interval_ms)
-                self._shared.outbox.barriers.append(SignOrder(name, value, now.mono_ms + START_MS))
+                not_after_ms = now.mono_ms + START_MS + sign.handshake_ms
+                self._shared.outbox.barriers.append(SignOrder(name, value, not_after_ms))
 
     def _is_writer(self, sign: Display | Relay) -> bool:
         if not self._is_ready():

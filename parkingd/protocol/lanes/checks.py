@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from parkingd.core.lot.devices import HANDSHAKE_MS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import EndpointList, EndpointRow, no_barrier
 from parkingd.protocol.context.node_context import NodeContext
@@ -11,8 +12,8 @@ from parkingd.protocol.devices.endpoints import UNKNOWN, Endpoints, barrier_name
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.wire.messages import BarrierQuery
 
-WAIT_MS: Final = 4_000
-"""A device has 2 s to answer, and its node sends the report within another second."""
+WAIT_MS: Final = 4_000 + HANDSHAKE_MS
+"""A device has 2 s and the time for TLS. Its node sends the report within another second."""
 
 
 class _Waiting(NamedTuple):

@@ -42,6 +42,7 @@ from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import BarrierAnswered
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.endpoints import is_login_refused
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.values.limits import OPENED_REQUESTS_MAX
 from parkingd.protocol.wire.messages import Opened, Opening, Sender
@@ -49,6 +50,9 @@ from parkingd.protocol.wire.messages import Opened, Opening, Sender
 TURN_MS: Final = 500
 """Also the time in which an order must be written. Half: a slow relay gets a second command.
 Double: a car waits more than 1 s for a frozen owner."""
+TLS_TURN_MS: Final = 1_500
+"""The turn at a relay with TLS. With a shorter one, the handshakes of several nodes would compete
+for a small chip. With a longer one, the third node would come too late."""
 
 LIVE_MS: Final = 5_000
 """No command is written later than this after the reading."""
@@ -57,8 +61,8 @@ FAILED_MS: Final = LIVE_MS - 300
 """When an opening has failed: just before the 4.75 s that a client's default timeout leaves."""
 OUTDATED_MS: Final = 2 * LIVE_MS
 """A member objects to the opening for an id of this age. The margin is for clocks that differ."""
-RANK_MAX: Final = 6
-"""All later nodes share this turn, so that each gets one in a large cluster."""
+LAST_TURN_MS: Final = 3_000
+"""All later nodes share the turn at this time, so that each gets one in a large cluster."""
 
 BACKLOG_MS: Final = 250
 """For this long after a pause, an input may have waited in a socket since the pause began."""
@@ -251,6 +255,9 @@ class Pulses:
     def on_answer(self, answer: BarrierAnswered, now: Now) -> None:
         """Handle the result of an order."""
         if (pulse := self._relays.on_answer(answer, now)) is None:
+            for gate, barrier in self._barriers.items():
+                if barrier.fault is BarrierFault.UNAUTHORIZED and not self._relays.is_refused(gate):
+                    barrier.retry_ms = 0  # The login has been corrected.
             return
         barrier = self._barriers[pulse.gate]
         served, barrier.serving, barrier.fault = barrier.serving or [], None, answer.fault
@@ -266,8 +273,8 @@ class Pulses:
             self._relays.send_to_peers(
                 Opened(pulse.gate, requests, now.wall_ms, age_ms, is_holding, is_again)
             )
-        elif answer.fault is BarrierFault.UNAUTHORIZED:
-            barrier.retry_ms = now.mono_ms + LIVE_MS  # Some devices lock a user that insists.
+        elif is_login_refused(answer.fault, answer.detail):
+            barrier.retry_ms = now.mono_ms + LIVE_MS  # So one reading costs one login.
 
     def _note_reopening(self, served: list[Duty], now: Now) -> None:
         """A pulse for second readings alone has no line of an entry or exit that explains it."""
@@ -300,6 +307,8 @@ class Pulses:
             barrier = self._barriers.setdefault(gate, _Barrier())
             if barrier.renew_ms is None:
                 barrier.renew_ms = self.due_ms = now.mono_ms
+                if self._relays.is_refused(gate):
+                    self._relays.check(gate, now)
 
     def sample_context(self, now: Now) -> None:
         """Note which events this node holds now."""
@@ -336,12 +345,15 @@ class Pulses:
 
     def _pulse(self, gate: int, barrier: _Barrier, now: Now) -> list[int]:
         """Order a pulse if it is this node's turn. Returns when to look again."""
-        now_ms, nodes = now.mono_ms, self._relays.nodes(gate)
+        now_ms, tls_ms = now.mono_ms, self._relays.handshake_ms(gate)
         live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
         starts_ms = [duty.known_ms for duty in live]
-        starts_ms += [] if barrier.renew_ms is None else [barrier.renew_ms]
+        if barrier.renew_ms is not None and not self._relays.is_refused(gate):
+            starts_ms.append(barrier.renew_ms)
         if barrier.serving is None and starts_ms and self._relays.is_own(gate):
-            wait_ms = min(nodes.index(self._shared.settings.name), RANK_MAX) * TURN_MS
+            wait_ms = min(
+                self._relays.rank(gate) * (TLS_TURN_MS if tls_ms else TURN_MS), LAST_TURN_MS
+            )
             if not wait_ms and self._relays.is_any_peer_unsynced():
                 wait_ms = TURN_MS // 2
             turn_ms = max(min(starts_ms) + wait_ms, barrier.retry_ms, self._awake_ms)
@@ -351,7 +363,8 @@ class Pulses:
             barrier.is_holding = barrier.renew_ms is not None
             barrier.retry_ms = now_ms + (TURN_MS if live else RENEW_MS)
             length_ms = HOLD_MS if barrier.is_holding else None
-            self._relays.pulse(gate, length_ms, now_ms + TURN_MS, now)
+            ends_ms = [duty.read_ms + LIVE_MS for duty in barrier.serving]
+            self._relays.pulse(gate, length_ms, min([now_ms + TURN_MS + tls_ms, *ends_ms]), now)
         return [now_ms + TURN_MS]
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:

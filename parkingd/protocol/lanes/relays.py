@@ -2,7 +2,8 @@
 
 The node reads each relay every `CHECK_MS` and when its settings change, so that a wrong password on
 a spare node shows before it is needed. The result of every order becomes the relay's state in
-`devices.endpoints`.
+`devices.endpoints`. After a refused login, the periodic read stops until the settings change or
+another order has a different result.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from parkingd.core.lot.devices import NO_DEVICES, Devices
+from parkingd.core.lot.devices import HANDSHAKE_MS, NO_DEVICES, PULSE_MS, Devices, Relay
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, CheckBarrier, Level, Pulse
@@ -22,22 +23,27 @@ from parkingd.protocol.devices.endpoints import (
     Endpoints,
     barrier_name,
     gate_of_barrier,
+    is_login_refused,
 )
 from parkingd.protocol.wire.messages import Message
 
 CHECK_MS: Final = 30_000
 """Half: more load on small devices. Double: a repaired barrier keeps its warning for a minute."""
 
-ANSWER_MS: Final = 2_500
-"""The adapter answers within 2 s. An order without an answer after this time has failed."""
+STAGGER_MS: Final = 2_000
+"""The time between the periodic reads of two nodes over TLS, so that a pulse finds at most one
+handshake in progress."""
 
-PULSE_MS: Final = 1_000
-"""The length of a pulse of an attached relay."""
+ANSWER_MS: Final = 2_500
+"""The adapter answers within 2 s, plus the time for TLS. Any read may use that time, to get a
+fingerprint. An order without an answer after this time has failed."""
 
 
 class _Sent(NamedTuple):
     order: BarrierOrder
     sent_ms: int
+    timeout_ms: int
+    relay: Relay | None
 
 
 class Relays:
@@ -52,7 +58,9 @@ class Relays:
         self._devices = NO_DEVICES
         """The settings for which the checks are scheduled."""
         self._check_ms: dict[int, int] = {}
-        """Gate -> when this node reads its relay next."""
+        """Gate -> when this node reads its relay next; 0 after a change of the settings."""
+        self._refused: dict[int, Relay | None] = {}
+        """Gate -> the settings with which the last order was refused."""
         self._sent: dict[int, _Sent] = {}
         self.pulses: Counter[tuple[int, str]] = Counter()
         """(gate, result) -> this node's commands since the start."""
@@ -60,6 +68,18 @@ class Relays:
     @property
     def _settings(self) -> Devices:
         return self._shared.replica.state.metadata.devices
+
+    def _relay(self, gate: int) -> Relay | None:
+        return None if gate in self._attached else self._settings.barrier(gate)
+
+    def handshake_ms(self, gate: int) -> int:
+        """The time for TLS at this gate, which is the same at all nodes."""
+        relay = self._settings.barrier(gate)
+        return 0 if relay is None else relay.handshake_ms
+
+    def is_refused(self, gate: int) -> bool:
+        """Whether the relay has refused the present login at this node's last order."""
+        return gate in self._refused and self._refused[gate] == self._relay(gate)
 
     def exists(self, gate: int) -> bool:
         """Whether the gate has a barrier."""
@@ -95,6 +115,10 @@ class Relays:
         claim = shared.replica.state.metadata.claim(gate)
         return sorted(names, key=lambda name: (claim is None or name != claim.owner, name))
 
+    def rank(self, gate: int) -> int:
+        """The place of this node in `nodes`. The gate must be its own."""
+        return self.nodes(gate).index(self._shared.settings.name)
+
     def is_any_peer_unsynced(self) -> bool:
         """Whether a member has come back, and may know request ids that this node still lacks."""
         return not all(member.is_synced_since(0) for member in self._shared.peers_in_lot())
@@ -108,19 +132,23 @@ class Relays:
 
     def pulse(self, gate: int, length_ms: int | None, not_after_ms: int, now: Now) -> int:
         """Order one pulse, by default of the relay's own length. Returns its number."""
-        relay = None if gate in self._attached else self._settings.barrier(gate)
+        relay = self._relay(gate)
         length_ms = length_ms or (PULSE_MS if relay is None else relay.pulse_ms)
         return self._order(Pulse(gate, self._shared.next_nonce(), length_ms, not_after_ms), now)
 
-    def check(self, gate: int, now: Now) -> None:
+    def check(self, gate: int, now: Now, *, is_periodic: bool = False) -> None:
         """Read the relay, unless that is in progress."""
         checks = (it.order for it in self._sent.values() if isinstance(it.order, CheckBarrier))
         if self.is_own(gate) and all(order.gate != gate for order in checks):
             self._check_ms[gate] = now.mono_ms + CHECK_MS
+            if self.handshake_ms(gate) and not is_periodic:  # All nodes are reading now.
+                self._check_ms[gate] += self.rank(gate) * STAGGER_MS
             self._order(CheckBarrier(gate, self._shared.next_nonce()), now)
 
     def _order(self, order: BarrierOrder, now: Now) -> int:
-        self._sent[order.number] = _Sent(order, now.mono_ms)
+        gate = order.gate
+        tls_ms = self.handshake_ms(gate) if isinstance(order, Pulse) else HANDSHAKE_MS
+        self._sent[order.number] = _Sent(order, now.mono_ms, ANSWER_MS + tls_ms, self._relay(gate))
         self._shared.outbox.barriers.append(order)
         return order.number
 
@@ -129,7 +157,10 @@ class Relays:
         if (sent := self._sent.pop(answer.number, None)) is None:
             return None
         order, fault, gate = sent.order, answer.fault, sent.order.gate
-        if self.is_own(gate):
+        if self.is_own(gate) and sent.relay == self._relay(gate):
+            self._refused.pop(gate, None)
+            if is_login_refused(fault, answer.detail):
+                self._refused[gate] = sent.relay
             kind = ATTACHED if gate in self._attached else ENDPOINT
             self._endpoints.note(barrier_name(gate), fault, answer.detail, now, kind)
         if fault is not None:
@@ -148,7 +179,7 @@ class Relays:
         return [
             BarrierAnswered(number, BarrierFault.NO_ANSWER)
             for number, sent in self._sent.items()
-            if now.mono_ms - max(sent.sent_ms, since_ms) >= ANSWER_MS
+            if now.mono_ms - max(sent.sent_ms, since_ms) >= sent.timeout_ms
         ]
 
     # --- settings ------------------------------------------------------------------------
@@ -170,8 +201,9 @@ class Relays:
         for gate, due_ms in list(self._check_ms.items()):
             if not self.is_own(gate):
                 del self._check_ms[gate]
-            elif now.mono_ms >= due_ms:
-                self.check(gate, now)
+                self._refused.pop(gate, None)
+            elif now.mono_ms >= due_ms and not self.is_refused(gate):
+                self.check(gate, now, is_periodic=due_ms > 0)
         self._endpoints.keep_only([barrier_name(gate) for gate in self._attached], now)
         self._attached_to = {}
         for report in (held.report for held in self._endpoints.current_reports()):

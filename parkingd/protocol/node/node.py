@@ -627,6 +627,7 @@ class Node:
                 self.office.publish(url, now)
             case EndpointChecked():
                 self._endpoints.note(*fact, now)
+                self._signs.on_answer(fact, now)
             case ActionTaken():
                 self._access.actions.add(fact, now)
             case ConnectionFailed():

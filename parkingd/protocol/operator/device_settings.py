@@ -13,16 +13,17 @@ from collections.abc import Iterator, Mapping
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.device_tables import (
-    PASSWORD,
     PASSWORDS,
     devices_in,
     devices_of,
     login_table,
+    place_of_camera,
     tables_in,
     text_of,
 )
-from parkingd.core.lot.devices import Devices, Endpoint
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.devices import Devices, Endpoint, Relay
+from parkingd.core.lot.endpoint_tables import PASSWORD
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, LEVEL_OF_GENERAL_DEVICES
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
@@ -54,8 +55,13 @@ def apply_devices(
             return Failure(ErrorCode.USAGE, str(error), error.hint)
     names = (name for name in new | old if old.get(name) != new.get(name))
     changes = tuple(_change(name, old.get(name), new.get(name)) for name in names)
+    for name, _, _ in changes:
+        if name in content.newer and shared.common_level() < LEVEL_OF_GENERAL_DEVICES:
+            what = f"{name}: a member runs 0.3.0, which does not know {content.newer[name]}"
+            return Failure(ErrorCode.OLD_MEMBER, what, "upgrade every member first")
     warnings = content.warnings
     devices = devices_in({name: text_of(table) for name, table in new.items()})
+    removed = tuple(sorted(_names(metadata.devices) - _names(devices)))
     if devices.has_cameras and not has_cameras:
         warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
     if not command.dry_run:
@@ -66,7 +72,11 @@ def apply_devices(
             _write(shared, name, text_of(new[name]) if name in new else "", reason, now)
         if content.tables is not None and not shared.absent_nodes():
             _erase_unused_passwords(shared, now)
-    return DeviceChangeList(changes, command.dry_run, warnings)
+    return DeviceChangeList(changes, command.dry_run, warnings, removed)
+
+
+def _names(devices: Devices) -> set[str]:
+    return {*map(place_of_camera, devices.cameras), *(it.name for it in devices.endpoints())}
 
 
 def _set_camera_defaults(
@@ -122,6 +132,8 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
         login = login_table(table)
         secret = login.pop(PASSWORD) if PASSWORD in login else _kept_secret(device, old)
         login |= {PASSWORD: secret} if secret else {}
+        if isinstance(device, Relay) and device.uses(PASSWORD) and not secret:
+            raise UsageError(f"{device.name}: password is missing", "give the text for {password}")
     if len(text_of(table)) > LENGTH_MAX:
         raise UsageError(f"{name} is too large", f"a table has at most {LENGTH_MAX:,} characters")
     return table

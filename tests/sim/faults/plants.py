@@ -697,7 +697,7 @@ def waiting_car_taken_for_parked() -> Iterator[None]:
 @plant
 def every_node_pulses_at_once() -> Iterator[None]:
     """No node waits for its turn."""
-    with replaced(pulses, "RANK_MAX", 0):
+    with replaced(pulses, "LAST_TURN_MS", 0):
         yield
 
 

@@ -25,7 +25,7 @@ table ip lossy {
 
 SENDER = f"""
 import contextlib, os, signal, socket, sys, threading
-from parkingd.devices.barriers.presets import DeviceError, Relay, driver_of
+from parkingd.devices.barriers.drivers import DeviceError, Relay, driver_of
 from parkingd.system.clock import boot_ms
 
 host, number, fate = sys.argv[1:]

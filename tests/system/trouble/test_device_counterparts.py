@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from parkingd.core.lot.devices import Display
+from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
-from parkingd.devices.barriers.presets import driver_of
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
 from tests.support.polling import until

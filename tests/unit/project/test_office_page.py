@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from string import Formatter
 
-from parkingd.core.lot.device_tables import RELAY_KINDS
+from parkingd.core.lot.relay_tables import RELAY_KINDS
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tests import ROOT

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import socket
+import ssl
 import threading
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Self
 
-from parkingd.core.lot.device_tables import RELAY_KINDS
 from parkingd.core.lot.devices import Relay
-from parkingd.devices.barriers.presets import Driver, driver_of
+from parkingd.core.lot.relay_tables import RELAY_KINDS, barrier_of
+from parkingd.devices.barriers.drivers import Driver, driver_of
 from parkingd.system.clock import boot_ms
 
 Script = bytes | Callable[[socket.socket], object]
@@ -35,10 +37,16 @@ def relay_at(port: int, kind: str, password: str | None = "", host: str = "127.0
     )
 
 
+def relay_of(password: str = "", **keys: object) -> Relay:
+    """The relay of a table, with its password unsealed."""
+    return replace(barrier_of({"input": "open-only", **keys}, "barrier"), password=password)
+
+
 class ScriptedDevice:
     """Serves one connection for each response, and then repeats the last response."""
 
-    def __init__(self, *responses: Script) -> None:
+    def __init__(self, *responses: Script, tls: ssl.SSLContext | None = None) -> None:
+        self._tls = tls
         self.requests: list[bytes] = []
         self._responses = responses
         self._listener = socket.create_server(("127.0.0.1", 0))
@@ -64,7 +72,10 @@ class ScriptedDevice:
                 connection, _ = self._listener.accept()
             except OSError:
                 return
-            with connection, contextlib.suppress(OSError):
+            with connection, contextlib.suppress(OSError), contextlib.ExitStack() as cleanup:
+                if self._tls is not None:
+                    connection = self._tls.wrap_socket(connection, server_side=True)
+                    cleanup.enter_context(connection)
                 request = connection.recv(65_536)
                 response = self._responses[min(len(self.requests), len(self._responses) - 1)]
                 self.requests.append(request)

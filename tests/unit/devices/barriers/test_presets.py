@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from parkingd.core.lot.device_tables import RELAY_KINDS
+from parkingd.core.lot.relay_tables import RELAY_KINDS
 from parkingd.devices.barriers import connection
+from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
-from parkingd.devices.barriers.presets import driver_of
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.system.clock import boot_ms
 from tests.support.polling import until
@@ -129,6 +129,8 @@ def drip(peer: socket.socket) -> None:
         ("shelly", http(status=302, header="Location: /elsewhere"), "rejected"),
         ("shelly", http('{"was_on":false}', 500), "rejected"),
         ("shelly", DIGEST, "unauthorized"),
+        ("shelly", http(status=307, header="Location: https://127.0.0.1/rpc"), "needs_tls"),
+        ("hikvision", http("<subStatusCode>notSupport</subStatusCode>", 403), "rejected"),
         ("tasmota", http('{"POWER":"OFF"}'), "rejected"),
         ("tasmota", http('{"WARNING":"Need user=<username>&password=<password>"}'), "unauthorized"),
         ("waveshare", bytes.fromhex("0001 0000 0003 01 85 03"), "rejected"),
@@ -144,6 +146,15 @@ def test_a_failed_command_is_reported_and_not_repeated(
     with ScriptedDevice(response) as device:
         assert fault_of(device, kind).code == fault
     assert len(device.requests) == 1
+
+
+@pytest.mark.parametrize(
+    ("kind", "response", "hint"),
+    [("tasmota", b"", "SetOption128 1"), ("esphome", http(status=404), "name of the switch")],
+)
+def test_a_failed_read_names_its_usual_cause(kind: str, response: bytes, hint: str) -> None:
+    with ScriptedDevice(response) as device, pytest.raises(DeviceError, match=hint):
+        device.driver(kind).read(soon())
 
 
 def test_a_command_past_its_deadline_is_not_sent() -> None:

@@ -204,7 +204,7 @@ GATE = '[gates.1]\ndirection = "in"\n'
         ('[mqtt]\nbroker = "b"\nca = "-----BEGIN CERTIFICATE-----"', "ca is not valid"),
         (lane(kind="tasmota", relay=0), "relay is not valid"),
         (lane(kind="esphome"), "relay is not valid"),
-        (lane(kind="waveshare", password=SECRET), "no user and no password"),
+        (lane(kind="waveshare", password=SECRET), "no user, no password"),
         (lane(password=1234), "password is not valid"),
         (lane(pulse_ms=60_000), "pulse_ms is not valid"),
         (lane() + '[signs.full]\nkind = "shelly"\nhost = "relay"', "the same relay"),

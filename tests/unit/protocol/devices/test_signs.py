@@ -91,3 +91,20 @@ def test_one_spare_node_writes_a_sign_while_the_writer_cannot() -> None:
     assert writers(writer) == {writer.name, first.name}
     assert writers(writer, first) == {writer.name, second.name}
     assert writers() == {writer.name}
+
+
+def test_a_lamp_that_refuses_the_login_is_tried_again_only_for_a_car() -> None:
+    (a,) = Stage().found("a", spaces=1)
+    values = []
+
+    def refuse(box, order):
+        if order.name == "lamp":
+            values.append(order.value)
+            box.observe(EndpointChecked("signs.lamp", BarrierFault.UNAUTHORIZED))
+
+    a.on_order = refuse
+    apply(a, FILE)
+    a.stage.pass_ms(READ_MS + 5_000)
+    a.track("A1")
+    a.stage.pass_ms(READ_MS + 5_000)
+    assert values == [None, LIT_MS]

@@ -1,0 +1,54 @@
+"""The certificates in a file of devices: CA files, and the line that pins a fingerprint."""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, Final
+
+from parkingd.core.lot.endpoint_tables import PEM_START, TLS_KEYS
+from parkingd.core.lot.relay_tables import HTTPS_PORT
+from parkingd.errors import UsageError
+from parkingd.formats.lists.source_file import read_text
+from parkingd.protocol.api.device_refusals import CERTIFICATE_OFFER
+from parkingd.protocol.devices.export import toml_value
+from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
+
+_OFFER: Final = re.compile(CERTIFICATE_OFFER.format(port=r"(\d+)", fingerprint=r"(\w+)"))
+_PEM: Final = re.compile(rf"{PEM_START}[^-]+-----END CERTIFICATE-----")
+
+
+def with_ca_files(file: str, folder: Path) -> str:
+    """The file with certificates in place of the names of CA files. The command reads them,
+    because no client may make a node read a file. Raises UsageError."""
+    try:
+        document = tomllib.loads(file)
+        barriers = (it.get("barrier", {}) for it in document.get("gates", {}).values())
+        tables = (*barriers, *document.get("signs", {}).values(), document.get("mqtt", {}))
+        named = [it for it in tables if it.get("ca") and not re.search(r"-----|\n", it["ca"])]
+        for table in named:
+            path = str(folder / Path(table["ca"]).expanduser())
+            table["ca"] = "\n".join(_PEM.findall(read_text(path, DEVICE_FILE_BYTES_MAX)))
+            if not table["ca"]:
+                raise UsageError(f"{path} has no certificate", "give a file in the PEM format")
+        lines = (f"{toml_value(key)} = {toml_value(value)}\n" for key, value in document.items())
+        return "".join(lines) if named else file
+    except (ValueError, TypeError, AttributeError, RuntimeError):
+        return file  # The node says what is wrong with it.
+
+
+def offered_certificates(reasons: Iterable[str]) -> set[tuple[str, str]]:
+    """The ports and fingerprints in the reports about a relay."""
+    return {(it[1], it[2]) for it in map(_OFFER.search, reasons) if it}
+
+
+def pinned_line(barrier: dict[str, Any], port: str, fingerprint: str) -> str:
+    """The line of a barrier that uses this port, and trusts this certificate."""
+    table = {key: value for key, value in barrier.items() if key not in TLS_KEYS}
+    key, scheme = ("url", "https://") if "url" in table else ("host", "")
+    suffix = "" if int(port) == HTTPS_PORT else f":{port}"
+    address = r"^(?:\w+://)?(\[.*?\]|[^:/?]+)(?::\d+)?"
+    table[key] = re.sub(address, rf"{scheme}\1{suffix}", table[key])
+    return f"barrier = {toml_value(table | {'fingerprint': fingerprint})}"

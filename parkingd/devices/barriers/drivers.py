@@ -1,0 +1,117 @@
+"""The drivers, which turn an order for a relay or a sign into the request of its kind."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import Protocol
+
+from parkingd.core.lot.devices import MQTT, Display, HttpRequest, Relay
+from parkingd.devices.barriers import modbus
+from parkingd.devices.barriers.connection import Connector
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.http_client import HttpClient
+from parkingd.devices.barriers.mqtt_relay import MqttRelay
+from parkingd.devices.barriers.placeholders import filled_request, lengths
+from parkingd.devices.barriers.presets import (
+    HINTS,
+    HTTP_PRESETS,
+    WAVESHARE_PULSE_COIL,
+    WAVESHARE_STEP_MS,
+    WAVESHARE_UNIT,
+)
+from parkingd.protocol.api.device_refusals import BarrierFault
+
+
+class Driver(Protocol):
+    """The two requests of a device. Both block, and raise DeviceError unless it confirms."""
+
+    def write(self, value: int, not_after_ms: int, /) -> None:
+        """Close a relay for ``value`` milliseconds, or show ``value`` on a display."""
+
+    def read(self, not_after_ms: int, /) -> str | None:
+        """Read the device without switching it. Returns a remark if that proves little."""
+
+
+def driver_of(device: Relay | Display) -> Driver:
+    """The driver of a device on the network."""
+    if isinstance(device, Display):
+        return _ModbusDisplay(Connector(device), device)
+    if device.kind == MQTT:
+        return MqttRelay(device)
+    if device.http or device.kind in HTTP_PRESETS:
+        return _HttpRelay(device)
+    return _Waveshare(Connector(device), int(device.relay))
+
+
+class _HttpRelay:
+    def __init__(self, relay: Relay) -> None:
+        self._relay = relay
+        self._command = relay.http or HTTP_PRESETS[relay.kind]
+        self._client = HttpClient(relay)
+
+    def write(self, length_ms: int, not_after_ms: int) -> None:
+        command = self._command
+        request = self._filled(command.pulse, length_ms)
+        self._check(self._client.send(request, not_after_ms, command.status), command.pulsed)
+
+    def read(self, not_after_ms: int) -> str | None:
+        command, client = self._command, self._client
+        try:
+            if command.read is None:
+                client.reach(not_after_ms)
+                return "only the connection is tested, because `check` is not set"
+            self._check(client.send(self._filled(command.read, 0), not_after_ms), command.state)
+        except DeviceError as error:
+            hint = HINTS.get((self._relay.kind, error.fault))
+            explained = DeviceError(error.fault, f"{error}; {hint}") if hint else error
+            raise client.with_fingerprint(explained, not_after_ms) from None
+        return None
+
+    def _filled(self, request: HttpRequest, length_ms: int) -> HttpRequest:
+        relay = self._relay
+        values = {"user": relay.user, "password": relay.password or "", **lengths(length_ms)}
+        values |= {} if relay.http else {"relay": str(relay.relay)}
+        target = request.target + (self._command.login if relay.password else "")
+        return filled_request(request._replace(target=target), values)
+
+    def _check(self, body: str, expected: str) -> None:
+        if self._command.login_rejected and re.search(self._command.login_rejected, body):
+            raise DeviceError(BarrierFault.UNAUTHORIZED)
+        if not re.search(expected, body):
+            raise DeviceError(BarrierFault.REJECTED, "the response is not a confirmation")
+
+
+@dataclass(frozen=True, slots=True)
+class _Waveshare:
+    connector: Connector
+    relay: int
+
+    def write(self, length_ms: int, not_after_ms: int) -> None:
+        coil, steps = WAVESHARE_PULSE_COIL + self.relay, max(1, length_ms // WAVESHARE_STEP_MS)
+        request = modbus.Request(WAVESHARE_UNIT, modbus.WRITE_COIL, coil, steps)
+        modbus.call(self.connector, request, not_after_ms)
+
+    def read(self, not_after_ms: int) -> None:
+        request = modbus.Request(WAVESHARE_UNIT, modbus.READ_COILS, self.relay, 1)
+        modbus.call(self.connector, request, not_after_ms)
+
+
+@dataclass(frozen=True, slots=True)
+class _ModbusDisplay:
+    connector: Connector
+    display: Display
+
+    def write(self, number: int, not_after_ms: int) -> None:
+        self._call(modbus.WRITE_REGISTER, min(number, modbus.VALUE_MAX), not_after_ms)
+
+    def read(self, not_after_ms: int) -> None:
+        try:
+            self._call(modbus.READ_REGISTERS, 1, not_after_ms)
+        except DeviceError as error:
+            if error.fault is not BarrierFault.REJECTED:  # A register may be write-only.
+                raise
+
+    def _call(self, function: int, value: int, not_after_ms: int) -> None:
+        request = modbus.Request(self.display.unit, function, self.display.register, value)
+        modbus.call(self.connector, request, not_after_ms)

@@ -1,0 +1,51 @@
+"""Fills the placeholders of a command. Each value is escaped for the place where it stands."""
+
+from __future__ import annotations
+
+import html
+import json
+import re
+from collections.abc import Callable, Mapping
+from functools import partial
+from string import punctuation
+from typing import Final
+from urllib.parse import quote
+
+from parkingd.core.lot.devices import HttpRequest
+
+_FORM: Final = "application/x-www-form-urlencoded"
+_ESCAPES: Final[Mapping[str, Callable[[str], str]]] = {
+    "json": lambda text: json.dumps(text)[1:-1],
+    "xml": html.escape,
+    _FORM: partial(quote, safe=""),
+}
+"""By a part of the content type."""
+
+
+def lengths(length_ms: int) -> dict[str, str]:
+    """The values for the length of a pulse."""
+    return {"ms": str(length_ms), "s": f"{length_ms / 1000:g}"}
+
+
+def filled(text: str, values: Mapping[str, str], escape: Callable[[str], str] = str) -> str:
+    """All other braces stay, so JSON needs no quoting."""
+    return re.sub(
+        r"\{(\w+)\}", lambda it: escape(values[it[1]]) if it[1] in values else it[0], text
+    )
+
+
+def filled_request(request: HttpRequest, values: Mapping[str, str]) -> HttpRequest:
+    """The request as it is sent, with a content type if it has a body."""
+    method, target, body, headers = request
+    type_ = next((value for name, value in headers if name.lower() == "content-type"), "")
+    if body and not type_:
+        is_json, is_xml = re.match(r'\s*(\[|\{\s*["}])', body), re.match(r"\s*<", body)
+        type_ = "application/json" if is_json else "application/xml" if is_xml else _FORM
+        headers += (("Content-Type", type_),)
+    escape = next((it for part, it in _ESCAPES.items() if part in type_.lower()), str)
+    return HttpRequest(
+        method,
+        quote(filled(target, values, _ESCAPES[_FORM]), safe=punctuation),
+        filled(body, values, escape),
+        tuple((name, filled(value, values)) for name, value in headers),
+    )
