@@ -62,6 +62,7 @@ TERMINAL = ("top", "demo", "completion")
 PART_OF_PLATE = ("--region", "--no-plate")
 FILES_AND_OUTPUT = (
     "--dry-run",
+    "--yes",
     "--dates",
     "--encoding",
     "--column",
