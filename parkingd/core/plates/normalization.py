@@ -9,12 +9,16 @@ is stored beside the key.
 A key may end with `REGION_MARK` and a *region* (a country or a state), which distinguishes equal
 plates of different regions.
 
+The key of a radio tag is `TAG` and its number. A number that does not fit becomes a hash and its
+last digits, so every version accepts the key.
+
 Version 0.1.0 used an older rule: `legacy_key`. Its records keep their keys for as long as they
 exist, and `without_region` finds the keys that may be the same plate.
 """
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from base64 import b32encode
 from functools import lru_cache
@@ -31,6 +35,10 @@ REGION_MARK: Final = "\N{MODIFIER LETTER TRIANGULAR COLON}"
 
 UNREADABLE: Final = "NOPLATE"
 """The prefix of the key of a car whose plate could not be read."""
+
+TAG: Final = "RFID"
+_LONG_TAG: Final = re.compile(f"{TAG}[0-9A-F]+|[0-9A-F]{{24}}")
+"""The 96 bits of a UHF tag need no prefix, because no plate is as long."""
 
 NO_READING: Final = "no-plate"
 """The text with which a push button or a person counts a car. Unlike the placeholder of a camera,
@@ -76,7 +84,9 @@ def normalise_plate(text: str) -> str | None:
         plate = text.upper()
         if not plate.isalnum():
             plate = plate.encode().translate(None, _ASCII_SEPARATORS).decode()
-        return plate if plate.isalnum() and len(plate) <= PLATE_LENGTH_MAX else None
+        if len(plate) > PLATE_LENGTH_MAX:
+            return _long_tag_key(plate)
+        return plate if plate.isalnum() else None
     typed, mark, region = text.partition(REGION_MARK)
     letters = _letters(typed)
     if not mark or letters is None:
@@ -113,7 +123,7 @@ def may_be_same_car(key: str, other: str) -> bool:
 
 def _letters(text: str) -> str | None:
     """The normalised letters and digits of a plate. More than 16 are shortened to both ends and a
-    hash of the whole, or rejected if they are ASCII."""
+    hash of the whole, or rejected if they are ASCII and no tag."""
     for _ in range(_PASSES_MAX):
         folded = unicodedata.normalize("NFKC", text).upper()
         if not _UNREAD.isdisjoint(folded):
@@ -131,7 +141,7 @@ def _letters(text: str) -> str | None:
     if len(plate) <= PLATE_LENGTH_MAX:
         return plate
     if plate.isascii():
-        return None
+        return _long_tag_key(plate)
     return plate[:3] + _hash_letters(plate.encode(), 8) + plate[-5:]
 
 
@@ -162,6 +172,17 @@ def _letter(letter: str) -> str:
             return ""
         return vowel if unicodedata.category(vowel)[0] == "L" else ""
     return _HOMOGLYPHS.get(ord(letter), letter)
+
+
+def _long_tag_key(text: str) -> str | None:
+    if not _LONG_TAG.fullmatch(text):
+        return None
+    return TAG + _hash_letters(text.removeprefix(TAG).encode(), 8) + text[-4:]
+
+
+def is_tag(key: str) -> bool:
+    """Whether this is the key of a radio tag."""
+    return key.startswith(TAG)
 
 
 def unreadable_key(seed: bytes) -> str:

@@ -3,7 +3,7 @@
 Characters that look alike form classes. A plate is *folded* by replacing each such character with
 the digit of its class. Two plates are *alike* if their folded forms have an edit distance of at
 most one (a substitution, deletion or insertion). This module only finds candidates; its callers
-decide what a match means.
+decide what a match means. A radio tag is never misread, so it is like no other key.
 
 Invariants: likeness is symmetric, every plate is like itself, and `search` finds exactly the pairs
 for which `plate_distance` returns a number.
@@ -19,7 +19,7 @@ from collections.abc import Iterable, Sequence
 from operator import ne
 from typing import Final, Generic, TypeAlias, TypeVar
 
-from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
+from parkingd.core.plates.normalization import PLATE_LENGTH_MAX, TAG, is_tag
 
 CLASSES: Final = ("0ODQ", "1I", "2Z", "5S", "8B", "6G")
 """Look-alikes, the digit first."""
@@ -40,14 +40,18 @@ Index: TypeAlias = dict[str, dict[str, None]]
 def fold(plates: Sequence[str]) -> list[str]:
     """The folded form of each plate, in order. All are translated as one text in UTF-8, which takes
     0.1 microseconds a plate."""
-    if not plates:
-        return []
-    return folded("\n".join(plates)).split("\n")
+    text = "\n".join(plates)
+    return folded_text(text).split("\n") if text and TAG not in text else list(map(folded, plates))
 
 
 def folded(plate: str) -> str:
     """The folded form of one plate."""
-    return plate.encode().translate(_FOLDED_BYTES).decode()
+    return plate if is_tag(plate) else folded_text(plate)
+
+
+def folded_text(text: str) -> str:
+    """The text with the digit of its class for each look-alike."""
+    return text.encode().translate(_FOLDED_BYTES).decode()
 
 
 def share_half(form: str, other: str) -> bool:
@@ -74,6 +78,8 @@ def plate_distance(one: str, other: str) -> int | None:
 
     Each pair of look-alikes adds 1, and an edit adds `EDIT_COST`.
     """
+    if is_tag(one) or is_tag(other):
+        return 0 if one == other else None
     forms = fold((one, other))
     if not share_half(*forms):
         return None
@@ -99,6 +105,8 @@ def plate_distance(one: str, other: str) -> int | None:
 def may_be_misreadings(one: str, other: str) -> bool:
     """Whether the Levenshtein distance of the folded forms is at most a third of the longer one.
     That is evidence of one car only where no other car can be."""
+    if is_tag(one) or is_tag(other):
+        return one == other
     one, other = fold((one, other))
     edits_max = max(len(one), len(other)) // 3
     if len(set(one) - set(other)) > edits_max:  # Each of these characters needs an edit.

@@ -14,7 +14,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import Final
 
-from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.plates.normalization import is_tag, is_unreadable
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
 from parkingd.protocol.wire.messages import Approach
@@ -46,6 +46,8 @@ def predecessor(
     if own is not None and new.seen_ms - own.seen_ms < reread_ms:
         return own
     for old in islice(reversed(known.values()), NEIGHBOURS):
+        if is_tag(old.key) and is_tag(new.text) and old.key != new.text:
+            continue  # An unreadable plate between two tags must not join them.
         is_read = bool(old.text and new.text)
         if new.passage is not None and new.passage in (old.passage, old.rear_passage):
             since_ms, within_ms = old.seen_ms, PASSAGE_MS

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from parkingd.core.plates.normalization import REGION_MARK, without_region
-from parkingd.core.plates.similarity import folded, plate_distance
+from parkingd.core.plates.similarity import folded_text, plate_distance
 
 EXACT: Final = "exact"
 PART: Final = "part"
@@ -27,7 +27,7 @@ class PlateSearch:
 
     def __init__(self, text: str) -> None:
         self._text = text
-        form = folded(text)
+        form = folded_text(text)
         head, tail = form[: len(form) // 2], form[len(form) // 2 :]
         # An edit leaves one half unchanged. Each pattern begins with it, which `re` finds quickly.
         heads = "|".join(f"(?<=\n{it}{tail})" for it in _edits(head))
@@ -41,7 +41,7 @@ class PlateSearch:
     def find(self, keys: str, match: str) -> Iterator[str]:
         """The distinct keys that have this match."""
         keys = f"\n{keys}\n"
-        scanned = folded(keys).replace(REGION_MARK, "\n") if match == SIMILAR else keys
+        scanned = folded_text(keys).replace(REGION_MARK, "\n") if match == SIMILAR else keys
         seen = set()
         for pattern in self._patterns[match]:
             for hit in pattern.finditer(scanned):
