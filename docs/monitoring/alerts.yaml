@@ -152,6 +152,14 @@ groups:
         annotations:
           summary: 'Messages of camera {{ or $labels.camera "(not configured)" }} are refused'
           description: Its cars are not recorded. `parkingd-ctl cameras` shows the cause.
+      - alert: CameraOffline
+        expr: max by (namespace, job, camera) (parkingd_camera_state{state="offline"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Camera {{ $labels.camera }} is offline
+          description: Start Frigate, or check its connection to the broker.
       - alert: CameraSilent
         expr: max by (namespace, job, camera) (parkingd_camera_state{state="silent"}) == 1
         for: 1m

@@ -350,6 +350,8 @@ tests:
         values: 1x50
       - series: parkingd_camera_state{job="lot", instance="joe", camera="yard", state="wrong_clock"}
         values: 1x50
+      - series: parkingd_camera_state{job="lot", instance="joe", camera="west", state="offline"}
+        values: 1x50
       - series: parkingd_camera_state{job="lot", instance="joe", camera="east", state="reads_badly"}
         values: 1x50
     alert_rule_test:
@@ -360,6 +362,13 @@ tests:
             exp_annotations:
               summary: Messages of camera (not configured) are refused
               description: Its cars are not recorded. `parkingd-ctl cameras` shows the cause.
+      - eval_time: 2m
+        alertname: CameraOffline
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lot, camera: west}
+            exp_annotations:
+              summary: Camera west is offline
+              description: Start Frigate, or check its connection to the broker.
       - eval_time: 2m
         alertname: CameraSilent
         exp_alerts:

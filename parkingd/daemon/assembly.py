@@ -81,7 +81,7 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
         gates=config.gates,
         admission=config.admission,
         thresholds=config.thresholds,
-        has_cameras=bool(config.cameras),
+        has_cameras=any(not it.format.is_loop for it in config.cameras),
         ephemeral=config.ephemeral,
         is_invited=config.join is not None,
         journal_ms=config.journal_days * DAY_MS,

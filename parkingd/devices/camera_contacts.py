@@ -30,7 +30,8 @@ def contact_of(
         return contact._replace(content=Content.CAR, plate=plate, detail=reading.warning)
     if isinstance(reading, Heartbeat):
         return contact._replace(content=Content.HEARTBEAT)
-    content = Content.FILTERED if "only" in camera.given else Content.OTHER
+    is_filtered = "only" in camera.given and not camera.format.is_loop
+    content = Content.FILTERED if is_filtered else Content.OTHER
     ignored = reading.cause if isinstance(reading, PassedOver) else ""
     return contact._replace(content=content, detail=reading.reason, ignored=ignored)
 

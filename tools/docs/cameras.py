@@ -25,7 +25,13 @@ def _row(*cells: str) -> str:
 def _facts(known: Format) -> Iterator[tuple[str, str]]:
     yield "a car", _conditions(known.only)
     yield "no passing car", ", or ".join(_conditions(dict([it])) for it in known.unless.items())
-    yield "a heartbeat", _conditions(known.heartbeat)
+    yield (
+        "a heartbeat",
+        _conditions(known.heartbeat) + (known.event and f", and no `{known.event}`"),
+    )
+    yield "a test, which records nothing", _conditions(known.test)
+    yield "occupied", known.state and f"`{known.state}` is `{known.occupied}`"
+    yield "zones", _path(known.zones)
     yield "camera", _path(known.camera)
     yield "plate", _path(known.plate)
     yield "id", ", ".join(map(_path, known.id))

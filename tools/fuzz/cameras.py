@@ -30,6 +30,7 @@ _LANE: Final = {"gate": 1, "direction": "in", "ask": True, "confidence_min": 50}
 CAMERAS: Final = read_cameras(
     {
         **{name: {"format": name, **_LANE} for name in FORMATS},
+        "loop": {"format": "loop", "gate": 1, "direction": "in"},
         "own": {
             "plate": "cars.plate|plate",
             "gate": "gate",

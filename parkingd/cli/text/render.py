@@ -114,6 +114,7 @@ _COLOURS: Final[Mapping[str, int]] = {
     "warning": 33,
     "wrong_clock": 33,
     "reads_badly": 33,
+    "offline": 31,
     "silent": 31,
     "critical": 31,
     "suspect": 33,

@@ -4,7 +4,7 @@ Every node gets every message and records it. The passage and the request id com
 so the copies count once. A message without an id could not be recognised at another node, so only
 the owner of its gate records it.
 
-A retained message is passed over. Any other message that has waited is a late request
+A retained message is never a car. Any other message that has waited is a late request
 (`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival.
 """
 
@@ -35,6 +35,14 @@ SENDER: Final = "mqtt"
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
 
+_AVAILABILITY: Final = {
+    b"online": Content.ONLINE,
+    b"offline": Content.OFFLINE,
+    b"stopped": Content.OFFLINE,
+}
+_RETAINED: Final = PassedOver("the message is retained, so it may be of any age")
+_NOT_OWNER: Final = PassedOver("the message has no id, so the owner of the gate records it")
+
 
 class CameraIntake:
     """Has a thread of its own, so a car that waits for its decision delays no other camera."""
@@ -56,12 +64,13 @@ class CameraIntake:
     def receive(self, message: Received) -> None:
         """Queue the message if it has the camera's topic. An empty one only clears a topic."""
         camera = self._reader.camera
-        if not (message.payload and matches(camera.topic, message.topic)):
+        is_own = message.topic == camera.availability_topic or matches(camera.topic, message.topic)
+        if not (message.payload and is_own):
             return
         contact = DeviceContact(CAMERA, camera.name, SENDER)
-        if message.is_retained:
-            detail = "the message is retained, so it may be of any age"
-            self._observe(contact._replace(content=Content.OTHER, detail=detail))
+        is_state = camera.format.is_loop or message.topic == camera.availability_topic
+        if message.is_retained and not is_state:
+            self._observe(contact._replace(content=Content.OTHER, detail=_RETAINED.reason))
         elif self._waiting.qsize() >= WAITING_MAX:
             detail = f"{WAITING_MAX} messages are waiting"
             self._observe(contact._replace(cause=Cause.NOT_RECORDED, detail=detail))
@@ -71,24 +80,34 @@ class CameraIntake:
             self._waiting.put((message._replace(payload=message.payload[:VALUE_BYTES_MAX]), body))
 
     def _run(self) -> None:
+        camera = self._reader.camera
         for message, body in iter(self._waiting.get, None):
+            if message.topic == camera.availability_topic:
+                content = _AVAILABILITY.get(message.payload, Content.OTHER)
+                self._observe(DeviceContact(CAMERA, camera.name, SENDER, content))
+                continue
             arrived_s = (wall_ms() - (boot_ms() - message.at_ms)) / 1_000
             fields = {"topic": message.topic, "payload": message.payload.decode(errors="replace")}
             readings = self._reader.read("", body, arrived_s, fields)
             cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
             for reading in cars or readings[:1]:
-                contact = contact_of(self._reader, SENDER, *self._record(reading, message.at_ms))
+                result, answer = self._record(reading, message)
+                contact = contact_of(self._reader, SENDER, result, answer)
+                if result in (_RETAINED, _NOT_OWNER):  # The table has not left it out.
+                    contact = contact._replace(content=Content.OTHER)
                 shown = message_excerpt(body.shown, lambda _: False)
                 self._observe(contact._replace(message=shown))
 
-    def _record(self, reading: Reading, at_ms: int) -> tuple[Reading, Document | Trouble]:
+    def _record(self, reading: Reading, message: Received) -> tuple[Reading, Document | Trouble]:
+        if message.is_retained:
+            return _RETAINED, {}
         if isinstance(reading, NotUnderstood):
             return reading, Trouble("usage", reading.reason, reading.hint)
         if not isinstance(reading, Car):
             return reading, {}
         if "request" not in reading.args and self._is_for_another_node(reading):
-            return PassedOver("the message has no id, so the owner of the gate records it"), {}
-        return reading, self._call(reading.verb, reading.args, Arrival(at_ms))
+            return _NOT_OWNER, {}
+        return reading, self._call(reading.verb, reading.args, Arrival(message.at_ms))
 
     def _is_for_another_node(self, car: Car) -> bool:
         gates = self._call("gates", {})

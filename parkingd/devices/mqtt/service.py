@@ -24,7 +24,9 @@ from parkingd.protocol.api.facts import EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
 RETRY_S: Final = 1.0
-"""Readings are lost while no node is connected, so the delay does not grow."""
+"""Readings are lost while no node is connected, so the delay grows only for a refused login."""
+REFUSED_RETRY_S_MAX: Final = 60.0
+"""A broker may also refuse because its database of users is away, so the node never gives up."""
 ECHO_MS: Final = 10_000
 """A broker drops a forbidden message silently. After this time a missing one is reported."""
 
@@ -96,6 +98,7 @@ class _Session(threading.Thread):
             intake.close()
 
     def _stay_connected(self) -> None:
+        refused_s = 0.0
         while not self.ending.is_set():
             link = Link(self.broker, self._client_id, self._receive)
             with ExitStack() as cleanup:
@@ -103,13 +106,16 @@ class _Session(threading.Thread):
                     self._serve(link, cleanup)
                 except LinkError as error:
                     self._report(error.fault, str(error))
+                    doubled_s = min(2 * refused_s or RETRY_S, REFUSED_RETRY_S_MAX)
+                    refused_s = doubled_s if error.fault is Fault.UNAUTHORIZED else 0
                 link.close()
-                self.ending.wait(RETRY_S)
+                self.ending.wait(refused_s or RETRY_S)
 
     def _serve(self, link: Link, cleanup: ExitStack) -> None:
         """Connect, and serve until the session ends. Raises LinkError."""
         publisher = self._publisher
-        filters = sorted({it.camera.topic for it in self.readers})
+        topics = ((it.camera.topic, it.camera.availability_topic) for it in self.readers)
+        filters = sorted({it for both in topics for it in both if it})
         if publisher is None:
             link.open(None, filters)
         else:

@@ -10,7 +10,7 @@ from datetime import tzinfo
 from typing import Final
 
 from parkingd.core.lot.devices import IN, OUT
-from parkingd.core.plates.normalization import UNREAD_WORDS, UNREADABLE, normalise_plate
+from parkingd.core.plates.normalization import TAG, UNREAD_WORDS, UNREADABLE, normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.formats import FORMATS, Format
 from parkingd.formats.cameras.messages import Message
@@ -21,6 +21,8 @@ OPPOSITE: Final = {IN: OUT, OUT: IN}
 
 ANGLES: Final = re.compile(r"(\d{1,3}) *- *(\d{1,3})", re.ASCII)
 """A key of ``directions`` that is a range of degrees. ``315-45`` includes 0."""
+
+_TAG_NUMBER: Final = re.compile(r"(?:0x)?([0-9a-f][0-9a-f :-]*)h?", re.ASCII | re.IGNORECASE)
 
 _NO_DIRECTION: Final = frozenset(
     {"", "-", "unk", "unknow", "unknown", "undefined", "none", "null", "n/a"}
@@ -68,15 +70,23 @@ class Camera:
     given: Mapping[str, object] = field(repr=False)
     """The raw configuration table."""
 
+    @property
+    def availability_topic(self) -> str:
+        """Empty if the format has none, or if `topic` may be that of several senders."""
+        prefix, last = self.topic.rpartition("/")[0], self.format.availability
+        return f"{prefix}/{last}" if prefix and last and "+" not in prefix else ""
+
     def without_car(self, message: Message) -> Heartbeat | PassedOver | None:
         """What the message is if it reports no car. Raises UsageError if it has another format."""
         known = self.format
+        if meets(message, known.test):
+            return PassedOver("it is a test")
         if (reason := mismatch(message, known.only)) is None:
             for path, value in known.unless.items():
                 if meets(message, {path: value}):
                     return PassedOver(f"by {path}, the car is not passing", "parked")
             return None
-        if meets(message, known.heartbeat):
+        if meets(message, known.heartbeat) and not has(message, known.event):
             return Heartbeat()
         if known.signature and not has(message, known.signature):
             what = f"{OTHER_FORMAT} {self.given['format']}"
@@ -91,6 +101,10 @@ class Camera:
         text = text_at(message, known.plate)
         if text is None and "plate" in self.given and not is_null(message, known.plate):
             raise _missing(message, known.plate, "plate")
+        if known.is_tag:
+            number = _TAG_NUMBER.fullmatch(text or "")
+            if not (text := number and normalise_plate(TAG + number[1])):
+                raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
         key = normalise_plate(text or "")
         if text is None or key is None or key in UNREAD_WORDS or meets(message, known.no_plate):
             notes.why.append(f"{shown(known.plate)} has no readable plate, and the car counts")

@@ -9,6 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
+from parkingd.core.lot.devices import LOOP
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Format:
@@ -24,13 +26,28 @@ class Format:
     """Each of these conditions marks a car that is parked, or otherwise not passing."""
     heartbeat: Mapping[str, str] = field(default_factory=dict)
     """The conditions of a heartbeat."""
+    event: str = ""
+    """A path that no heartbeat has."""
+    test: Mapping[str, str] = field(default_factory=dict)
+    """The conditions of the message of the product's test button."""
+    availability: str = ""
+    """The last level of the MQTT topic, beside that of its cars, that says whether it runs."""
     last: Mapping[str, str] = field(default_factory=dict)
     """The conditions of the message that follows when the car is out of sight."""
     may_be_only_last: bool = False
     """Whether that is the only message of a car by default. Alone, it then opens a barrier."""
     camera: str = ""
     """The path of the camera's name, if the product serves several cameras."""
+    zones: str = ""
+    """The path of the zones of the picture in which the car is."""
     plate: str = ""
+    has_candidates: bool = False
+    """Whether the plates of one message may be readings of one car."""
+    is_tag: bool = False
+    """Whether `plate` is the number of a radio tag."""
+    state: str = ""
+    occupied: str = ""
+    """The path of a loop's state, and its value under a car."""
     no_plate: Mapping[str, str] = field(default_factory=dict)
     """The conditions of a car without a plate, whatever is at the path of the plate."""
     id: tuple[str, ...] = ()
@@ -54,6 +71,11 @@ class Format:
     echo: Mapping[str, str] = field(default_factory=dict)
     """Further fields of the response, each with the path from which it is copied."""
 
+    @property
+    def is_loop(self) -> bool:
+        """Whether it reports cars without a plate."""
+        return bool(self.occupied)
+
 
 def _in(wrapper: str, path: str) -> str:
     """A path that some versions of a product wrap in one more object."""
@@ -67,6 +89,8 @@ def _alert(path: str) -> str:
 
 _DAHUA_TIME: Final = _in("Picture", "SnapInfo.AccurateTime|SnapInfo.SnapTime")
 _DAHUA_PLATE: Final = _in("Picture", "Plate.PlateNumber")
+_MILESIGHT_PLATE: Final = "plate|license_plate"
+_TAG: Final = "tag|Wiegand.UID|payload"
 
 FORMATS: Final = {
     "axis": Format(
@@ -103,14 +127,16 @@ FORMATS: Final = {
         echo={"DeviceID": f"DeviceID|{_in('Picture', 'SnapInfo.DeviceID')}"},
     ),
     "frigate": Format(
-        about="The MQTT messages `tracked_object_update` or `events` of Frigate: give "
+        about="The MQTT messages `events` or `tracked_object_update` of Frigate: give "
         "`topic`, or post them as JSON. Frigate reports no direction. Choose one of its cameras "
-        "with `camera`.",
+        "with `camera`, and [a zone](#zones) with `in_zone`.",
         signature="after.id|id",
         only={"plate|after.recognized_license_plate": "*"},
         unless={"after.false_positive": "true", "after.stationary": "true"},
         last={"type": "end"},
+        availability="available",
         camera="camera|after.camera",
+        zones="after.current_zones",
         plate="plate|after.recognized_license_plate",
         id=("id|after.id",),
         time="timestamp|after.frame_time",
@@ -134,14 +160,22 @@ FORMATS: Final = {
         towards=("forward",),
         away=("reverse",),
     ),
+    LOOP: Format(
+        about="An [induction loop or a light beam](#loops), which reports a car without a plate.",
+        state="state|payload",
+        occupied="on|true|1",
+    ),
     "milesight": Format(
-        about="The LPR message of the post type HTTP.",
-        signature="plate|device",
-        only={"plate": "*"},
-        plate="plate",
-        id=("time|time_msec", "plate"),
+        about="The LPR message of the post type HTTP. Newer cameras call the fields "
+        "`license_plate` and `plate_confidence`, which are read too.",
+        signature=f"{_MILESIGHT_PLATE}|device|device_name",
+        only={_MILESIGHT_PLATE: "*"},
+        heartbeat={"device_name": "*"},
+        event="event_type|time",
+        plate=_MILESIGHT_PLATE,
+        id=("time|time_msec", _MILESIGHT_PLATE),
         time="time|time_msec",
-        confidence="confidence",
+        confidence="confidence|plate_confidence",
         motion="direction",
         towards=("approach",),
         away=("away",),
@@ -178,6 +212,31 @@ FORMATS: Final = {
         confidence_max=1,
         motion=_in("data", "results.direction"),
         has_angles=True,
+    ),
+    "tag": Format(
+        about="A reader of [radio tags](#tags): the number alone, or JSON such as Tasmota's.",
+        signature=f"{_TAG}|Time",
+        only={_TAG: "*"},
+        plate=_TAG,
+        is_tag=True,
+        id=("Time", _TAG),
+    ),
+    "unifi": Format(
+        about="A webhook of the Alarm Manager of UniFi Protect. Make one alarm for each gate, for "
+        "known and unknown plates, with the method POST and the token in the address. `camera` is "
+        "the MAC address without colons. Similar plates in one message are one car.",
+        signature="alarm",
+        only={
+            "alarm.triggers.key": "license_plate_unknown|license_plate_known|"
+            "license_plate_of_interest",
+        },
+        test={"alarm.triggers.eventId": "testEventId"},
+        camera="alarm.triggers.device",
+        zones="alarm.triggers.zones.zone",
+        plate="alarm.triggers.value",
+        has_candidates=True,
+        id=("alarm.triggers.eventId", "alarm.triggers.value|alarm.triggers.key"),
+        time="timestamp|alarm.triggers.timestamp",
     ),
 }
 """The formats by their names in the configuration."""

@@ -21,13 +21,14 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.devices import IN
-from parkingd.core.plates.normalization import UNREADABLE, normalise_plate
+from parkingd.core.plates.normalization import NO_READING, UNREADABLE, normalise_plate
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.camera import OPPOSITE, Camera, Notes
 from parkingd.formats.cameras.clock import TOLERANCE_S, CameraClock, Stamp, parse_stamp
+from parkingd.formats.cameras.loops import LoopState
 from parkingd.formats.cameras.messages import Message, read_messages
 from parkingd.formats.cameras.paths import each_car, has, meets, shown, text_at
 from parkingd.formats.cameras.readings import Car, Heartbeat, NotUnderstood, PassedOver, Reading
@@ -83,6 +84,7 @@ class CameraReader:
         """Fields for every response that a repetition of the message cannot improve."""
         self._lock = threading.Lock()
         self._clock = CameraClock()
+        self._loop = LoopState(camera)
         self._recent: deque[_Seen] = deque(maxlen=RECENT_CARS)
         self._forward_lead = 0
         """How many more cars were first seen moving with a one-way lane than against it."""
@@ -109,13 +111,17 @@ class CameraReader:
 
         ``arrived_s``: by the node's wall clock. ``address``: fields that came beside the body.
         """
+        known, fields = self.camera.format, dict(address or {})
         try:
             messages = read_messages(content_type, body.finish())
+            if known.is_tag or known.is_loop:
+                fields.pop("payload", None)  # A whole document is neither a number nor a state.
         except UsageError as error:
-            if not (address and has(dict(address), self.camera.format.plate)):
+            needs_no_body = known.is_loop and not (known.state and body.shown)
+            if not (needs_no_body or has(fields, known.plate or known.state)):
                 return [NotUnderstood(str(error), error.hint)]
             messages = [{}]
-        return self.read_parsed([{**(address or {}), **each} for each in messages], arrived_s)
+        return self.read_parsed([fields | each for each in messages], arrived_s)
 
     def read_parsed(self, messages: Sequence[Message], arrived_s: float) -> list[Reading]:
         """As `read`, for messages that are already parsed."""
@@ -134,19 +140,19 @@ class CameraReader:
                 except UsageError as error:
                     found.append(NotUnderstood(str(error), error.hint))
         for further in [it for it in found if isinstance(it, Car) and "camera" in it.args][1:]:
-            further.args["is_beside"] = True
+            further.args["is_beside"] = not self.camera.format.has_candidates
         return found
 
     def _reading(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Reading:
         camera, notes = self.camera, Notes()
-        for name, path in camera.format.echo.items():
-            if (text := text_at(message, path)) is not None:
-                self.answer = {**self.answer, name: text}
+        self._echo(message)
         stamp = parse_stamp(text_at(message, camera.format.time) or "", camera.zone, arrived_s)
         if (other := camera.without_car(message)) is not None:
             if stamp is not None and isinstance(other, Heartbeat):
                 self._clock.age_s(stamp, arrived_s, "", is_resent=None, is_urgent=True)
             return other
+        if camera.format.is_loop:
+            return self._loop.without_car(message) or self._loop_car(message, arrived_s, numbers)
         text, gate = camera.plate_of(message, notes), camera.gate_of(message)
         passage = self._passage(message, numbers)
         same = (it for it in self._newest(arrived_s) if passage and it.passage == passage)
@@ -188,6 +194,21 @@ class CameraReader:
         if verb == "enter" and seen.is_late:  # A record would lock the car out, if it still waits.
             return PassedOver(notes.why[-1], "late")
         return Car(verb, args, tuple(notes.why), notes.warning)
+
+    def _echo(self, message: Message) -> None:
+        for name, path in self.camera.format.echo.items():
+            if (text := text_at(message, path)) is not None:
+                self.answer = {**self.answer, name: text}
+
+    def _loop_car(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Car:
+        """Without a barrier a denied car would come in uncounted, so it is not decided."""
+        camera, gate = self.camera, self.camera.gate_of(message)
+        way = (camera.is_two_way and camera.direction_of(message, Notes())) or camera.direction
+        entry = "enter" if camera.ask and self._has_barrier(gate) else "track"
+        args = {"plate": NO_READING, "gate": gate, "camera": camera.name[:NAME_LENGTH_MAX]}
+        if (id_ := self._passage(message, numbers)) or not camera.topic:
+            args["request"] = id_ or _hash(repr((camera.name, gate, way, int(arrived_s))))
+        return Car(entry if way == IN else "exit", args, ("the loop reports a car",))
 
     def _id_of_copies(self, verb: str, gate: int, seen: _Seen) -> bytes:
         """The request id that every node gives to this message. Equal messages to one node are

@@ -34,7 +34,7 @@ def table_faults(camera: Camera) -> Iterator[tuple[str, str]]:
     if isinstance(gate, str) and gate.strip().isdecimal():
         what = f"gate = {gate!r} is taken for the name of a field"
         yield what, f"write gate = {gate.strip()}, without quotes"
-    paths = (known.plate, str(gate), known.motion, known.time, known.confidence)
+    paths = (known.plate, str(gate), known.motion, known.time, known.confidence, known.state)
     for path in filter(None, (*paths, *known.id, *known.only)):
         if _NO_PATH.search(path):
             yield f"{path!r} is not a path", "write names and indexes with dots, as results.0.plate"
@@ -43,6 +43,10 @@ def table_faults(camera: Camera) -> Iterator[tuple[str, str]]:
             f"confidence_min = {camera.given['confidence_min']} is not a percentage",
             "give 0 to 100",
         )
+    if "in_zone" in camera.given and camera.topic.endswith("/tracked_object_update"):
+        yield "the topic tracked_object_update has no zones", "use Frigate's topic events"
+    if camera.given.get("format") == "unifi" and ":" in known.only.get(known.camera, ""):
+        yield "camera has colons, which UniFi does not send", "omit them"
     yield from _direction_faults(camera)
 
 

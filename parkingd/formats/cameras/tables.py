@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import difflib
 import re
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta, timezone, tzinfo
 from typing import Any, Final
 from zoneinfo import ZoneInfo
 
 from parkingd.core.lot.device_tables import place_of_camera
-from parkingd.core.lot.devices import IN
+from parkingd.core.lot.devices import IN, LOOP
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import OPPOSITE, Camera
 from parkingd.formats.cameras.formats import FORMATS, Format
@@ -27,6 +28,7 @@ KEYS: Final = {
     "ask": "`true`: a car that comes in is decided by `enter`, and may be denied. Otherwise "
     "`track` records it.",
     "camera": "The camera's name in a product that serves several. The others are passed over.",
+    "in_zone": "Only a car in this [zone](#zones) of the picture counts.",
     "topic": "The [MQTT](howto-mqtt.md) topic of the messages. It may have `+` and `#`.",
     "only": 'Messages without these values are passed over, as in `{ type = "plate" }`. `"a|b"` '
     'is either value, and `"*"` is any. A list needs one such item. These conditions are added '
@@ -43,8 +45,13 @@ KEYS: Final = {
     "confidence": "The path of the confidence.",
     "confidence_max": "The confidence that the camera sends when it is certain, such as 1, 100 "
     "or 255.",
+    "state": "The path of the state of a [loop](#loops). `false`: every message is a car.",
+    "occupied": "The state of a loop while a car is there. Any other state is then free.",
 }
 """The keys of a table, with their descriptions for the reference."""
+
+_LOOP_KEYS: Final = {"state", "occupied"}
+_PLATE_KEYS: Final = {"plate", "time", "zone", "confidence_min", "confidence", "confidence_max"}
 
 _TOPIC: Final = re.compile(r"(?=[^$].{0,199}$)((\+|[^+#/]*)/)*(\+|#|[^+#/]*)")
 """A wildcard is a whole level. Under ``$share`` only one node would get each message."""
@@ -65,6 +72,13 @@ def read_replicated_camera(name: str, table: object) -> Camera:
     return _camera(name, table, place_of_camera(name), is_replicated=True)
 
 
+def newer_setting(table: Mapping[str, object]) -> str | None:
+    """The format or key of this table that version 0.3.0 does not know; None if it knows all."""
+    if table.get("format") in (LOOP, "tag", "unifi"):
+        return f'format = "{table["format"]}"'
+    return next((key for key in table if key in ("in_zone", *_LOOP_KEYS)), None)
+
+
 def _camera(name: str, table: object, where: str, *, is_replicated: bool = False) -> Camera:
     if not isinstance(table, dict):
         header = "NAME" if name in KEYS else name
@@ -78,6 +92,9 @@ def _camera(name: str, table: object, where: str, *, is_replicated: bool = False
             )
     given = _Table(table, where)
     known = _format(given)
+    for key in sorted(table.keys() & (_PLATE_KEYS if known.is_loop else _LOOP_KEYS)):
+        use = "not" if known.is_loop else "only"
+        raise ConfigError(f'{where}: {key} is {use} for format = "loop"', "omit it")
     if known.time and not known.id and (is_replicated or given.topic()):
         known = replace(known, id=(known.time, known.plate))  # Equal at every node.
     gate = given.gate()
@@ -118,22 +135,41 @@ def _format(given: _Table) -> Format:
     time = given.value("time", str, bool)
     if time is True:
         time = given.required("time", known.time, "give the path of its field")
+    known = _with_paths(known, plate, time)
     only = given.texts("only")
     # A condition on the same field replaces that of the format.
     only |= {path: it for path, it in known.only.items() if not only.keys() & path.split("|")}
-    if (camera := given.value("camera", str, int)) is not None:
-        only[given.camera_path(known)] = str(camera)
+    only |= given.condition("camera", known.camera) | given.condition("in_zone", known.zones)
+    state, occupied = given.value("state", str, bool), given.value("occupied", str, int, bool)
     confidence = given.value("confidence", str) or known.confidence
     is_usual = confidence in (known.confidence, *known.confidence.split("|"))
     return replace(
         known,
         only=only,
-        plate=given.required("plate", plate or known.plate, hint),
+        plate="" if known.is_loop else given.required("plate", plate or known.plate, hint),
+        state=state if isinstance(state, str) else "" if state is False else known.state,
+        occupied=str(occupied) if known.is_loop and occupied not in (None, "") else known.occupied,
         id=given.id() or known.id,
         time=known.time if time is None else time or "",
         confidence=confidence,
         confidence_max=given.confidence_max() or (known.confidence_max if is_usual else None),
     )
+
+
+def _with_paths(known: Format, plate: str | None, time: str | None) -> Format:
+    """The format that also recognises a car, and its id, by the table's own paths. They come last,
+    so a message with the usual fields has the same id in every version."""
+    for usual, own in ((known.plate, plate), (known.time, time)):
+        if usual and own:
+            known = replace(
+                known, id=tuple(f"{it}|{own}" if usual in it else it for it in known.id)
+            )
+    if not plate:
+        return known
+    only = {f"{path}|{plate}" if it == "*" else path: it for path, it in known.only.items()}
+    # A tag reader with a path of its own has no known messages.
+    signature = "" if known.is_tag else known.signature and f"{known.signature}|{plate}"
+    return replace(known, only=only, signature=signature)
 
 
 class _Table:
@@ -209,13 +245,12 @@ class _Table:
         wanted = f" that are {' or '.join(allowed)}" if allowed else ", with dotted keys in quotes"
         raise ConfigError(f"{self._where}: {key} is not valid", f"give a table of strings{wanted}")
 
-    def camera_path(self, known: Format) -> str:
-        """The path that the key ``camera`` is compared with."""
-        if not known.camera:
-            raise self._invalid(
-                "camera", 'this format names no camera: write only = { PATH = "NAME" }'
-            )
-        return known.camera
+    def condition(self, key: str, path: str) -> dict[str, str]:
+        """The condition that this path has the value of this key; empty if the key is absent."""
+        if (value := self.value(key, str, int)) is not None and not path:
+            what = f"this format names no {key.removeprefix('in_')}"
+            raise self._invalid(key, f'{what}: write only = {{ PATH = "NAME" }}')
+        return {} if value is None else {path: str(value)}
 
     def confidence_max(self) -> float | None:
         """The top of the camera's scale; None if the key is absent."""
@@ -238,6 +273,7 @@ class _Table:
             hint = (
                 'give a zone of /usr/share/zoneinfo, as "Europe/Berlin", or an offset, as "-05:00"'
             )
+            hint += "; a zone of the picture is in_zone" if self.format().zones else ""
             raise self._invalid("zone", hint) from None
 
     def _invalid(self, key: str, hint: str) -> ConfigError:

@@ -14,7 +14,8 @@ def trial(reader: CameraReader, message: str, now_s: float) -> dict[str, Any]:
     """The body of a `document_shapes.CameraTrial` for a message that arrives now."""
     body = BodyReducer("")
     body.feed(message.encode("utf-8", "replace"))
-    readings = reader.for_trial().read("", body, now_s)
+    fields = {"payload": message} if reader.camera.topic else {}
+    readings = reader.for_trial().read("", body, now_s, fields)
     return {"camera": reader.camera.name, "items": list(map(_item, readings))}
 
 

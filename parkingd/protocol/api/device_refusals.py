@@ -62,6 +62,7 @@ IGNORED: Final = {
     "late": "the message came too late to open the barrier",
     "opposite_direction": "the gate had just seen this car in the other direction",
     "standing": "the barrier had already opened for this car, which stayed in view",
+    "occupied": "the loop had not been free since its last car",
     "superseded": "a later message about this car had arrived first",
     "passage_ended": "the car had since backed out, or passed a gate again",
 }

@@ -159,6 +159,9 @@ class Content(Enum):
     """Another message of the device's format."""
     FILTERED = auto()
     """A message that the device's table leaves out. It may be a heartbeat."""
+    ONLINE = auto()
+    OFFLINE = auto()
+    """The device, or the broker for it, says whether it runs."""
 
 
 class DeviceContact(NamedTuple):

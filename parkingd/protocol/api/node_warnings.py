@@ -276,6 +276,10 @@ class WarningKind(Enum):
         "`parkingd-ctl cameras` shows the refusal. [Correct the "
         "camera](howto-camera.md#troubleshooting), or its table.",
         "The camera is accepted, or has not been refused for an hour.")
+    CAMERA_OFFLINE = (_WARNING,
+        "camera {name} is offline",
+        "Start Frigate, or check its computer and its connection to the broker.",
+        "Frigate reports that it is online, or reports a car.")
     CAMERA_SILENT = (_WARNING,
         "camera {name} has stopped sending heartbeats",
         "Check the power and the network of the camera, and that the node in its URL runs.",

@@ -388,7 +388,7 @@ class CameraRow:
     name: str
     """Empty if the sender has given none."""
     state: str
-    """``ok``, ``waiting`` (not heard yet), ``refused``, ``silent``, ``wrong_clock``,
+    """``ok``, ``waiting`` (not heard yet), ``refused``, ``offline``, ``silent``, ``wrong_clock``,
     ``reads_badly``, ``unreachable`` (its node is), or ``unknown`` (probably not a camera)."""
     nodes: tuple[str, ...]
     """The nodes that have a table for it."""

@@ -101,6 +101,8 @@ class Contacts:
         state = self._exchange.own(device.slot)._replace(heard_ms=wall_ms, sender=contact.sender)
         if contact.clock_offset_ms is not None:
             state = state._replace(clock_offset_ms=contact.clock_offset_ms)
+        if contact.content in (Content.OFFLINE, Content.ONLINE, Content.CAR):
+            state = state._replace(is_offline=contact.content is Content.OFFLINE)
         is_declared = contact.content is Content.HEARTBEAT
         is_filtered = contact.content is Content.FILTERED
         may_beat = is_declared or is_filtered

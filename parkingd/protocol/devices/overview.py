@@ -39,10 +39,12 @@ class Overview:
     def has_cameras(self) -> bool:
         """Whether the lot has a camera, replicated or in the file of a node."""
         shared, states = self._shared, (it.report.state for it in self._exchange.current_reports())
+        devices = shared.replica.state.metadata.devices
+        local = (it for it in states if it.is_configured and it.name not in devices.cameras)
         return (
             shared.settings.has_cameras
-            or shared.replica.state.metadata.devices.has_cameras
-            or any(it.kind == CAMERA and it.is_configured for it in states)
+            or devices.has_cameras
+            or any(it.kind == CAMERA for it in local)
         )
 
     def cameras(self, name: str | None, now: Now) -> CameraList:
@@ -129,6 +131,9 @@ class Overview:
         """The warnings about one device, the most urgent first."""
         latest = reports[0].report
         name = latest.state.name
+        current = (it.report.state for it in reports if self._exchange.is_current(it.report))
+        if next((it.is_offline for it in current), False):
+            yield WarningKind.CAMERA_OFFLINE.of(name=name)
         for report in self._refusals(reports):
             state, cause = report.state, CAUSES[report.state.cause]
             is_named = name and (state.is_configured or state.has_token)
@@ -169,6 +174,7 @@ _WORSE: Final = {UNREADABLE: WarningKind.CAMERA_UNREADABLE, UNMATCHED: WarningKi
 _STATES: Final = {
     **dict.fromkeys(_WORSE.values(), "reads_badly"),
     WarningKind.CAMERA_REFUSED: "refused",
+    WarningKind.CAMERA_OFFLINE: "offline",
     WarningKind.CAMERA_SILENT: "silent",
     WarningKind.CAMERA_CLOCK: "wrong_clock",
 }

@@ -20,7 +20,7 @@ from parkingd.core.events.kinds import FLAG_ADMITTED
 from parkingd.core.events.records import EFFECT_TIME, EXTRA, EXTRA_FLAGS, GATE
 from parkingd.core.lot.levels import LEVEL_OF_APPROACHES
 from parkingd.core.lot.registers import STRICT
-from parkingd.core.plates.normalization import NO_READING
+from parkingd.core.plates.normalization import NO_READING, unreadable_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
@@ -38,6 +38,10 @@ from parkingd.protocol.wire.messages import Approach, ApproachSeen, Earlier, Sen
 
 OPEN_MS_MAX: Final = 30_000
 """A passage pulses for `reread-seconds` after its first confirmed pulse, and at most this long."""
+
+LOOP_MS: Final = 1_500
+"""Reports of a loop within this time are one car. Half: a trailer, or the copy for another node, is
+a second car. Double: cars that follow closely without a barrier are lost."""
 
 TEXTS_MAX: Final = 256
 """The texts that one gate remembers: more than the cars that can pass it in `PARKED_MS`."""
@@ -77,6 +81,8 @@ class CameraLanes:
     def screen(self, handle: int, command: _R, now: Now) -> _R | None:
         """The request as it is to be decided; None if it has been answered here."""
         shared, state = self._shared, self._shared.replica.state
+        if command.plate == NO_READING and command.view is not None:
+            return self._screen_loop(command, command.view, now)
         if (view := self._view(command)) is None:
             return command
         effect = command.request and state.stays.request_effect(command.request)
@@ -115,6 +121,18 @@ class CameraLanes:
             new, noted, before, view.camera, not plate, shut, car.closes_ms is not None
         )
         return replace(command, earlier=earlier)
+
+    def _screen_loop(self, command: _R, view: CameraView, now: Now) -> _R:
+        """A report that is not clearly later than the loop's last car becomes a retry of it."""
+        if not 1 <= command.gate <= self._shared.replica.state.metadata.gates:
+            return command
+        _, new = self._read(command, view, now)
+        text = unreadable_key(f"{view.camera} {new.is_entry}".encode())  # No plate has this text.
+        old = self._gates[new.gate].get(text)
+        if old is not None and new.seen_ms < old.seen_ms + LOOP_MS:
+            return replace(command, request=old.id)
+        self._share(new._replace(text=text), now, (view.camera, False, False))
+        return replace(command, request=new.id)
 
     def is_shut(self, handle: int) -> bool:
         """Whether this request gets no pulse, however it is decided."""

@@ -607,6 +607,7 @@ class DeviceState(NamedTuple):
     needs_action: bool = False
     ignored: tuple[Ignored, ...] = ()
     quality: Quality = Quality()
+    is_offline: bool = False
 
 
 class DeviceReport(NamedTuple):

@@ -139,7 +139,7 @@ def _camera_path(schemas: AnswerSchemas, name: str, about: str, **schema: object
         "summary": "Accept a camera message in a vendor-specific format",
         "description": "The configuration maps the fields. The response is that of enter,"
         " track or exit, or a Note if the message reports no car. If it tells of several cars,"
-        " `cars` has the result for each.",
+        " `cars` has the result for each. A loop may also use GET.",
         "security": [
             *security(CAMERA_ROLES),
             *({"password": [role]} for role in CAMERA_ROLES),

@@ -209,8 +209,10 @@ class ApiService:
         if isinstance(readers := self._cameras.find(name, request.path), Trouble):
             self._contacts.refuse(request, Cause.UNKNOWN_NAME)
             return self._answers.refusal(readers)
-        first = readers[0]
-        if (refusal := self._wrong_method(request, first.answer)) is not None:
+        first, loops = readers[0], [it for it in readers if it.camera.format.is_loop]
+        if loops and request.method == "GET":  # The input of a relay can often only call a URL.
+            readers = loops
+        elif (refusal := self._wrong_method(request, first.answer)) is not None:
             self._contacts.refuse(request, Cause.WRONG_METHOD)
             return refusal
         body = BodyReducer(request.headers.get("content-type", ""))

@@ -41,6 +41,7 @@ CAMERA_STATES: Final = (
     "ok",
     "waiting",
     "refused",
+    "offline",
     "silent",
     "wrong_clock",
     "reads_badly",

@@ -31,6 +31,7 @@ _LOGGED: Final = (
     WarningKind.MEMBER_MISSING,
     WarningKind.MEMBER_OUTDATED,
     WarningKind.CONFIGURATION_OVERRIDDEN,
+    WarningKind.CAMERA_OFFLINE,
     WarningKind.CAMERA_SILENT,
     WarningKind.CAMERA_CLOCK,
 )

@@ -30,6 +30,10 @@ STREAM: Final = "https://guides.platerecognizer.com/docs/stream/results"
 PARKPOW: Final = "https://github.com/parkpow/deep-license-plate-recognition (webhooks/)"
 AXXON: Final = "https://docs.axxonsoft.com/confluence/pages/diffpages.action?pageId=172788255"
 LILIN: Final = "https://github.com/LILINOpenGitHub/LILIN-LPR-Camera-SDK"
+TS4441: Final = "https://github.com/spaeny10/ExtraVMS (docs/traffic-camera-plan.md)"
+UNIFI: Final = "https://github.com/JasSmiths/Intelligent-Access-Control-System"
+TASMOTA: Final = "https://github.com/arendst/Tasmota (xsns_82_wiegand.ino)"
+SHELLY: Final = "https://shelly-api-docs.shelly.cloud/gen2/Components/FunctionalComponents/Input"
 ACAP: Final = "https://github.com/pandosme/acaps (publisher/payload.md)"
 
 
@@ -103,6 +107,13 @@ def _alert(kind: str) -> Body:
 def milesight(plate: str, way: str = "Approach", confidence: str = "0.84") -> dict[str, Any]:
     message = {"device": "Network Camera", "time": "2026-09-21 13:33:20.123", "type": "Visitor"}
     return message | {"plate": plate, "direction": way, "confidence": confidence}
+
+
+def unifi(*plates: str, event: str = "68d0", key: str = "license_plate_unknown") -> dict[str, Any]:
+    trigger = {"key": key, "device": "942A6F000001", "eventId": event, "zones": {"zone": [1, 2]}}
+    triggers = [trigger | {"value": it, "timestamp": NOW_MS - 700} for it in plates]
+    thumbnail = "data:image/jpeg;base64," + "/9j/" * 1_100
+    return {"alarm": {"triggers": triggers, "thumbnail": thumbnail}, "timestamp": NOW_MS}
 
 
 def rekor(plate: str, **more: object) -> dict[str, Any]:
@@ -179,6 +190,18 @@ SAMPLES: Final = (
     Sample("milesight", "counting", MILESIGHT_EVENTS, as_json({"device": "Network Camera"}),
            "PassedOver"),
     Sample("openalpr", "group", f"{REKOR}json-group-results", as_json(rekor("KAPI314")), _CAR),
+    Sample("milesight", "newer", TS4441, as_json({
+        "event_type": "Regular", "device_name": "North", "time": "2026-09-21 13:33:20.123",
+        "license_plate": "KAPI314", "plate_confidence": "0.84", "direction": "-"}), _CAR),
+    Sample("milesight", "status", TS4441, as_json({"device_name": "North"}), "Heartbeat"),
+    Sample("milesight", "newer event", TS4441,
+           as_json({"event_type": "Counting", "device_name": "North"}), "PassedOver"),
+    Sample("unifi", "plate", UNIFI, as_json(unifi("KAPI314")), _CAR),
+    Sample("unifi", "vehicle", UNIFI, as_json(unifi("vehicle", key="vehicle")), "PassedOver"),
+    Sample("unifi", "test", UNIFI, as_json(unifi("KAPI314", event="testEventId")), "PassedOver"),
+    Sample("tag", "Wiegand", TASMOTA, as_json({
+        "Time": "2026-09-21T13:33:20", "Wiegand": {"UID": 4711, "Size": 26}}), "track RFID4711"),
+    Sample("loop", "free", SHELLY, as_json({"id": 0, "state": False}), "PassedOver"),
     Sample("openalpr", "preview", PREVIEWS, as_json(rekor("KAPI314", is_preview=True)), _CAR),
     Sample("openalpr", "parked", f"{REKOR}json-group-results",
            as_json(rekor("KAPI314", is_parked=True)), "PassedOver"),

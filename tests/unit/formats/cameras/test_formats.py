@@ -41,7 +41,7 @@ def meaning(reading: Any) -> str:
 
 def table_of(sample: Sample) -> str:
     if sample.format in FORMATS:
-        return one_way(sample.format) + 'zone = "UTC"\n'
+        return one_way(sample.format) + 'zone = "UTC"\n' * bool(FORMATS[sample.format].time)
     return f'{sample.format}\ngate = 1\ndirection = "in"\n'
 
 
@@ -64,9 +64,9 @@ def test_a_sample_has_its_meaning_at_every_node(sample: Sample) -> None:
 
 @pytest.mark.parametrize(("least", "plate"), [(84, "KAPI314"), (0.84, "KAPI314"), (85, "NOPLATE")])
 def test_confidence_has_one_scale_for_all_cameras(least: float, plate: str) -> None:
-    for sample in SAMPLES:
+    for sample in (it for it in SAMPLES if it.meaning == "track KAPI314"):
         lane = Lane(table_of(sample) + f"confidence_min = {least}")
-        if sample.meaning == "track KAPI314" and lane.reader.camera.format.confidence:
+        if lane.reader.camera.format.confidence:
             assert lane.read(sample.body).args["plate"] == plate, sample.kind
 
 

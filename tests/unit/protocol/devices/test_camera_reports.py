@@ -309,6 +309,17 @@ def test_a_camera_whose_node_was_killed_is_silent() -> None:
     assert faults(b) == ["camera_silent"]
 
 
+@pytest.mark.parametrize("sign_of_life", [Content.ONLINE, Content.CAR])
+def test_an_offline_camera_is_a_warning_until_it_is_back(sign_of_life: Content) -> None:
+    a, b = with_camera("a", "b")
+    post(a, Content.OFFLINE)
+    post(a, Content.OTHER)
+    a.stage.pass_ms(SPREAD_MS)
+    assert (cameras(b)[0].state, faults(b)) == ("offline", ["camera_offline"])
+    post(a, sign_of_life)
+    assert (cameras(a)[0].state, faults(a)) == ("ok", [])
+
+
 def test_a_wrong_clock_is_a_warning_until_it_is_corrected() -> None:
     (a,) = with_camera("a")
     post(a, Content.CAR, clock_offset_ms=-90_000)

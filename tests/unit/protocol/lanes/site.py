@@ -16,6 +16,7 @@ from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change, Failure
 from tests.support.scripted import Box, Stage
+from tests.unit.formats.cameras.samples import unifi
 from tests.unit.protocol.lanes.relay import Relay
 
 IN, OUT, STREET, YARD = "gate-1", "gate-2", "gate-3", "gate-3-2"
@@ -39,6 +40,9 @@ def message(format_: str, plate: str, id_: int, at_ms: int, **more: Any) -> dict
                      "best_plate_number": plate, "best_confidence": score * 100,
                      "is_preview": not is_last},
         "platerecognizer": {"timestamp": at_ms, "results": [{"plate": plate, "score": score}]},
+        "tag": {"tag": plate},
+        "loop": {},
+        "unifi": unifi(*plate.split(), event=str(id_)) | {"timestamp": at_ms},
     }  # fmt: skip
     return messages[format_]
 
@@ -58,7 +62,8 @@ class Site:
         self.boxes = self.stage.found(*names, **settings)
         self.relay, self._format, self._posts = Relay(self.stage), format_, posts
         self._ids = count(1)
-        plates, tables = {"format": format_, "confidence_min": 70}, {}
+        least = {} if format_ == "loop" else {"confidence_min": 70}
+        plates, tables = {"format": format_, **least}, {}
         for gate, way in enumerate(("in", "out", "both"), 1):
             barrier = {"kind": "shelly", "host": "relay", "relay": gate, "input": "open-only"}
             cameras = [plates | it for it in both] if way == "both" else plates
@@ -109,9 +114,9 @@ class Site:
         self.stage.auto_deliver = number % 2 == 0  # Copies come at once, or one after the other.
         for box in boxes if self._posts == "all" else [boxes[number % len(boxes)]]:
             reader = self.cameras[box.name].readers[camera]
-            (it,) = reader.read_parsed([sent], at_ms / 1000)
-            handle = box.submit(parse_command(it.verb, it.args)) if isinstance(it, Car) else 0
-            asked.append((box, reader, it, handle))
+            for it in reader.read_parsed([sent], at_ms / 1000):
+                handle = box.submit(parse_command(it.verb, it.args)) if isinstance(it, Car) else 0
+                asked.append((box, reader, it, handle))
         self.stage.auto_deliver = True
         self.stage.deliver_all()
         for box, reader, it, handle in reversed(asked):

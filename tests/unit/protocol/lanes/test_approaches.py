@@ -27,7 +27,7 @@ WAYS = {"forward": "in", "reverse": "out"}
 ONE_CAMERA = ({"direction": "ANPR.direction", "directions": WAYS},)
 
 either_way = pytest.mark.parametrize("camera", [IN, OUT])
-every_format = pytest.mark.parametrize("format_", FORMATS)
+every_format = pytest.mark.parametrize("format_", [it for it in FORMATS if FORMATS[it].confidence])
 with_ids = pytest.mark.parametrize("format_", ["axis", "frigate", "openalpr"])
 
 
