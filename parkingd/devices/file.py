@@ -19,13 +19,13 @@ from parkingd.core.lot.device_tables import (
     place_of_camera,
     text_of,
 )
-from parkingd.core.lot.devices import LOOP, NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
+from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD, TLS_KEYS
 from parkingd.core.lot.relay_tables import RELAY_KINDS
 from parkingd.devices.command_checks import check_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
-from parkingd.formats.cameras.tables import read_replicated_camera
+from parkingd.formats.cameras.tables import newer_setting, read_replicated_camera
 from parkingd.protocol.api.commands import DeviceTables
 
 PASSWORD_LENGTH_MAX: Final = 2_048
@@ -78,6 +78,7 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
 
 def _newer_parts(devices: Devices, table: dict[str, object]) -> Iterator[str]:
     """See `DeviceTables.newer`."""
+    yield from filter(None, map(newer_setting, devices.cameras.values()))
     for relay in (it for it in devices.endpoints() if isinstance(it, Relay)):
         yield from (f"the key {key}" for key in TLS_KEYS if key in login_table(table))
         if relay.kind not in RELAY_KINDS:
@@ -112,8 +113,9 @@ def _check_cameras(devices: Devices) -> Iterator[str]:
             raise UsageError(f"{where}: {what}", hint)
         yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))
         if camera.topic and not camera.format.id:
-            yield f"{where}: without id or time, only the owner of the gate records a message"
-        elif not camera.format.id and table.get("format") != LOOP:
+            keys = "id" if camera.format.is_loop else "id or time"
+            yield f"{where}: without {keys}, only the owner of the gate records a message"
+        elif not (camera.format.id or camera.format.is_loop):
             yield f"{where}: without id or time, copies at several nodes may count twice"
         has_barrier = isinstance(camera.gate, int) and devices.barrier(camera.gate)
         if has_barrier and not camera.ask and (camera.is_two_way or camera.direction != OUT):

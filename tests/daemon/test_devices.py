@@ -92,7 +92,15 @@ def test_on_a_terminal_apply_asks_before_it_removes_a_device(cluster: Cluster) -
         file.write_text(text)
         keyboard, terminal = os.openpty()
         os.write(keyboard, typed)
-        words = [*CTL_COMMAND, "devices", "apply", file, "--control", f"ipc://{gary.control}", *flags]
+        words = [
+            *CTL_COMMAND,
+            "devices",
+            "apply",
+            file,
+            "--control",
+            f"ipc://{gary.control}",
+            *flags,
+        ]
         streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
         status = subprocess.call(words, env=cluster.environment(), **streams)
         is_asked = b"[y/N]" in os.read(keyboard, 4_096)

@@ -41,9 +41,9 @@ def files_run(script: Path, *, by_marker: bool) -> set[Path]:
     """The files that a script runs whole, or those from which it takes the marked tests."""
     files: set[Path] = set()
     for call in re.findall(r"run_tests (.*)", code_of(script)):
-        assert not re.search(r"-k |--deselect|-m (?!gate|slow$)", call), f"cannot analyse: {call}"
+        assert not re.search(r"--deselect|-m (?!gate|slow$)", call), f"cannot analyse: {call}"
         selected, _, ignored = call.partition("--ignore")
-        if ("-m gate" in call) == by_marker:
+        if ("-m gate" in call) == by_marker and " -k " not in call:
             files |= files_in(named_paths(selected)) - files_in(named_paths(ignored))
     return files
 

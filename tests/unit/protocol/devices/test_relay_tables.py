@@ -79,6 +79,7 @@ def test_the_removed_devices_include_those_of_a_gate_that_stays():
 def test_a_table_that_an_older_member_would_ignore_is_refused():
     a, _ = Stage().found("a", "b")
     a.node.members[0].level = 3
-    for file in (lane(SHELLY + ", tls = false"), lane(HTTP), lane(MQTT) + BROKER):
+    loop = lane(SHELLY) + 'plates.format = "loop"'
+    for file in (loop, lane(SHELLY + ", tls = false"), lane(HTTP), lane(MQTT) + BROKER):
         assert "upgrade" in a.ask(command(file), Failure).hint
     assert apply(a, lane(SHELLY) + BROKER + "tls = true")
