@@ -502,10 +502,20 @@ class DeviceChangeList(ListAnswer[DeviceChange]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class DeviceTable:
+    """One table of the file of devices."""
+
+    name: str
+    json: str
+    has_password: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class DeviceFile(Answer):
     """The devices as `devices apply` reads them."""
 
     file: str
+    tables: tuple[DeviceTable, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -72,6 +72,7 @@ from parkingd.protocol.api.outcomes import (
     DeviceFile,
     DeviceList,
     DeviceRow,
+    DeviceTable,
     Digest,
     DigestGroup,
     EndpointList,
@@ -217,7 +218,8 @@ class FakeNode:
                 change = DeviceChange("gates.1", "changed", "barrier.relay: 0 -> 1")
                 return (DeviceChangeList((change,), dry_run),)
             case ExportDevices():
-                return (DeviceFile('[gates.1]\ndirection = "in"\n'),)
+                table = DeviceTable("gates.1", '{"direction":"in"}', has_password=False)
+                return (DeviceFile('[gates.1]\ndirection = "in"\n', (table,)),)
             case CheckDevice(gate=gate):
                 checked = EndpointRow(f"gates.{gate}.barrier", "gary", "ok", "", NOON_MS)
                 return (EndpointList((checked,)),)

@@ -472,12 +472,24 @@ class DeviceChangeList:
     """The devices that the file lacks, also those of a gate that stays."""
 
 
+class DeviceTable(NamedTuple):
+    """One table of the file of devices."""
+
+    name: str
+    """Such as ``gates.1``."""
+    json: str
+    """Its keys in their order, without the password, as the text of a JSON object."""
+    has_password: bool
+
+
 @dataclass(frozen=True, slots=True)
 class DeviceFile:
     """The devices as `devices apply` reads them."""
 
     file: str
     """TOML, without passwords."""
+    tables: tuple[DeviceTable, ...] = ()
+    """The same content, for a client without a TOML parser."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Final
 
-from parkingd.core.lot.device_tables import login_table, tables_in
+from parkingd.core.lot.device_tables import login_table, tables_in, text_of
 from parkingd.core.lot.endpoint_tables import PASSWORD
+from parkingd.protocol.api.outcomes import DeviceTable
 
 _HEADER: Final = "# The devices of the car park, for `parkingd-ctl devices apply`."
 _KEPT: Final = "# Its password is not shown. It is kept while kind, host, port and user stay."
@@ -18,11 +19,17 @@ _BARE_KEY: Final = re.compile(r"[A-Za-z0-9_-]+", re.ASCII)
 def exported(texts: Mapping[str, str]) -> str:
     """The file, without passwords."""
     lines = [_HEADER]
-    for name, table in tables_in(texts).items():
-        has_password = login_table(table).pop(PASSWORD, None) is not None
-        lines += ["", f"[{name}]", *(_pair(*it) for it in table.items())]
+    for name, text, has_password in exported_tables(texts):
+        lines += ["", f"[{name}]", *(_pair(*it) for it in json.loads(text).items())]
         lines += [_KEPT] * has_password
     return "\n".join(lines) + "\n"
+
+
+def exported_tables(texts: Mapping[str, str]) -> Iterator[DeviceTable]:
+    """The tables, without passwords."""
+    for name, table in tables_in(texts).items():
+        has_password = login_table(table).pop(PASSWORD, None) is not None
+        yield DeviceTable(name, text_of(table), has_password)
 
 
 def toml_value(value: object) -> str:

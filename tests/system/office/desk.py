@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from pathlib import Path
 from typing import Any, Final
 
@@ -58,6 +59,15 @@ class Desk(Browser):
             "the view is loaded",
         )
 
+    def go_to(self, view: str) -> None:
+        """Show the view with this address."""
+        script = f"""new Promise((resolve) => {{
+            addEventListener("hashchange", resolve, {{once: true}});
+            if (location.hash === "#{view}") resolve(); else location.hash = "{view}";
+        }})"""
+        self.do("Runtime.evaluate", expression=script, awaitPromise=True)
+        self.settle()
+
     def place_of(self, label: str) -> dict[str, float]:
         """The centre of the usable control whose label begins like this. Waits for it."""
         script = f"""((it) => {{
@@ -89,11 +99,14 @@ class Desk(Browser):
         for count in range(2, times + 1):
             self.mouse("mousePressed", place, count)
             self.mouse("mouseReleased", place, count)
-        # The page draws the effect of a click in a timer that it has started by now.
+        self._await_drawing()
+        self.clicks += 1
+
+    def _await_drawing(self) -> None:
+        """The page draws the effect of an input in a timer that it has started by now."""
         self.do(
             "Runtime.evaluate", expression="new Promise((f) => setTimeout(f))", awaitPromise=True
         )
-        self.clicks += 1
 
     def press(self, key: str) -> None:
         """Press and release a key."""
@@ -107,6 +120,24 @@ class Desk(Browser):
         script = f"[document.activeElement?.name, document.activeElement?.type].includes('{name}')"
         self.until(script, f"the field {name} has the focus")
         self.do("Input.insertText", text=text)
+
+    def fill(self, selector: str, text: str) -> None:
+        """Replace the text of a field, choose this value in a list, or click a checkbox."""
+        script = f"""((it) => {{
+            if (!it) return undefined;
+            it.closest("details")?.setAttribute("open", "");
+            it.focus();
+            if (it.type === "checkbox") it.click();
+            else if (it.select) it.select();
+            else {{
+                it.value = {json.dumps(text)};
+                it.dispatchEvent(new Event("input", {{bubbles: true}}));
+            }}
+            return it.type;
+        }})(document.querySelector({json.dumps(selector)}))"""
+        if self.until(script, f"{selector} is there") not in ("checkbox", "select-one"):
+            self.do("Input.insertText", text=text)
+        self._await_drawing()
 
     def choose_file(self, file: Path) -> None:
         """Give this file to the file field."""
@@ -125,6 +156,16 @@ class Desk(Browser):
             "Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True
         )
         return list(found["result"]["value"])
+
+    def flaws(self, name: str) -> list[Any]:
+        """The violations, and whether the view is too wide. ``OFFICE_PICTURES=FOLDER`` saves it."""
+        self.settle()
+        if folder := os.environ.get("OFFICE_PICTURES"):
+            width = self.evaluate("document.documentElement.clientWidth")
+            self.picture(Path(folder, f"{width}-{name}.png"))
+        script = """[...document.querySelectorAll("html, dialog")]
+            .some((it) => it.scrollWidth > it.clientWidth)"""
+        return self.violations() + ["scrolls sideways"] * self.evaluate(script)
 
     def faults(self) -> list[Any]:
         """Uncaught exceptions, and violations of the Content Security Policy."""

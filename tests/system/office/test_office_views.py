@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -38,6 +37,7 @@ VIEWS = {
     "week": None,
     "week=2020-01-06": None,
     "devices=1": "main button.primary",
+    "devices=others": "main button",
     "access": "main button",
     "machines": "main button",
     "settings": "td button",
@@ -64,15 +64,6 @@ def desk(lot: AttendedLot, request: pytest.FixtureRequest) -> Iterator[Desk]:
         assert browser.faults() == []
 
 
-def go_to(desk: Desk, view: str) -> None:
-    script = f"""new Promise((resolve) => {{
-        addEventListener("hashchange", resolve, {{once: true}});
-        if (location.hash === "#{view}") resolve(); else location.hash = "{view}";
-    }})"""
-    desk.do("Runtime.evaluate", expression=script, awaitPromise=True)
-    desk.settle()
-
-
 @pytest.mark.parametrize(
     ("width", "is_dark", "language"), [(1440, False, "en"), (1024, True, "de"), (320, False, "de")]
 )
@@ -82,11 +73,7 @@ def test_every_view_is_accessible_and_fits_the_screen(
     found = {}
 
     def check(name: str) -> None:
-        desk.settle()
-        if folder := os.environ.get("OFFICE_PICTURES"):
-            desk.picture(Path(folder, f"{width}-{name}.png"))
-        overflow = desk.evaluate(f"document.documentElement.scrollWidth > {width}")
-        if problems := desk.violations() + ["scrolls sideways"] * overflow:
+        if problems := desk.flaws(name):
             found[name] = problems
 
     if language == "de":
@@ -96,7 +83,7 @@ def test_every_view_is_accessible_and_fits_the_screen(
         desk.press("Escape")
     desk.look_like(width, 900, dark=is_dark)
     for view, opener in VIEWS.items():
-        go_to(desk, view)
+        desk.go_to(view)
         check(view)
         if opener:
             desk.evaluate(f"document.querySelector('{opener}').click()")
@@ -215,7 +202,7 @@ def test_an_unclear_file_is_read_as_the_user_chooses(desk: Desk, tmp_path: Path)
 def test_an_operator_changes_a_device_a_setting_and_the_access(
     lot: AttendedLot, desk: Desk
 ) -> None:
-    go_to(desk, "devices=2")
+    desk.go_to("devices=2")
     (api,) = lot.daemons[0].wait_for_events("api_listening")
     desk.sees(f"http://{api['address']}/v1/gates/2/plates")
     desk.click("Test the connection")
@@ -268,7 +255,7 @@ def test_a_silent_node_turns_the_buttons_off_and_links_the_others(
 def test_a_camera_shows_how_well_it_reads_in_both_languages(lot: AttendedLot, desk: Desk) -> None:
     lot.arrive("QW 7713", 4)
     lot.arrive("NO_PLATE", 4)
-    go_to(desk, "devices=4")
+    desk.go_to("devices=4")
     desk.sees("50% of 2 cars in 24 hours")
     desk.click("Account")
     desk.click("Deutsch")

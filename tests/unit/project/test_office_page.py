@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from string import Formatter
 
-from parkingd.core.lot.relay_tables import RELAY_KINDS
+from parkingd.core.lot.device_tables import MODBUS
+from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tests import ROOT
@@ -20,9 +21,9 @@ def placeholders(text: str) -> set[str]:
     return {name for _, name, _, _ in Formatter().parse(text) if name}
 
 
-def strings_of(constant: str, file: str) -> set[str]:
-    (items,) = re.findall(rf"const {constant} = \[(.*?)\];", SOURCES[file], re.DOTALL)
-    return set(re.findall(r'"(\w+)"', items))
+def kinds_of(role: str) -> dict[str, str]:
+    (rows,) = re.findall(rf"  {role}: \{{(.*?)\n  \}}", SOURCES["setup/device-kinds.js"], re.DOTALL)
+    return dict(re.findall(r"(\w+): (.*)", rows))
 
 
 def test_both_languages_have_the_same_placeholders() -> None:
@@ -39,8 +40,16 @@ def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
 
 
 def test_the_device_form_offers_every_camera_format_and_relay() -> None:
-    assert strings_of("CAMERA_FORMATS", "setup/device-form.js") == set(FORMATS)
-    assert strings_of("RELAY_KINDS", "setup/device-form.js") == set(RELAY_KINDS)
+    assert set(kinds_of("source")) == {*FORMATS, "own"}
+    assert set(kinds_of("barrier")) == set(BARRIER_KEYS["kind"].values)
+    assert set(kinds_of("sign")) == {MODBUS, *LAMP_KINDS}
+
+
+def test_every_field_of_the_device_form_has_a_label() -> None:
+    rows = (
+        it for role in ("source", "barrier", "sign", "broker") for it in kinds_of(role).values()
+    )
+    assert {f"field.{it}" for it in re.findall(r"[a-z_]+", " ".join(rows))} <= set(TEXTS)
 
 
 def test_no_module_writes_markup_or_loads_from_another_host() -> None:

@@ -59,7 +59,7 @@ from parkingd.protocol.cluster.membership.attendance import Attendance, Unreache
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.outbox import STORAGE_WARNING
-from parkingd.protocol.devices.export import exported
+from parkingd.protocol.devices.export import exported, exported_tables
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.operator.queries.count_warnings import CountWarnings
@@ -133,7 +133,8 @@ class Reports:
             case ReadVehicles(longest=count):
                 return self.vehicle_pages() if count is None else self.longest_stays(count)
             case ExportDevices():
-                return DeviceFile(exported(self._shared.replica.state.metadata.texts.whole()))
+                texts = self._shared.replica.state.metadata.texts.whole()
+                return DeviceFile(exported(texts), tuple(exported_tables(texts)))
             case ReadLog():
                 return self.log_pages()
 

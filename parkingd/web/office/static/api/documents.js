@@ -118,7 +118,8 @@
  * @property {Blob} list_export
  * @property {Report} report
  * @property {List<Camera>} cameras
- * @property {{file: string}} devices_export
+ * @property {{file: string,
+ *   tables?: {name: string, json: string, has_password: boolean}[]}} devices_export
  * @property {List<{key: string, value: string | number}>} settings
  * @property {List<Member>} members
  * @property {List<Account>} users

@@ -1,67 +1,53 @@
-/**
- * Edits the text of `devices export`, in which each key of a table has one line.
- * The node checks the result, and shows what it would change before it is applied.
- */
+/** Reads the tables of the devices, and writes the file that `devices apply` takes. */
 
-/** @typedef {Record<string, string>} Table The values are TOML. */
+import { get, RequestError } from "../api/client.js";
+import { t } from "../text/translate.js";
 
-/**
- * @param {string} file
- * @param {number} gate
- */
-function split(file, gate) {
-  const blocks = file.split(/^(?=\[)/m);
-  const own = blocks.find((block) => block.startsWith(`[gates.${gate}]`)) ?? "";
-  return { own, others: blocks.filter((block) => block !== own).join("") };
+/** @typedef {Record<string, unknown>} Table */
+
+/** @returns {Promise<Map<string, {table: Table, hasPassword?: boolean}>>} */
+export async function storedTables() {
+  const { tables } = await get("devices_export");
+  // The shared address may have moved to a node of 0.3.0.
+  if (!tables) throw new RequestError(0, { code: "usage", reason: t("device.reload") });
+  return new Map(
+    tables.map(({ name, json, has_password: hasPassword }) => [
+      name,
+      { table: JSON.parse(json, exact), hasPassword },
+    ]),
+  );
 }
 
 /**
- * @param {string} text
- * @param {RegExp} pair Matches a key and its value.
- * @returns {Table}
+ * Keeps the digits of a long integer, which a number would round.
+ * @param {string} _
+ * @param {unknown} value
  */
-function pairs(text, pair) {
-  return Object.fromEntries([...text.matchAll(pair)].map(([, key, value]) => [key, value]));
+function exact(_, value, { source = "" } = {}) {
+  return /^-?\d{16,}$/.test(source) ? BigInt(source) : value;
 }
 
 /**
- * @param {string} file
- * @param {number} gate
+ * The current devices as a file, with one table replaced.
+ * @param {string} name As `gates.1`.
+ * @param {Table | undefined} table Undefined removes it.
  */
-export function gateTable(file, gate) {
-  return pairs(split(file, gate).own, /^(\w+) = (.*)$/gm);
-}
-
-/** @param {string} inline A table of strings and numbers, as `{ kind = "shelly", relay = 0 }`. */
-export function flatTable(inline) {
-  return pairs(inline, /(\w+) = ("(?:[^"\\]|\\.)*"|\d+)/g);
-}
-
-/** @param {string | undefined} value A string or a number in TOML. */
-export function plain(value) {
-  return value === undefined ? "" : String(JSON.parse(value));
-}
-
-/** @param {string | undefined} text A string of JSON is also one of TOML. */
-export function quoted(text) {
-  return text ? JSON.stringify(text) : "";
-}
-
-/** @param {Table} table */
-function lines(table) {
-  return Object.entries(table).flatMap(([key, value]) => (value ? [`${key} = ${value}`] : []));
-}
-
-/** @param {Table} table Empty values are left out. */
-export function inline(table) {
-  return `{ ${lines(table).join(", ")} }`;
+export async function fileWith(name, table) {
+  const tables = await storedTables();
+  if (table) tables.set(name, { table });
+  else tables.delete(name);
+  const lines = [...tables].map(([each, it]) => `${each} = ${toml(it.table)}`);
+  return ["# An empty file would be refused.", ...lines].join("\n");
 }
 
 /**
- * @param {string} file
- * @param {number} gate
- * @param {Table} table Empty values are left out.
+ * @param {unknown} value
+ * @returns {string}
  */
-export function withGateTable(file, gate, table) {
-  return [split(file, gate).others, `[gates.${gate}]`, ...lines(table), ""].join("\n");
+function toml(value) {
+  if (typeof value === "string") return JSON.stringify(value).replaceAll("\x7f", "\\u007f");
+  if (Array.isArray(value)) return `[${value.map(toml)}]`;
+  if (!(value instanceof Object)) return String(value);
+  const pairs = Object.entries(value).filter(([, each]) => each !== undefined);
+  return `{${pairs.map((pair) => pair.map(toml).join("="))}}`;
 }

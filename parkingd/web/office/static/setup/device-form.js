@@ -1,135 +1,102 @@
-/** Changing devices: those of one gate by a form, and all of them as a file. */
+/** Changing devices: one table by a form, or all of them as a file. */
 
-import { get, post } from "../api/client.js";
+import { get, post, RequestError } from "../api/client.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
+import { update } from "../app/state.js";
 import { gateName } from "../text/events.js";
 import { lookUp, t } from "../text/translate.js";
-import { choice, field, labelled, select } from "../widgets/controls.js";
+import { button, field, labelled, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
-import { flatTable, gateTable, inline, plain, quoted, withGateTable } from "./device-file.js";
+import { draftOf, evaluate } from "./device-draft.js";
+import { deviceFields } from "./device-fields.js";
+import { fileWith, storedTables } from "./device-file.js";
 
-const CAMERA_FORMATS = [
-  "axis",
-  "dahua",
-  "frigate",
-  "hikvision",
-  "milesight",
-  "openalpr",
-  "platerecognizer",
-];
-const RELAY_KINDS = [
-  "shelly",
-  "shelly1",
-  "tasmota",
-  "esphome",
-  "waveshare",
-  "axis",
-  "hikvision",
-  "dahua",
-];
+/** @typedef {{port: string, fingerprint: string}} Offer The certificate that a relay has shown. */
+
 const DIRECTIONS = /** @type {const} */ (["in", "out", "both"]);
-/** Stands for a camera table that the form cannot show. */
-const KEPT = "kept";
 
-/** @param {string[]} names */
-function options(names) {
-  return names.map((name) => /** @type {[string, string]} */ ([name, name]));
-}
-
-/** @param {number} gate */
-export async function openLaneDialog(gate) {
-  const table = gateTable((await get("devices_export")).file, gate);
-  const barrier = flatTable(table.barrier ?? "");
-  const format = table.plates ? (table.plates.match(/^\{ format = "(\w+)" \}$/)?.[1] ?? KEPT) : "";
-  /** @type {[string, string][]} */
-  const none = [["", t("device.no_device")]];
-  /** @type {[string, string][]} */
-  const kept = format === KEPT ? [[KEPT, t("device.format.own")]] : [];
+/**
+ * @param {number} gate
+ * @param {Offer} [offer]
+ */
+export async function openLaneDialog(gate, offer) {
+  const tables = await storedTables();
+  const { table = {}, hasPassword } = tables.get(`gates.${gate}`) ?? {};
+  const sources = [table.plates].flat().map((each) => draftOf("source", each));
+  const barrier = pinned(draftOf("barrier", table.barrier, hasPassword), offer);
+  const addSource = () => sources.push(draftOf("source")) && update();
   openDialog({
     title: gateName(gate),
-    body: ({ kind = plain(barrier.kind) }) => [
+    body: ({ lane = String(table.direction) }) => [
       select(
         t("device.direction"),
-        "direction",
+        "lane",
         DIRECTIONS.map((each) => [each, t(`device.direction.${each}`)]),
-        plain(table.direction),
+        lane,
       ),
-      h(
-        "div.pair",
-        {},
-        select(
-          t("device.camera"),
-          "format",
-          [...none, ...kept, ...options(CAMERA_FORMATS)],
-          format,
-        ),
-        select(
-          t("device.barrier"),
-          "kind",
-          [...none, ...options(RELAY_KINDS)],
-          plain(barrier.kind),
-        ),
+      !tables.has("mqtt") &&
+        [...sources, barrier].some((it) => it.kind === "mqtt" || evaluate(it).table?.topic) &&
+        banner("warn", t("device.needs_broker")),
+      sources.map((each, index) =>
+        deviceFields(t("device.source", { count: index + 1 }), each, lane === "both"),
       ),
-      kind && barrierFields(barrier),
+      sources.every((each) => each.kind) && h("p", {}, button(t("device.add_source"), addSource)),
+      deviceFields(t("device.barrier"), barrier),
     ],
     confirm: t("import.preview"),
-    submit: async (values) => {
-      const { kind, relay = "" } = values;
-      const edited = {
-        ...table,
-        direction: quoted(values.direction),
-        plates:
-          values.format === KEPT
-            ? (table.plates ?? "")
-            : values.format
-              ? inline({ format: quoted(values.format) })
-              : "",
-        barrier: kind
-          ? inline({
-              ...barrier,
-              ...Object.fromEntries(
-                ["kind", "host", "user", "password", "input"].map((key) => [
-                  key,
-                  quoted(values[key]),
-                ]),
-              ),
-              relay:
-                /^\d+$/.test(relay) && kind !== "esphome" ? String(Number(relay)) : quoted(relay),
-            })
-          : "",
-      };
-      // Somebody may have changed another gate since the dialog opened.
-      await preview(withGateTable((await get("devices_export")).file, gate, edited));
+    style: "large",
+    submit: ({ lane }) => {
+      const all = sources.flatMap((each) => evaluate(each, lane === "both").table ?? []);
+      const plates = all.length > 1 || Array.isArray(table.plates) ? all : all[0];
+      const edited = { ...table, direction: lane, plates, barrier: evaluate(barrier).table };
+      return preview(() => fileWith(`gates.${gate}`, edited));
     },
   });
 }
 
-/** @param {import("./device-file.js").Table} barrier */
-function barrierFields(barrier) {
-  const text = (/** @type {string} */ name) => ({ name, value: plain(barrier[name]) });
-  const confirmed = {
-    name: "input",
-    value: "open-only",
-    required: true,
-    checked: Boolean(barrier.input),
-  };
-  return [
-    h(
-      "div.pair",
-      {},
-      field(t("device.host"), { ...text("host"), required: true, placeholder: "10.0.0.21" }),
-      field(t("device.relay"), text("relay")),
-      field(t("device.user"), text("user")),
-      field(
-        t("sign_in.password"),
-        { name: "password", type: "password", autocomplete: "new-password" },
-        barrier.kind && t("device.password.hint"),
-      ),
-    ),
-    choice(t("device.open_only"), confirmed, t("device.open_only.hint")),
-  ];
+/**
+ * @param {"sign" | "broker"} role
+ * @param {string} [name] Its table. A new sign has none yet.
+ * @param {Offer} [offer]
+ */
+export async function openDeviceDialog(role, name = "", offer) {
+  const { table, hasPassword } = (await storedTables()).get(name) ?? {};
+  const draft = pinned(draftOf(role, table, hasPassword), offer);
+  draft.kind ||= role === "sign" ? "modbus" : "mqtt";
+  const naming = { name: "sign", required: true, pattern: "[\\w\\-]+" };
+  openDialog({
+    title: `${t(`device.${role}`)} ${name.split(".")[1] ?? ""}`,
+    body: () => [
+      !name && field(t("field.sign"), naming, t("field.sign.hint")),
+      deviceFields(t("field.kind"), draft),
+    ],
+    confirm: t("import.preview"),
+    style: "large",
+    submit: async ({ sign }) => {
+      if (!name && (await storedTables()).has(`signs.${sign}`)) {
+        throw new RequestError(0, { code: "usage", reason: t("field.sign.taken") });
+      }
+      await preview(() => fileWith(name || `signs.${sign}`, evaluate(draft).table));
+    },
+  });
+}
+
+/**
+ * The draft of a relay, with the port and the fingerprint of an offer filled in.
+ * @param {import("./device-draft.js").Draft} draft
+ * @param {Offer} [offer]
+ */
+function pinned(draft, offer) {
+  if (!offer) return draft;
+  const [key, scheme] = draft.kind === "http" ? ["url", "https://"] : ["host", ""];
+  const address = String(draft.stored?.[key]).replace(
+    /^(?:\w+:\/\/)?(\[.*?\]|[^:/?]+)(?::\d+)?/,
+    `${scheme}$1${offer.port === "443" ? "" : `:${offer.port}`}`,
+  );
+  const typed = { [key]: address, trust: "fingerprint", fingerprint: offer.fingerprint };
+  return { ...draft, typed };
 }
 
 export async function openFileDialog() {
@@ -144,12 +111,13 @@ export async function openFileDialog() {
     body: () => labelled("devices.toml", editor, t("device.edit_file.hint")),
     confirm: t("import.preview"),
     style: "large",
-    submit: (values) => preview(values.file ?? ""),
+    submit: (values) => preview(async () => values.file ?? ""),
   });
 }
 
-/** @param {string} file */
-async function preview(file) {
+/** @param {() => Promise<string>} makeFile Runs twice, as other tables may change meanwhile. */
+async function preview(makeFile) {
+  const file = await makeFile();
   const { items, warnings = [] } = await post("devices_apply", { file, dry_run: true });
   if (items.length === 0) return showDone(t("device.unchanged"));
   openDialog({
@@ -171,7 +139,7 @@ async function preview(file) {
     ],
     confirm: t("device.apply"),
     submit: async () => {
-      await post("devices_apply", { file });
+      await post("devices_apply", { file: await makeFile() });
       showDone(t("device.applied"));
     },
   });

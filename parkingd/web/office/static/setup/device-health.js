@@ -13,7 +13,8 @@ import { lookUp, t } from "../text/translate.js";
  * @property {Report[]} reports One for each node.
  */
 
-const FAULTS = ["failed", "refused", "silent"];
+const FAULTS = ["failed", "refused", "silent", "offline"];
+const OFFER = /port (\d+) has fingerprint = "([0-9a-f]{64})"$/;
 
 /**
  * The devices, with the cameras of a gate before its barrier.
@@ -62,6 +63,21 @@ export function deviceHealth({ reports }) {
   if (flaw) return { symbol: "warning", tone: "warn", text: text(flaw) };
   if (states.includes("ok")) return { symbol: "check", tone: "good", text: text("ok") };
   return { symbol: "dash", tone: "soft", text: text(states[0] ?? "unknown") };
+}
+
+/**
+ * The untrusted certificate of a relay, unless the nodes have seen different ones.
+ * @param {Device} device
+ */
+export function offeredCertificate({ reports }) {
+  const offers = reports.map(({ reason }) => OFFER.exec(reason)).filter((each) => each !== null);
+  const [first, port = "", fingerprint = ""] = offers[0] ?? [];
+  return first && offers.every(([text]) => text === first) ? { port, fingerprint } : undefined;
+}
+
+/** @param {Device} device */
+export function roleName({ role, type }) {
+  return t(type === "tag" || type === "loop" ? `kind.${type}` : `device.${role}`);
 }
 
 /** @param {Device} device */

@@ -13,8 +13,14 @@ import { pulse } from "../views/gate-actions.js";
 import { actionButton, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { banner, card, empty, facts, loaded } from "../widgets/panels.js";
-import { openFileDialog, openLaneDialog } from "./device-form.js";
-import { deviceHealth, devicesOf, lastContact } from "./device-health.js";
+import { openDeviceDialog, openFileDialog, openLaneDialog } from "./device-form.js";
+import {
+  deviceHealth,
+  devicesOf,
+  lastContact,
+  offeredCertificate,
+  roleName,
+} from "./device-health.js";
 
 /** @typedef {import("./device-health.js").Device} Device */
 
@@ -45,7 +51,14 @@ export function devicesView(selected) {
     const { gate } = current;
     const edit =
       gate === undefined
-        ? actionButton("device file", t("device.edit_file"), openFileDialog)
+        ? [
+            !devices.some(({ role }) => role === "broker") &&
+              actionButton("broker", t("device.add_broker"), () =>
+                openDeviceDialog("broker", "mqtt"),
+              ),
+            actionButton("sign", t("device.add_sign"), () => openDeviceDialog("sign")),
+            actionButton("device file", t("device.edit_file"), openFileDialog),
+          ]
         : actionButton(
             `lane ${gate}`,
             t(current.devices.length > 0 ? "device.change" : "device.add"),
@@ -53,7 +66,7 @@ export function devicesView(selected) {
             { class: "primary" },
           );
     const details = current.devices.map((device) =>
-      device.role === "camera" ? cameraCard(device) : endpointCard(device),
+      device.role === "camera" ? cameraCard(device, devices) : endpointCard(device),
     );
     return h(
       "div.columns.list-first",
@@ -62,7 +75,7 @@ export function devicesView(selected) {
       h(
         "div.stack",
         { key: current.id },
-        h("header.row", {}, h("h2", {}, current.title), edit),
+        h("header.row", {}, h("h2", {}, current.title), h("div.buttons", {}, edit)),
         details.length > 0
           ? details
           : h(
@@ -86,9 +99,9 @@ function summary(device) {
 }
 
 /** @param {Device} device */
-function title({ name, role, gate }) {
-  const own = name.split(".")[gate === undefined ? 1 : 3];
-  return [t(`device.${role}`), own].filter(Boolean).join(" ");
+function title(device) {
+  const own = device.name.split(".")[device.gate === undefined ? 1 : 3];
+  return [roleName(device), own].filter(Boolean).join(" ");
 }
 
 /** @param {Device} device */
@@ -110,18 +123,27 @@ function cameraUrl(path) {
   return [h("code", {}, url), isLocal && h("p.soft.small", {}, t("device.local_api"))];
 }
 
-/** @param {Device} device */
-function cameraCard(device) {
+/**
+ * @param {Device} device
+ * @param {Device[]} all
+ */
+function cameraCard(device, all) {
+  const { type, address } = device;
   const [table, id, , index] = device.name.split(".");
   const name = table === "gates" ? ["gate", id, index].filter(Boolean).join("-") : id;
+  const hasTopic = Boolean(address) && !address.startsWith("/v1/");
+  // The path of a gate cannot tell two sources of one format apart.
+  const hasTwin = all.some((it) => it !== device && it.type === type && it.address === address);
   const details = loaded(query("cameras", {}, 2000), ({ items }) => {
     const camera = items.find((each) => each.name === name);
     const { refusal, last_heard: heard, last_car: carTime } = camera ?? {};
     return [
       facts([
         [t("device.state"), stateText(device)],
-        [t("device.format"), device.type === "own" ? t("device.format.own") : device.type],
-        [t("device.posts_to"), device.address && cameraUrl(device.address)],
+        [t("device.format"), lookUp(`kind.${type}`) ?? type],
+        hasTopic
+          ? [t("field.topic"), h("code", {}, address)]
+          : [t("device.posts_to"), address && cameraUrl(hasTwin ? `/v1/cameras/${name}` : address)],
         [
           t("device.last_heard"),
           heard
@@ -147,8 +169,10 @@ function cameraCard(device) {
           ],
         ],
       ]),
+      device.reports.some(({ state }) => state === "offline") &&
+        banner("warn", t("warning.camera_offline", { name })),
       camera?.message && [h("h3.soft", {}, t("device.last_message")), h("pre", {}, camera.message)],
-      h("p.soft.small", {}, t("device.camera.test")),
+      h("p.soft.small", {}, t("device.camera.test"), !hasTopic && ` ${t("device.camera.token")}`),
     ];
   });
   return card(title(device), null, details);
@@ -171,27 +195,38 @@ function ignored({ cause, reason, readings, time }) {
 
 /** @param {Device} device */
 function endpointCard(device) {
-  const { gate, reports } = device;
+  const { name, gate, reports } = device;
+  const offer = offeredCertificate(device);
+  const role = device.role === "sign" ? "sign" : "broker";
+  const pin = () =>
+    gate === undefined ? openDeviceDialog(role, name, offer) : openLaneDialog(gate, offer);
   const heard = lastContact(device);
   const nodes = reports.map((report) => {
     const { symbol, tone, text } = deviceHealth({ reports: [report] });
     const reason = report.reason && h("small", { lang: "en" }, ` (${report.reason})`);
     return h("p", {}, icon(symbol, tone), ` ${report.node ?? ""} ${text}`, reason);
   });
-  const actions = gate !== undefined && [
-    actionButton(`check ${gate}`, t("device.test"), () => check(gate)),
-    actionButton(`pulse ${gate}`, t("device.open_once"), () => pulse(gate)),
-  ];
+  const actions =
+    gate === undefined
+      ? actionButton(name, t("form.change"), () => openDeviceDialog(role, name), {
+          "aria-label": `${t("form.change")}: ${title(device)}`,
+        })
+      : [
+          actionButton(`check ${gate}`, t("device.test"), () => check(gate)),
+          actionButton(`pulse ${gate}`, t("device.open_once"), () => pulse(gate)),
+        ];
   return card(
     title(device),
     actions,
+    offer && banner("warn", [h("p", {}, t("device.offer")), h("code", {}, offer.fingerprint)]),
+    offer && actionButton(`pin ${name}`, t("device.offer.use"), pin, { class: "primary" }),
     facts([
       [t("device.state"), stateText(device)],
       [t("device.kind"), [`${device.type} `, h("code", {}, device.address)]],
       [t("device.last_heard"), heard && ago(heard)],
       [t("device.reached_from"), nodes],
     ]),
-    deviceHealth(device).tone === "bad" && banner("warn", t("device.unreached")),
+    !offer && deviceHealth(device).tone === "bad" && banner("warn", t("device.unreached")),
   );
 }
 

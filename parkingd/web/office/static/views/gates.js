@@ -2,7 +2,7 @@
 
 import { isLost, nowMs, office, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
-import { deviceHealth, devicesOf } from "../setup/device-health.js";
+import { deviceHealth, devicesOf, roleName } from "../setup/device-health.js";
 import { changeText, gateName, passage } from "../text/events.js";
 import { ago, clock, DAY_MS, formatted, HOUR_MS, isToday, moment, number } from "../text/format.js";
 import { t } from "../text/translate.js";
@@ -147,7 +147,7 @@ function gateDevices(gate) {
       "span",
       { class: tone === "good" ? "soft" : tone, title: text },
       icon(symbol, tone),
-      ` ${t(`device.${device.role}`)}`,
+      ` ${roleName(device)}`,
       detail,
     );
   });
