@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import secrets
 import signal
 import subprocess
@@ -17,7 +18,7 @@ from tests import ROOT
 from tests.support.harness import frozen
 from tests.support.polling import until
 from tests.system.net.lab import TIMEOUT_S, TRIO, NetLab
-from tests.system.net.network import SUBNET, run
+from tests.system.net.network import SUBNET, Machine, run
 
 EXAMPLE: Final = ROOT / "examples/keepalived.conf"
 ADDRESS: Final = f"{SUBNET}.100"
@@ -27,6 +28,17 @@ FAULTS: Final = ("kill", "freeze", "cable", "silence", "stop")
 """``cable``: the adapter loses its carrier. ``silence``: it keeps it, and all packets are lost."""
 
 
+def start_keepalived(machine: Machine, files: Path, **settings: object) -> subprocess.Popen[bytes]:
+    """Run the example with other values for these settings. The log is ``FILES.log``."""
+    text, config = EXAMPLE.read_text().replace("10.0.0.100", ADDRESS), files.with_suffix(".conf")
+    for name, value in settings.items():
+        text = re.sub(rf"(?m)^ +{name} .*", f"{name} {value}", text)
+    config.write_text(text)
+    words = ["keepalived", "-nlDPG", "-f", config, "-p", f"{files}.pid", "-r", f"{files}.vrrp"]
+    with files.with_suffix(".log").open("wb") as log:
+        return subprocess.Popen([*machine.prefix, *words], stderr=log)
+
+
 class SharedAddress:
     """The keepalived processes end with the namespaces of the lab."""
 
@@ -34,20 +46,15 @@ class SharedAddress:
         self._lab = lab
         self._camera = lab.network.add_machine()
         self._plates = (secrets.token_hex(5) for _ in count())  # Similar ones would be one car.
-        tokens, config, vrrp = (lab.root / name for name in ("tokens", "node.toml", "vrrp.conf"))
+        tokens, config = lab.root / "tokens", lab.root / "node.toml"
         tokens.touch(mode=0o600)
         tokens.write_text(f"lane {TOKEN}\n")
         config.write_text(CAMERA)
-        vrrp.write_text(EXAMPLE.read_text().replace("10.0.0.100", ADDRESS))
         self._flags = ("--config", str(config), "--api=0.0.0.0:9745", f"--api-tokens={tokens}")
         lab.boot_all(*TRIO, flags=self._flags)
-        self._keepalived = [self._start_keepalived(name, vrrp) for name in TRIO]
-
-    def _start_keepalived(self, name: str, config: Path) -> subprocess.Popen[bytes]:
-        files = self._lab.root / f"keepalived-{name}"
-        words = ["keepalived", "-nlPG", "-f", config, "-p", f"{files}.pid", "-r", f"{files}.vrrp"]
-        with files.with_suffix(".log").open("wb") as log:
-            return subprocess.Popen([*self._lab.machines[name].prefix, *words], stderr=log)
+        self._keepalived = [
+            start_keepalived(lab.machines[it], lab.root / f"keepalived-{it}") for it in TRIO
+        ]
 
     def close(self) -> None:
         for process in self._keepalived:

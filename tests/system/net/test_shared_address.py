@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from contextlib import closing
+from contextlib import ExitStack, closing
 
 import pytest
 
+from tests.support.polling import until
 from tests.support.programs import program_or_skip
 from tests.system.net.lab import NetLab, whole
-from tests.system.net.shared_address import FAULTS, SharedAddress
+from tests.system.net.network import Machine, run
+from tests.system.net.shared_address import ADDRESS, FAULTS, SharedAddress, start_keepalived
 
 
 @pytest.mark.timeout(300)
@@ -19,3 +21,28 @@ def test_another_node_serves_the_address_after_each_kind_of_fault(lab: NetLab) -
             site.outage_s(fault)
         site.settled()
         whole(lab.all())
+
+
+def test_the_camera_learns_which_of_two_holders_remains(lab: NetLab) -> None:
+    """No timer repeats an announcement here, and the loser hears the winner first."""
+    program_or_skip("keepalived")
+    loser, winner, camera = (lab.network.add_machine() for _ in range(3))
+    settings = {"script": "/bin/true", "vrrp_garp_master_refresh": "0\nvrrp_garp_master_delay 0"}
+    run(*camera.prefix, "sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/eth0/arp_accept")
+
+    def camera_turns_to(machine: Machine) -> None:
+        mac = run(*machine.prefix, "cat", "/sys/class/net/eth0/address").strip()
+        shown = (*camera.prefix, "ip", "neighbour", "show", ADDRESS)
+        until(lambda: mac in run(*shown), f"the camera sends to {machine.address}")
+
+    with ExitStack() as stack:
+        for machine, name, interval_s in ((winner, "winner", 0.4), (loser, "loser", 40)):
+            process = start_keepalived(machine, lab.root / name, advert_int=interval_s, **settings)
+            stack.callback(stack.enter_context(process).terminate)
+        camera_turns_to(winner)
+        log = lab.root / "loser.log"
+        until(lambda: "interval updated" in log.read_text(), "the loser hears the winner")
+        lab.network.cut([loser], [winner])
+        camera_turns_to(loser)
+        lab.network.heal()
+        camera_turns_to(winner)
