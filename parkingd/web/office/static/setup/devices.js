@@ -169,8 +169,6 @@ function cameraCard(device, all) {
           ],
         ],
       ]),
-      device.reports.some(({ state }) => state === "offline") &&
-        banner("warn", t("warning.camera_offline", { name })),
       camera?.message && [h("h3.soft", {}, t("device.last_message")), h("pre", {}, camera.message)],
       h("p.soft.small", {}, t("device.camera.test"), !hasTopic && ` ${t("device.camera.token")}`),
     ];
@@ -234,6 +232,7 @@ function endpointCard(device) {
 async function check(gate) {
   const { items } = await post("device_check", { gate });
   const nodes = items.filter((row) => row.state !== "ok").map((row) => row.node);
-  if (nodes.length === 0) showDone(t("device.test.passed", { count: items.length }));
+  const warnings = [...new Set(items.map((row) => sentence(row.reason)))].filter(Boolean);
+  if (nodes.length === 0) showDone(t("device.test.passed", { count: items.length }), { warnings });
   else showError(t("device.test.failed", { nodes: nodes.join(", ") }));
 }
