@@ -145,7 +145,8 @@ def _kept_secret(device: Endpoint, old: Devices) -> str:
     for it in filter(None, (before, *old.endpoints())):
         if it.login == device.login:
             return it.secret
-    if before is not None and before.secret:
+    has_login = device.user or (isinstance(device, Relay) and device.uses(PASSWORD))
+    if has_login and before is not None and before.secret:
         raise UsageError(
             f"{device.name}: the stored password is only for the old kind, host, port and user",
             'give the password again, or write password = "" if the device has none',

@@ -309,7 +309,6 @@ def test_a_sign_is_added_becomes_a_lamp_and_is_removed(form: Form) -> None:
     assert form.apply() == {}
 
 
-@pytest.mark.xfail(strict=True, reason="the node demands a key password, which this kind refuses")
 def test_a_relay_with_a_password_becomes_a_kind_without_one(form: Form) -> None:
     login = f'kind = "shelly", host = "{HOST}", password = "s3cret"'
     form.store(f'{BROKER}{GATE}barrier = {{ {login}, input = "open-only" }}')

@@ -67,6 +67,7 @@ def test_a_token_is_sealed_and_kept_only_for_its_host():
     assert "hunter2" not in repr((shown, file, a.node.state.metadata.texts.whole()))
     assert apply(a, file) == []
     assert "password again" in a.ask(command(file.replace("//relay", "//other")), Failure).hint
+    assert "password removed" in apply(a, lane(MQTT) + BROKER)[0][2]
 
 
 def test_the_removed_devices_include_those_of_a_gate_that_stays():
