@@ -13,36 +13,52 @@ import re
 from collections.abc import Iterable
 
 from parkingd import __version__
+from parkingd.core.lot.devices import Broker
 from parkingd.devices.mqtt.topics import Topics
 from parkingd.formats.documents.document_values import Document
 
 
 def discovery_message(
-    discovery: str, topics: Topics, nodes: Iterable[str], gates: Iterable[int]
+    broker: Broker, topics: Topics, nodes: Iterable[str], gates: Iterable[int]
 ) -> tuple[str, Document]:
-    """The topic and the content. ``discovery``: Home Assistant's prefix."""
+    """The topic and the content."""
     name = topics.prefix.replace("/", " ")
     unique = hashlib.blake2b(topics.prefix.encode(), digest_size=4).hexdigest()
     device = f"{re.sub(r'[^A-Za-z0-9]', '_', name)}_{unique}"
     count = {"state_class": "measurement"}
     components = {
-        "free": _sensor("Free spaces", topics.lot, "free") | count,
+        "free": _sensor("Free spaces", topics.free_on_signs) | count,
         "inside": _sensor("Cars inside", topics.lot, "inside") | count,
         "spaces": _sensor("Spaces", topics.lot, "spaces") | count,
         "state": _sensor("State", topics.lot, "state"),
-        **{f"gate_{n}": _sensor(f"Gate {n}", f"{topics.gates}{n}", "state") for n in gates},
+        "verdict": _sensor_with_attributes("Verdict", topics.verdict, "state"),
     }
-    return f"{discovery}/device/{device}/config", {
+    removed = {}
+    for n in gates:
+        components[f"gate_{n}"] = _sensor(f"Gate {n}", f"{topics.gates}{n}", "state")
+        components[f"decision_{n}"] = _sensor_with_attributes(
+            f"Gate {n} last decision", f"{topics.last_decision}{n}", "type"
+        )
+        if broker.plates:
+            components[f"plate_{n}"] = _sensor(
+                f"Gate {n} last plate", f"{topics.last_plate}{n}", "plate"
+            )
+        else:  # Home Assistant keeps a sensor that is only left out.
+            removed[f"plate_{n}"] = {"platform": "sensor"}
+    return f"{broker.discovery}/device/{device}/config", {
         "device": {"identifiers": [device], "name": name},
         "origin": {"name": "parkingd", "sw_version": __version__},
         "availability": [{"topic": topics.nodes + node} for node in sorted(nodes)],
         "availability_mode": "any",
-        "components": {
-            key: each | {"unique_id": f"{device}_{key}"} for key, each in components.items()
-        },
+        "components": removed
+        | {key: each | {"unique_id": f"{device}_{key}"} for key, each in components.items()},
     }
 
 
-def _sensor(name: str, topic: str, field: str) -> Document:
-    template = f"{{{{ value_json.{field} }}}}"
+def _sensor_with_attributes(name: str, topic: str, field: str) -> Document:
+    return _sensor(name, topic, field) | {"json_attributes_topic": topic}
+
+
+def _sensor(name: str, topic: str, field: str = "") -> Document:
+    template = f"{{{{ value_json.{field} }}}}" if field else "{{ value }}"
     return {"platform": "sensor", "name": name, "state_topic": topic, "value_template": template}

@@ -84,11 +84,13 @@ class PendingEvents:
             return
 
     def _message(self, id_: str, event: Document) -> Document:
-        return {"id": id_} | {
-            key: value
-            for key, value in event.items()
-            if key != "seq" and (self._has_plates or _is_without_plate(event, key))
-        }
+        shown = event if self._has_plates else without_plates(event)
+        return {"id": id_} | {key: value for key, value in shown.items() if key != "seq"}
+
+
+def without_plates(event: Document) -> Document:
+    """The fields of an event that cannot contain a plate."""
+    return {key: value for key, value in event.items() if _is_without_plate(event, key)}
 
 
 def _is_shared(event: Document) -> bool:

@@ -1,4 +1,4 @@
-"""Publishes the count, the gates and the events of a lot.
+"""Publishes the count, the verdict, the gates and the events of a lot.
 
 One node is the *publisher*, and a retained topic names it. A node is *able* if the broker has it
 online and the cluster does not take it for dead. When the publisher is not able, the able node with
@@ -8,22 +8,29 @@ returns does not take the role back.
 Each round waits for the broker twice (`Link.flush`): first to learn what other nodes have
 published, and then for its own events. A slow broker therefore slows only this thread, and the
 journal is the queue.
+
+No retained message has a plate, or a free text that could hold one: a node could not take it back
+after its broker or prefix has changed.
 """
 
 from __future__ import annotations
 
 import json
 import time
-from typing import Final
+from types import SimpleNamespace
+from typing import Final, cast
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
 from parkingd.core.lot.devices import Broker
+from parkingd.devices.mqtt.decisions import LastDecisions
 from parkingd.devices.mqtt.discovery import discovery_message
-from parkingd.devices.mqtt.events import PendingEvents
+from parkingd.devices.mqtt.events import PendingEvents, without_plates
 from parkingd.devices.mqtt.link import Link, Received
 from parkingd.devices.mqtt.topics import OFFLINE, ONLINE, Topics
 from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.protocol.api.outcomes import Lot
+from parkingd.protocol.devices.signs import free_on_signs
 from parkingd.system.clock import wall_ms
 
 PAGE_LINES: Final = 500
@@ -34,6 +41,7 @@ TAKEOVER_MS: Final = 60_000
 
 _LOT_FIELDS: Final = ("spaces", "inside", "free", "free_for_all", "overbooked", "state", "groups")
 _GATE_FIELDS: Final = ("gate", "name", "state", "mode", "owner")
+_DECISION_FIELDS: Final = ("gate", "type", "reason", "time")
 
 
 class _Unanswered(Exception):
@@ -44,7 +52,7 @@ class Publisher:
     """This node's part in publishing. It outlives a link, and so resumes in the journal."""
 
     def __init__(self, broker: Broker, topics: Topics, calls: NodeCalls) -> None:
-        self._discovery = broker.discovery
+        self._broker = broker
         self._topics = topics
         self._call = calls.call_from_thread
         self._node = calls.node
@@ -61,7 +69,8 @@ class Publisher:
         self._publisher = ""
         self._online: frozenset[str] = frozenset()
         self._declared_offline: set[str] = set()
-        self._retained: dict[str, str] = {}
+        self._decisions = LastDecisions()
+        self._published: dict[str, str] = {}
         """What this node has published since it became the publisher."""
 
     @property
@@ -74,6 +83,7 @@ class Publisher:
         topics, topic = self._topics, message.topic
         if topic.startswith(topics.events):
             self._events.on_message(message.payload)
+            self._decisions.on_message(message.payload)
         elif topic == topics.publisher:
             self._publisher = message.payload.decode(errors="replace")
         elif topic.startswith(topics.nodes):
@@ -100,7 +110,7 @@ class Publisher:
             return
         able = self._online & living
         if self._publisher in able - {self._node}:
-            self._retained = {}
+            self._published = {}
             since_ms = max(self._connected_ms, wall_ms() - TAKEOVER_MS)
             self._events.leave_to_publisher(rfc3339(since_ms))
         elif self._publisher != self._node == min(able, default="") and self._is_ready():
@@ -115,7 +125,7 @@ class Publisher:
                 self._events.confirm(event["id"])
         if is_publisher:
             self._declare_offline(link, living)
-            self._retain(link, self._state(list(members)))
+            self._publish_changes(link, self._state(list(members)))
 
     def _is_ready(self) -> bool:
         return bool(self._ask("status")["ready"])
@@ -136,22 +146,33 @@ class Publisher:
         self._declared_offline = (self._declared_offline | dead) - living
 
     def _state(self, nodes: list[str]) -> dict[str, str]:
-        """The text of each retained topic."""
+        """The text of each topic that has a state."""
         topics, lot, gates = self._topics, self._ask("lot"), self._ask("gates")["items"]
         state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
-        state |= {f"{topics.gates}{it['gate']}": _text(it, _GATE_FIELDS) for it in gates}
-        if self._discovery:
+        state[topics.free_on_signs] = str(free_on_signs(cast("Lot", SimpleNamespace(**lot))))
+        status = self._ask("status")
+        state[topics.verdict] = _text(status | status["verdict"], ("state", "warning_codes"))
+        for gate in gates:
+            number = gate["gate"]
+            state[f"{topics.gates}{number}"] = _text(gate, _GATE_FIELDS)
+            if last := self._decisions.by_gate.get(number, {}):
+                state[f"{topics.last_decision}{number}"] = _text(
+                    without_plates(last), _DECISION_FIELDS
+                )
+            if self._broker.plates:
+                state[f"{topics.last_plate}{number}"] = _text(last, ("plate",))
+        if self._broker.discovery:
             numbers = [it["gate"] for it in gates]
-            topic, content = discovery_message(self._discovery, topics, nodes, numbers)
+            topic, content = discovery_message(self._broker, topics, nodes, numbers)
             state[topic] = _text(content)
         return state
 
-    def _retain(self, link: Link, state: dict[str, str]) -> None:
+    def _publish_changes(self, link: Link, state: dict[str, str]) -> None:
         """Publish what has changed. An empty message removes the topic of a former gate."""
-        for topic, text in (dict.fromkeys(self._retained, "") | state).items():
-            if text != self._retained.get(topic):
-                link.publish(topic, text, retain=True)
-        self._retained = state
+        for topic, text in (dict.fromkeys(self._published, "") | state).items():
+            if text != self._published.get(topic):
+                link.publish(topic, text, retain=not topic.startswith(self._topics.last_plate))
+        self._published = state
 
     def _ask(self, verb: str, args: dict[str, object] | None = None) -> Document:
         answer = self._call(verb, args or {})

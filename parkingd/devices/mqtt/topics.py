@@ -9,22 +9,27 @@ OFFLINE: Final = "offline"
 
 
 class Topics:
-    """The topics of one lot. All but the events are retained."""
+    """The topics of one lot. All but the events and the plates are retained."""
 
     def __init__(self, prefix: str) -> None:
         self.prefix = prefix
         self.lot = f"{prefix}/lot"
         self.free = f"{prefix}/free"
+        self.free_on_signs = f"{prefix}/free_on_signs"
+        self.verdict = f"{prefix}/verdict"
         self.publisher = f"{prefix}/publisher"
         self.gates = f"{prefix}/gates/"
-        """This topic and the next two are followed by a number, a name and a type."""
+        """A topic that ends with a slash is followed by a number, a name or a type."""
+        self.last_decision = f"{prefix}/last_decision/"
+        self.last_plate = f"{prefix}/last_plate/"
         self.nodes = f"{prefix}/nodes/"
         self.events = f"{prefix}/events/"
 
     def is_published(self, topic: str) -> bool:
         """Whether this is one of these topics."""
-        is_below = topic.startswith((self.gates, self.nodes, self.events))
-        return is_below or topic in (self.lot, self.free, self.publisher)
+        whole = (self.lot, self.free, self.free_on_signs, self.verdict, self.publisher)
+        starts = (self.gates, self.last_decision, self.last_plate, self.nodes, self.events)
+        return topic in whole or topic.startswith(starts)
 
 
 def matches(topic_filter: str, topic: str) -> bool:

@@ -6,6 +6,7 @@ import json
 
 import pytest
 
+from parkingd.devices.mqtt.decisions import LastDecisions
 from parkingd.devices.mqtt.events import REMEMBERED_MAX, PendingEvents
 from parkingd.devices.mqtt.topics import matches
 from parkingd.errors import ConfigError
@@ -57,6 +58,32 @@ def test_no_text_that_may_hold_a_plate_is_published() -> None:
     pending.add([event(1, "corrected", gate=2, **texts), event(2, "denied", reason="full")])
     corrected, denied = pending.take(is_publisher=True)
     assert (set(corrected), denied["reason"]) == ({"id", "type", "time", "gate"}, "full")
+
+
+def car(second: int, plate: str, kind: str = "admitted", **more: object) -> dict[str, object]:
+    return event(second, kind, gate=1, plate=plate) | more
+
+
+FORGET = event(2, "action", verb="forget_plate")
+LAST_PLATES = {
+    "a late event": ([car(2, "B"), car(1, "A")], "B"),
+    "a clock that was ahead": ([car(1, "A", time="2999-01-01T00:00:00Z"), car(2, "B")], "B"),
+    "a correction": ([car(1, "A"), car(2, "B", "corrected", was="A")], "B"),
+    "the correction of another car": ([car(1, "A"), car(2, "B", "corrected", was="C")], "A"),
+    "forget": ([car(1, "A"), FORGET], None),
+    "an event that forget has overtaken": ([FORGET, car(1, "A")], None),
+    "a car after forget": ([FORGET, car(3, "A")], "A"),
+    "a snapshot": ([car(1, "A"), event(2, "snapshot_joined")], None),
+    "junk": ([[], 7, FORGET | {"time": 7}, car(1, "A"), car(2, "B", gate=10**9), {}], "A"),
+}
+
+
+@pytest.mark.parametrize(("events", "plate"), LAST_PLATES.values(), ids=LAST_PLATES)
+def test_the_last_plate_of_a_gate_after(events: list[object], plate: str | None) -> None:
+    decisions = LastDecisions()
+    for each in events:
+        decisions.on_message(json.dumps(each).encode())
+    assert {n: it["plate"] for n, it in decisions.by_gate.items()} == {1: plate}
 
 
 def test_pending_events_are_bounded() -> None:
