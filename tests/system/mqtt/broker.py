@@ -18,6 +18,7 @@ from tests.support.polling import until
 from tests.support.ports import free_port
 from tests.support.programs import program_or_skip
 
+PULSE_WINDOW_S = 5.0
 FRIGATE = "frigate/tracked_object_update"
 LANES = f"""
 [gates.1]
@@ -52,7 +53,7 @@ class Mosquitto:
         client.on_message = lambda _, __, it: self.messages.append((it.topic, it.payload.decode()))
         client.on_subscribe = lambda *_: is_subscribed.set()
         client.connect("127.0.0.1", self.port)
-        client.subscribe([("parkingd/#", 0), ("homeassistant/#", 0)])
+        client.subscribe([(f"{it}/#", 0) for it in ("parkingd", "homeassistant", "zigbee2mqtt")])
         client.loop_start()
         until(is_subscribed.is_set, "the test has subscribed")
 
@@ -86,9 +87,32 @@ class Mosquitto:
         """The last message under the default prefix."""
         return dict(self.messages).get(f"parkingd/default/{topic}")
 
+    def until_fields(self, topic: str, **wanted: object) -> None:
+        until(
+            lambda: wanted.items() <= json.loads(self.latest(topic) or "{}").items(),
+            lambda: f"{topic} has {wanted}: {self.messages}",
+        )
+
     def until_latest(self, topic: str, text: str) -> None:
         until(lambda: self.latest(topic) == text, lambda: f"{topic} is {text}: {self.messages}")
 
     def events(self, kind: str) -> list[dict[str, Any]]:
-        wanted = f"parkingd/default/events/{kind}"
-        return [json.loads(text) for topic, text in list(self.messages) if topic == wanted]
+        return [json.loads(it) for it in self.texts(f"parkingd/default/events/{kind}")]
+
+    def texts(self, wanted: str) -> list[str]:
+        """All messages of one topic."""
+        return [text for topic, text in list(self.messages) if topic == wanted]
+
+    def stored(self, topic_filter: str) -> dict[str, str]:
+        """What the broker has retained, or has queued since the last call for a subscriber with a
+        persistent session."""
+        found: dict[str, str] = {}
+        client = Client(CallbackAPIVersion.VERSION2, "absent", clean_session=False)
+        client.on_message = lambda _, __, it: found.update({it.topic: it.payload.decode()})
+        client.connect("127.0.0.1", self.port)
+        client.subscribe([(topic_filter, 1), ("end", 1)])
+        client.publish("end", "end", qos=1)
+        until(lambda: client.loop(0.05) or "end" in found, "all has come", pause_s_max=0)
+        client.disconnect()
+        del found["end"]
+        return found

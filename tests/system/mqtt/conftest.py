@@ -1,4 +1,4 @@
-"""A broker for each test."""
+"""A broker for each test, and a Home Assistant beside it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.system.mqtt.broker import Mosquitto
+from tests.system.mqtt.home_assistant import HomeAssistant, running
 
 
 @pytest.fixture
@@ -16,3 +17,11 @@ def broker(tmp_path: Path) -> Iterator[Mosquitto]:
     broker = Mosquitto(tmp_path)
     yield broker
     broker.stop()
+
+
+@pytest.fixture
+def home(broker: Mosquitto) -> Iterator[HomeAssistant]:
+    """It starts the broker."""
+    broker.start()
+    with running(broker) as home:
+        yield home

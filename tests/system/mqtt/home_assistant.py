@@ -1,45 +1,71 @@
-"""Runs Home Assistant with only its MQTT integration: ``home_assistant.py FOLDER PORT``.
+"""The real Home Assistant, with a button and a switch whose commands arrive at the broker."""
 
-It needs an environment of its own, and keeps the states of its sensors in ``FOLDER/states.json``.
-"""
+from __future__ import annotations
 
-import asyncio
 import json
-import sys
+import os
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
+from typing import Any, NamedTuple
 
-from homeassistant import auth, bootstrap, config_entries, core, loader
-from homeassistant.setup import async_setup_component
+import pytest
+
+from tests.support.http import fetch, json_headers
+from tests.support.markdown import blocks
+from tests.support.polling import until
+from tests.support.ports import free_port
+from tests.system.mqtt.broker import Mosquitto
+from tests.system.mqtt.recipes import PAGE, recipe
+
+BUTTON, SWITCH, AVAILABILITY = (f"homeassistant/gate/{it}" for it in ("button", "switch", "online"))
 
 
-async def main(folder: Path, port: int) -> None:
-    (folder / "configuration.yaml").touch()
-    hass = core.HomeAssistant(str(folder))
-    hass.config.skip_pip = True
-    loader.async_setup(hass)
-    hass.config_entries = config_entries.ConfigEntries(hass, {})
-    await bootstrap.async_load_base_functionality(hass)
-    hass.auth = await auth.auth_manager_from_config(hass, [], [])
-    await async_setup_component(hass, "homeassistant", {})
-    entry = config_entries.ConfigEntry(
-        domain="mqtt",
-        title="test",
-        data={"broker": "127.0.0.1", "port": port, "protocol": "5"},
-        options={},
-        source="user",
-        version=2,
-        minor_version=1,
-        unique_id=None,
-        discovery_keys={},
-        subentries_data=None,
+class HomeAssistant(NamedTuple):
+    """A client of its REST API."""
+
+    port: int
+    token: str
+
+    def get(self, path: str) -> Any:
+        response = fetch(f"127.0.0.1:{self.port}", f"/api/{path}", None, json_headers(self.token))
+        return json.loads(response.checked().text)
+
+    def until_states(self, prefix: str, **wanted: str | None) -> None:
+        """Wait for the states of the entities with this prefix. None: there is no such entity."""
+
+        def shown() -> dict[str, str | None]:
+            states = {it["entity_id"]: it["state"] for it in self.get("states")}
+            return {name: states.get(prefix + name) for name in wanted}
+
+        until(lambda: shown() == wanted, lambda: f"{shown()} is {wanted}", 60)
+
+    def recipe(self, title: str) -> str:
+        """The tables of a recipe, with this address and token."""
+        return recipe(title, self.port).replace("TOKEN", self.token)
+
+
+@contextmanager
+def running(broker: Mosquitto) -> Iterator[HomeAssistant]:
+    """It has the script of the page of recipes."""
+    python = os.environ.get("HOME_ASSISTANT_PYTHON") or pytest.skip(
+        "HOME_ASSISTANT_PYTHON is not set"
     )
-    await hass.config_entries.async_add(entry)
-    await hass.async_start()
-    while True:
-        states = {it.entity_id: it.state for it in hass.states.async_all("sensor")}
-        (folder / "next.json").write_text(json.dumps(states))
-        (folder / "next.json").replace(folder / "states.json")
-        await asyncio.sleep(0.1)
-
-
-asyncio.run(main(Path(sys.argv[1]), int(sys.argv[2])))
+    (script,) = blocks(PAGE, "yaml")
+    (broker.folder / "scripts.yaml").write_text(script)
+    broker.publish(AVAILABILITY, "online", retain=True)
+    for platform, topic in (("button", BUTTON), ("switch", SWITCH)):
+        entity = {"name": "gate", "command_topic": topic, "availability_topic": AVAILABILITY}
+        broker.publish(f"homeassistant/{platform}/gate/config", json.dumps(entity), retain=True)
+    main, port = Path(__file__).with_name("home_assistant_main.py"), free_port()
+    words = [python, "-I", main, broker.folder, str(broker.port), str(port)]
+    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            home = HomeAssistant(port, process.stdout.readline().strip())
+            assert home.token, "Home Assistant has not started"
+            home.until_states("button.", gate="unknown")
+            home.until_states("switch.", gate="unknown")
+            yield home
+        finally:
+            process.kill()

@@ -11,10 +11,8 @@ from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.support.certificates import make_certificate
 from tests.support.harness import Cluster, Daemon, agree, frozen
 from tests.support.polling import until
-from tests.system.mqtt.broker import LANES, Mosquitto
+from tests.system.mqtt.broker import LANES, PULSE_WINDOW_S, Mosquitto
 from tests.system.net.lab import last
-
-PULSE_WINDOW_S = 5.0
 
 
 def with_barriers(relay: StandInRelay) -> str:
@@ -36,10 +34,7 @@ def connected(cluster: Cluster, broker: Mosquitto, more: str = LANES) -> list[Da
 
 
 def until_inside(broker: Mosquitto, count: int) -> None:
-    until(
-        lambda: json.loads(broker.latest("lot") or "{}").get("inside") == count,
-        lambda: f"{count} cars are published: {broker.messages}",
-    )
+    broker.until_fields("lot", inside=count)
 
 
 def until_state(node: Daemon, text: str) -> None:
@@ -96,6 +91,31 @@ def test_another_node_publishes_each_event_once_after_a_freeze_and_a_kill(
     until(lambda: len(broker.events("admitted")) >= 5, "all are published")
     published = sorted(it["plate"] for it in broker.events("admitted"))
     assert published == ["KA111", "KB222", "KC333", "KD444", "KE555"]
+
+
+def test_the_last_decision_outlives_the_publisher_and_no_plate_is_retained(
+    cluster: Cluster, broker: Mosquitto
+) -> None:
+    first, second, third = connected(cluster, broker, "plates = true")
+    first.wait_for("balanced")
+    gate = next(it["gate"] for it in first.read("gates")["items"] if it["owner"] == third.name)
+    third.read("enter", "KA111", gate)
+    broker.until_fields(f"last_plate/{gate}", plate="KA111")
+    third.read("gate", "close", gate, "--reason", "KA111 has broken down")
+    third.ctl("enter", "KB222", gate)
+    broker.until_fields(f"last_decision/{gate}", type="denied", reason="gate_closed")
+    broker.until_fields(f"last_plate/{gate}", plate="KB222")
+    broker.until_fields("verdict", state="warning", warning_codes=["gate_closed"])
+    retained = broker.stored("parkingd/#")
+    assert "denied" in retained[f"parkingd/default/last_decision/{gate}"]
+    assert not [it for it in retained.values() if "KA111" in it or "KB222" in it]
+    third.end()
+    first.end()
+    broker.messages.clear()
+    broker.until_fields(f"last_plate/{gate}", plate="KB222")
+    second.read("forget", "KB222")
+    broker.until_fields(f"last_plate/{gate}", plate=None)
+    broker.until_fields(f"last_decision/{gate}", type="denied")
 
 
 def test_a_reading_opens_the_barrier_once_also_while_the_owner_is_dead(

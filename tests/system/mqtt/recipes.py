@@ -1,0 +1,23 @@
+"""Reads the page of recipes for devices."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from tests.support.markdown import FENCE, text_of
+
+PAGE = Path(__file__).parents[3] / "docs/howto-devices.md"
+ZIGBEE_TOPIC = "zigbee2mqtt/gate/set"
+
+SECTIONS = dict(it.split("\n", 1) for it in re.split(r"\n##+ ", text_of(PAGE))[1:])
+RECIPES = {
+    title: "".join(tables)
+    for title, text in SECTIONS.items()
+    if (tables := [body for language, body in FENCE.findall(text) if language == "toml"])
+}
+
+
+def recipe(title: str, port: int = 0) -> str:
+    """The tables under this heading, with their device at this port of loopback."""
+    return re.sub(r"\d+\.\d+\.\d+\.\d+(:\d+)?", f"127.0.0.1:{port}", RECIPES[title])
