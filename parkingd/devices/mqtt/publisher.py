@@ -17,8 +17,7 @@ from __future__ import annotations
 
 import json
 import time
-from types import SimpleNamespace
-from typing import Final, cast
+from typing import Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
@@ -29,7 +28,6 @@ from parkingd.devices.mqtt.events import PendingEvents, without_plates
 from parkingd.devices.mqtt.link import Link, Received
 from parkingd.devices.mqtt.topics import OFFLINE, ONLINE, Topics
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.api.outcomes import Lot
 from parkingd.protocol.devices.signs import free_on_signs
 from parkingd.system.clock import wall_ms
 
@@ -149,7 +147,8 @@ class Publisher:
         """The text of each topic that has a state."""
         topics, lot, gates = self._topics, self._ask("lot"), self._ask("gates")["items"]
         state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
-        state[topics.free_on_signs] = str(free_on_signs(cast("Lot", SimpleNamespace(**lot))))
+        shown = free_on_signs(lot["state"], lot["free"], lot.get("free_for_all"))
+        state[topics.free_on_signs] = str(shown)
         status = self._ask("status")
         state[topics.verdict] = _text(status | status["verdict"], ("state", "warning_codes"))
         for gate in gates:

@@ -35,11 +35,11 @@ START_MS: Final = 500
 """The time in which an order must be sent."""
 
 
-def free_on_signs(lot: Lot) -> int:
-    """The spaces that a driver without a permit can get."""
-    if lot.state in ("full", "closed"):
+def free_on_signs(state: str, free: int, free_for_all: int | None) -> int:
+    """The spaces that a driver without a permit can get, from these fields of a `Lot`."""
+    if state in ("full", "closed"):
         return 0
-    return max(0, lot.free if lot.free_for_all is None else lot.free_for_all)
+    return max(0, free if free_for_all is None else free_for_all)
 
 
 class _Ordered(NamedTuple):
@@ -72,7 +72,7 @@ class Signs:
         for sign, last in self._ordered.items():
             if sign.name == answer.name:
                 is_refused = is_login_refused(answer.fault, answer.detail)
-                free = free_on_signs(self._read_lot(now)) if is_refused else None
+                free = self._free(now) if is_refused else None
                 self._ordered[sign] = last._replace(refused_at=free)
 
     def tick(self, now: Now) -> None:
@@ -80,11 +80,9 @@ class Signs:
         signs = self._shared.replica.state.metadata.devices.signs
         self._ordered = {it: self._ordered.get(it, _Ordered(None, 0)) for it in signs.values()}
         for name, sign in signs.items():
-            free = free_on_signs(self._read_lot(now)) if self._is_writer(sign) else None
+            free = self._free(now) if self._is_writer(sign) else None
             last, value = self._ordered[sign], free
-            if last.refused_at is not None and last.refused_at == free_on_signs(
-                self._read_lot(now)
-            ):
+            if last.refused_at is not None and last.refused_at == self._free(now):
                 continue
             if isinstance(sign, Relay) and free is not None:
                 value = LIT_MS if free == 0 else LAST_LIT_MS if last.value == LIT_MS else None
@@ -93,6 +91,10 @@ class Signs:
                 self._ordered[sign] = _Ordered(value, now.mono_ms + interval_ms)
                 not_after_ms = now.mono_ms + START_MS + sign.handshake_ms
                 self._shared.outbox.barriers.append(SignOrder(name, value, not_after_ms))
+
+    def _free(self, now: Now) -> int:
+        lot = self._read_lot(now)
+        return free_on_signs(lot.state, lot.free, lot.free_for_all)
 
     def _is_writer(self, sign: Display | Relay) -> bool:
         if not self._is_ready():
