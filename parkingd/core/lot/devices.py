@@ -116,9 +116,15 @@ class Relay(Endpoint):
     """The kind `MQTT` has these three, and no host. `Devices.barrier` fills in the broker."""
 
     @property
+    def greeting(self) -> HttpRequest | None:
+        """The read that precedes each command. The kernel of a stalled hub accepts requests, which
+        the hub executes when it resumes. With TLS, the handshake shows that the hub runs."""
+        return self.http.read if self.http and not self.tls else None
+
+    @property
     def handshake_ms(self) -> int:
-        """The time that a request gets for TLS, to the device or to its broker."""
-        return HANDSHAKE_MS if (self.broker or self).tls else 0
+        """The time that a request gets for its `greeting`, or for TLS to the device or broker."""
+        return HANDSHAKE_MS if self.greeting or (self.broker or self).tls else 0
 
     @property
     def texts(self) -> tuple[str, ...]:

@@ -52,6 +52,12 @@ class _HttpRelay:
 
     def write(self, length_ms: int, not_after_ms: int) -> None:
         command = self._command
+        if (greeting := self._relay.greeting) is not None:
+            try:
+                self._client.send(self._filled(greeting, 0), not_after_ms)
+            except DeviceError as error:
+                if error.fault is not BarrierFault.REJECTED:  # A wrong path must stop no car.
+                    raise
         request = self._filled(command.pulse, length_ms)
         self._check(self._client.send(request, not_after_ms, command.status), command.pulsed)
 

@@ -70,9 +70,7 @@ class MqttRelay:
                     while _receive(stream, PUBLISH) != message:
                         pass
                 except TimeoutError:
-                    detail = (
-                        "the broker has not passed it on: let the user read and write the topic"
-                    )
+                    detail = "the broker is stalled, or the user may not read and write the topic"
                     raise DeviceError(BarrierFault.REJECTED, detail) from None
             with suppress(OSError):
                 connection.peer.sendall(_packet(DISCONNECT, b""))

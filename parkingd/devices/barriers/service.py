@@ -83,8 +83,8 @@ class BarrierService:
         elif isinstance(order, Pulse):
             self._start(relay, order.length_ms, order.not_after_ms, answer)
         else:
-            tls_ms = relay.handshake_ms if isinstance(relay, Relay) else 0
-            self._start(relay, None, boot_ms() + READ_START_MS + tls_ms, answer)
+            extra_ms = relay.handshake_ms if isinstance(relay, Relay) else 0
+            self._start(relay, None, boot_ms() + READ_START_MS + extra_ms, answer)
 
     def close(self) -> None:
         """Drop the orders that have not begun. A running program may finish its pulse."""

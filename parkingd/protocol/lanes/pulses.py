@@ -50,8 +50,8 @@ from parkingd.protocol.wire.messages import Opened, Opening, Sender
 TURN_MS: Final = 500
 """Also the time in which an order must be written. Half: a slow relay gets a second command.
 Double: a car waits more than 1 s for a frozen owner."""
-TLS_TURN_MS: Final = 1_500
-"""The turn at a relay with TLS. With a shorter one, the handshakes of several nodes would compete
+HANDSHAKE_TURN_MS: Final = 1_500
+"""The turn if a command begins with a handshake. With a shorter one, several nodes would compete
 for a small chip. With a longer one, the third node would come too late."""
 
 LIVE_MS: Final = 5_000
@@ -345,14 +345,14 @@ class Pulses:
 
     def _pulse(self, gate: int, barrier: _Barrier, now: Now) -> list[int]:
         """Order a pulse if it is this node's turn. Returns when to look again."""
-        now_ms, tls_ms = now.mono_ms, self._relays.handshake_ms(gate)
+        now_ms, extra_ms = now.mono_ms, self._relays.handshake_ms(gate)
         live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
         starts_ms = [duty.known_ms for duty in live]
         if barrier.renew_ms is not None and not self._relays.is_refused(gate):
             starts_ms.append(barrier.renew_ms)
         if barrier.serving is None and starts_ms and self._relays.is_own(gate):
             wait_ms = min(
-                self._relays.rank(gate) * (TLS_TURN_MS if tls_ms else TURN_MS), LAST_TURN_MS
+                self._relays.rank(gate) * (HANDSHAKE_TURN_MS if extra_ms else TURN_MS), LAST_TURN_MS
             )
             if not wait_ms and self._relays.is_any_peer_unsynced():
                 wait_ms = TURN_MS // 2
@@ -364,7 +364,7 @@ class Pulses:
             barrier.retry_ms = now_ms + (TURN_MS if live else RENEW_MS)
             length_ms = HOLD_MS if barrier.is_holding else None
             ends_ms = [duty.read_ms + LIVE_MS for duty in barrier.serving]
-            self._relays.pulse(gate, length_ms, min([now_ms + TURN_MS + tls_ms, *ends_ms]), now)
+            self._relays.pulse(gate, length_ms, min([now_ms + TURN_MS + extra_ms, *ends_ms]), now)
         return [now_ms + TURN_MS]
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:

@@ -73,7 +73,7 @@ class Relays:
         return None if gate in self._attached else self._settings.barrier(gate)
 
     def handshake_ms(self, gate: int) -> int:
-        """The time for TLS at this gate, which is the same at all nodes."""
+        """The `Relay.handshake_ms` of this gate, which is the same at all nodes."""
         relay = self._settings.barrier(gate)
         return 0 if relay is None else relay.handshake_ms
 
@@ -147,8 +147,10 @@ class Relays:
 
     def _order(self, order: BarrierOrder, now: Now) -> int:
         gate = order.gate
-        tls_ms = self.handshake_ms(gate) if isinstance(order, Pulse) else HANDSHAKE_MS
-        self._sent[order.number] = _Sent(order, now.mono_ms, ANSWER_MS + tls_ms, self._relay(gate))
+        extra_ms = self.handshake_ms(gate) if isinstance(order, Pulse) else HANDSHAKE_MS
+        self._sent[order.number] = _Sent(
+            order, now.mono_ms, ANSWER_MS + extra_ms, self._relay(gate)
+        )
         self._shared.outbox.barriers.append(order)
         return order.number
 

@@ -27,6 +27,7 @@ class HomeAssistant(NamedTuple):
 
     port: int
     token: str
+    process: subprocess.Popen
 
     def get(self, path: str) -> Any:
         response = fetch(f"127.0.0.1:{self.port}", f"/api/{path}", None, json_headers(self.token))
@@ -62,7 +63,7 @@ def running(broker: Mosquitto) -> Iterator[HomeAssistant]:
     words = [python, "-I", main, broker.folder, str(broker.port), str(port)]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
         try:
-            home = HomeAssistant(port, process.stdout.readline().strip())
+            home = HomeAssistant(port, process.stdout.readline().strip(), process)
             assert home.token, "Home Assistant has not started"
             home.until_states("button.", gate="unknown")
             home.until_states("switch.", gate="unknown")

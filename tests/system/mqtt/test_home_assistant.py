@@ -7,7 +7,7 @@ from itertools import islice
 
 import pytest
 
-from tests.support.harness import Cluster
+from tests.support.harness import Cluster, frozen
 from tests.support.polling import until
 from tests.system.mqtt.broker import LANES, PULSE_WINDOW_S, Mosquitto
 from tests.system.mqtt.home_assistant import AVAILABILITY, BUTTON, SWITCH, HomeAssistant
@@ -104,6 +104,19 @@ def test_each_car_is_one_command_and_at_least_one_while_nodes_are_killed(
         settle()
     assert nodes["ann"].plates() == []
     assert not broker.events("barrier_failed")
+
+
+def test_a_stalled_home_assistant_presses_nothing_when_it_resumes(
+    cluster: Cluster, broker: Mosquitto, home: HomeAssistant
+) -> None:
+    node, _, _ = cluster.start_all("ann", "bob", "cid")
+    broker.apply(node, home.recipe("A button in Home Assistant"))
+    with frozen(home):
+        assert node.ctl("enter", "KA111", 1).document["barrier"] == "failed"
+        last(1)
+    last(PULSE_WINDOW_S)
+    assert broker.texts(BUTTON) == []
+    assert node.read("enter", "KB222", 1)["barrier"] == "opened"
 
 
 def test_a_button_that_is_not_pressed_is_a_failed_barrier(

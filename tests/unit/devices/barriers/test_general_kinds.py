@@ -120,3 +120,14 @@ def test_a_slow_broker_gets_no_late_command(monkeypatch):
     ):
         by_mqtt(device).write(500, deadline_ms)
     assert (raised.value.fault.code, any(published)) == ("too_late", False)
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_sent"),
+    [(http(), True), (http(status=404), True), (http(status=401), False), (b"", False)],
+)
+def test_the_command_follows_only_if_the_server_has_answered_its_check(answer, is_sent):
+    outcome = nullcontext() if is_sent else pytest.raises(DeviceError)
+    with ScriptedDevice(answer, http()) as device, outcome:
+        by_http(device, check="/state").write(1_000, soon())
+    assert [it.split()[1] for it in device.requests] == [b"/state", *[b"/open"] * is_sent]
