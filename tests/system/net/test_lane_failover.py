@@ -25,7 +25,7 @@ SILENCE_S = 1.5
 
 TRAPPED = """
 import os, pathlib, signal, socket, sys
-from parkingd.devices.barriers.connection import Connector
+from parkingd.devices.barriers.connection import Connection
 from parkingd.cli.parkingd import main
 
 def trapped(method, place):
@@ -38,7 +38,7 @@ def trapped(method, place):
         return method(self, data, *rest)
     return call
 
-Connector.request = trapped(Connector.request, "before-pulse")
+Connection.send = trapped(Connection.send, "before-pulse")
 socket.socket.sendall = trapped(socket.socket.sendall, "before-write")
 sys.exit(main())
 """
