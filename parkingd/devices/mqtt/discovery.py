@@ -19,9 +19,9 @@ from parkingd.formats.documents.document_values import Document
 
 
 def discovery_message(
-    broker: Broker, topics: Topics, nodes: Iterable[str], gates: Iterable[int]
+    broker: Broker, topics: Topics, nodes: Iterable[str], gates: Iterable[int], *, had_plates: bool
 ) -> tuple[str, Document]:
-    """The topic and the content."""
+    """The topic and the content. ``had_plates``: sensors for plates may still exist."""
     name = topics.prefix.replace("/", " ")
     unique = hashlib.blake2b(topics.prefix.encode(), digest_size=4).hexdigest()
     device = f"{re.sub(r'[^A-Za-z0-9]', '_', name)}_{unique}"
@@ -43,7 +43,7 @@ def discovery_message(
             components[f"plate_{n}"] = _sensor(
                 f"Gate {n} last plate", f"{topics.last_plate}{n}", "plate"
             )
-        else:  # Home Assistant keeps a sensor that is only left out.
+        elif had_plates:  # Home Assistant keeps a sensor that is only left out.
             removed[f"plate_{n}"] = {"platform": "sensor"}
     return f"{broker.discovery}/device/{device}/config", {
         "device": {"identifiers": [device], "name": name},

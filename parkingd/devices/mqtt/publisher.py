@@ -49,7 +49,11 @@ class _Unanswered(Exception):
 class Publisher:
     """This node's part in publishing. It outlives a link, and so resumes in the journal."""
 
-    def __init__(self, broker: Broker, topics: Topics, calls: NodeCalls) -> None:
+    def __init__(
+        self, broker: Broker, topics: Topics, calls: NodeCalls, *, had_plates: bool = False
+    ) -> None:
+        """``had_plates``: the former settings published plates."""
+        self._had_plates = had_plates
         self._broker = broker
         self._topics = topics
         self._call = calls.call_from_thread
@@ -162,7 +166,10 @@ class Publisher:
                 state[f"{topics.last_plate}{number}"] = _text(last, ("plate",))
         if self._broker.discovery:
             numbers = [it["gate"] for it in gates]
-            topic, content = discovery_message(self._broker, topics, nodes, numbers)
+            topic, content = discovery_message(
+                self._broker, topics, nodes, numbers, had_plates=self._had_plates
+            )
+            self._had_plates = False
             state[topic] = _text(content)
         return state
 

@@ -52,9 +52,12 @@ class MqttService:
         """Reconnect if the broker or a camera with a topic has changed."""
         wanted = (broker, [it for it in readers if it.camera.topic])
         if self._session is None or wanted != (self._session.broker, self._session.readers):
+            had_plates = self._session is not None and self._session.broker.plates
             self.close()
             if broker is not None:
-                self._session = _Session(broker, wanted[1], self._node, self._observe)
+                self._session = _Session(
+                    broker, wanted[1], self._node, self._observe, had_plates=had_plates
+                )
                 self._session.start()
 
     def close(self) -> None:
@@ -77,6 +80,8 @@ class _Session(threading.Thread):
         readers: list[CameraReader],
         node: NodeAccess,
         observe: Callable[[Fact], None],
+        *,
+        had_plates: bool = False,
     ) -> None:
         super().__init__(name="mqtt", daemon=True)
         self.broker, self.readers = broker, readers
@@ -87,7 +92,9 @@ class _Session(threading.Thread):
         unique = hashlib.blake2b(f"{topics.prefix} {node.calls.node}".encode(), digest_size=7)
         self._client_id = f"parkingd{unique.hexdigest()}"  # Some brokers allow 23 characters.
         self._intakes = [CameraIntake(it, node.calls, observe) for it in readers]
-        self._publisher = Publisher(broker, topics, node.calls) if broker.publish else None
+        self._publisher = (
+            Publisher(broker, topics, node.calls, had_plates=had_plates) if broker.publish else None
+        )
 
     def run(self) -> None:
         if self.broker.password is None:

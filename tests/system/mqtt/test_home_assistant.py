@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from functools import partial
 from itertools import islice
 
@@ -29,6 +30,8 @@ def test_the_sensors_stay_available_until_the_last_node_dies(
     nodes[0].read("set", "spaces", 50)
     broker.apply(nodes[0], DISCOVERY)
     until_shown(free_spaces="50", spaces="50", state="open", gate_1="served", verdict="ok")
+    (discovery,) = broker.stored("homeassistant/device/#").values()
+    assert all("unique_id" in it for it in json.loads(discovery)["components"].values())
     for count in (1, 2):
         victim = next(it for it in nodes if it.name == broker.latest("publisher"))
         nodes.remove(victim)
