@@ -14,7 +14,8 @@ from tests import ROOT
 STATIC = ROOT / "parkingd/web/office/static"
 SOURCES = {str(path.relative_to(STATIC)): path.read_text() for path in STATIC.rglob("*.js")}
 _ROW = r'"([\w.-]+)": \{\s*en: "(.*?)",\s*de: "(.*?)",?\s*\}'
-TEXTS = {key: (en, de) for key, en, de in re.findall(_ROW, SOURCES["text/table.js"])}
+TABLES = "".join(text for name, text in SOURCES.items() if name.startswith("text/tables/"))
+TEXTS = {key: (en, de) for key, en, de in re.findall(_ROW, TABLES)}
 
 
 def placeholders(text: str) -> set[str]:
@@ -27,7 +28,7 @@ def kinds_of(role: str) -> dict[str, str]:
 
 
 def test_both_languages_have_the_same_placeholders() -> None:
-    assert len(TEXTS) == len(re.findall(r"\ben: \"", SOURCES["text/table.js"]))
+    assert len(TEXTS) == len(re.findall(r"\ben: \"", TABLES))
     assert [key for key, (en, de) in TEXTS.items() if placeholders(en) != placeholders(de)] == []
 
 

@@ -1,0 +1,87 @@
+/** The texts of the frame, the status line and the sign-in. */
+
+export const FRAME = {
+  // The frame
+  "page.car_park": { en: "Car park", de: "Parkanlage" },
+  "tab.all": { en: "Views", de: "Ansichten" },
+  "tab.gates": { en: "Gates", de: "Schranken" },
+  "tab.plates": { en: "Known plates", de: "Kennzeichen" },
+  "tab.week": { en: "Week", de: "Woche" },
+  "tab.devices": { en: "Set-up", de: "Einrichtung" },
+  "account.of": { en: "Account: {name}", de: "Konto: {name}" },
+  "account.language": { en: "Language", de: "Sprache" },
+  "account.other_language": { en: "Deutsch", de: "English" },
+  "account.sign_out": { en: "Sign out", de: "Abmelden" },
+  "account.sign_out.hint": {
+    en: "Signing out ends the sessions of this account in all browsers.",
+    de: "Das Abmelden beendet die Sitzungen dieses Kontos in allen Browsern.",
+  },
+  "view.waiting": { en: "Loading…", de: "Wird geladen …" },
+  "view.failed": { en: "This could not be loaded", de: "Das Laden ist fehlgeschlagen" },
+  "view.retry": { en: "Try again", de: "Erneut versuchen" },
+  "form.add": { en: "Add", de: "Hinzufügen" },
+  "form.cancel": { en: "Cancel", de: "Abbrechen" },
+  "form.change": { en: "Change", de: "Ändern" },
+  "form.close": { en: "Close", de: "Schließen" },
+  "form.copy": { en: "Copy", de: "Kopieren" },
+  "form.reason": { en: "Reason (optional)", de: "Grund (optional)" },
+  "form.remove": { en: "Remove", de: "Entfernen" },
+  "form.save": { en: "Save", de: "Speichern" },
+  "time.today": { en: "Today", de: "Heute" },
+  "time.now": { en: "just now", de: "gerade eben" },
+  "time.ago": { en: "{duration} ago", de: "vor {duration}" },
+  "time.seconds": { en: "{seconds} s", de: "{seconds} s" },
+  "time.minutes": { en: "{minutes} min", de: "{minutes} Min." },
+  "time.hours": { en: "{hours} h {minutes} min", de: "{hours} Std. {minutes} Min." },
+  "time.whole_days": { en: "{days} days", de: "{days} Tage" },
+  "time.days": { en: "{days} days {hours} h", de: "{days} Tage {hours} Std." },
+
+  // The status line
+  "status.title": { en: "State of the system", de: "Zustand der Anlage" },
+  "status.fine": {
+    en: "No warnings. One machine is running.|No warnings. All {count} machines are running.",
+    de: "Keine Warnungen. Ein Rechner läuft.|Keine Warnungen. Alle {count} Rechner laufen.",
+  },
+  "status.lost": {
+    en: "The machine does not answer. The page keeps trying.",
+    de: "Der Rechner antwortet nicht. Die Seite versucht es weiter.",
+  },
+  "status.lost_since": {
+    en: "No connection to {node} since {time}. This page is out of date.",
+    de: "Seit {time} keine Verbindung zu {node}. Die Anzeige ist veraltet.",
+  },
+  "status.go_to": { en: "Go to {name}", de: "Zu {name}" },
+  "status.details": { en: "Details", de: "Details" },
+  "status.more": { en: "{count} more", de: "{count} weitere" },
+  "status.warnings": { en: "Warnings", de: "Warnungen" },
+  "status.no_warning": { en: "All warnings have ended.", de: "Alle Warnungen sind behoben." },
+  "status.technical": { en: "For the operator", de: "Für den Betreiber (englisch)" },
+
+  // Signing in
+  "sign_in.title": { en: "Sign in to the office", de: "Im Büro anmelden" },
+  "sign_in.password": { en: "Password", de: "Passwort" },
+  "sign_in.password.hint": {
+    en: "At least {count} characters. Three words will do.",
+    de: "Mindestens {count} Zeichen. Drei Wörter genügen.",
+  },
+  "sign_in.remember": { en: "Stay signed in for 30 days", de: "30 Tage angemeldet bleiben" },
+  "sign_in.submit": { en: "Sign in", de: "Anmelden" },
+  "sign_in.choose": { en: "Choose your password", de: "Wählen Sie Ihr Passwort" },
+  "sign_in.accept": { en: "Save and sign in", de: "Speichern und anmelden" },
+  "sign_in.lost_password": {
+    en: "No password yet, or forgotten it? Your operator can give you a link.",
+    de: "Noch kein Passwort, oder vergessen? Ihr Betreiber kann Ihnen einen Link geben.",
+  },
+  "sign_in.no_accounts": {
+    en: "There is no account yet. On one of the machines, this command prints a link for the first:",
+    de: "Es gibt noch kein Konto. Dieser Befehl auf einem der Rechner erzeugt den Link für das erste:",
+  },
+  "sign_in.certificate": {
+    en: "Does the browser warn about this page?",
+    de: "Warnt der Browser vor dieser Seite?",
+  },
+  "sign_in.certificate.hint": {
+    en: "The car park makes its own certificate. The warning ends when this device trusts its certificate authority. Ask your operator before you install it:",
+    de: "Die Anlage stellt ihr Zertifikat selbst aus. Die Warnung entfällt, wenn dieses Gerät ihrer Zertifizierungsstelle vertraut. Fragen Sie vor der Installation Ihren Betreiber:",
+  },
+};

@@ -1,0 +1,105 @@
+/** The texts of the settings. */
+
+export const SETTINGS = {
+  // Set-up: settings
+  "settings.general": { en: "Car park", de: "Anlage" },
+  "settings.gate_names": { en: "Names of the gates", de: "Namen der Schranken" },
+  "settings.groups": { en: "Reserved spaces", de: "Reservierte Plätze" },
+  "settings.groups.hint": {
+    en: "Visitors cannot take the spaces that are reserved for a group of known plates.",
+    de: "Plätze, die für eine Gruppe reserviert sind, bleiben für Besucher gesperrt.",
+  },
+  "settings.no_groups": { en: "No spaces are reserved", de: "Keine Plätze reserviert" },
+  "settings.value": { en: "Value", de: "Wert" },
+  "settings.saved": { en: "The setting has been saved.", de: "Die Einstellung wurde gespeichert." },
+  "setting.title": { en: "Name of the car park", de: "Name der Anlage" },
+  "setting.title.hint": {
+    en: "Shown at the top of this page.",
+    de: "Steht oben auf dieser Seite.",
+  },
+  "setting.spaces": { en: "Spaces", de: "Plätze" },
+  "setting.spaces.hint": { en: "How many cars fit.", de: "Wie viele Fahrzeuge Platz haben." },
+  "setting.gates": { en: "Gates", de: "Schranken" },
+  "setting.gates.hint": {
+    en: "The number of entries and exits.",
+    de: "Die Zahl der Ein- und Ausfahrten.",
+  },
+  "setting.almost-full": { en: "Almost full (%)", de: "Fast voll (%)" },
+  "setting.almost-full.hint": {
+    en: "The occupancy from which signs say “almost full”.",
+    de: "Ab dieser Belegung zeigen Anzeigen „fast voll“.",
+  },
+  "setting.full": { en: "Full (%)", de: "Voll (%)" },
+  "setting.full.hint": {
+    en: "The occupancy from which signs say “full”.",
+    de: "Ab dieser Belegung zeigen Anzeigen „voll“.",
+  },
+  "setting.admit": { en: "Who may come in", de: "Wer einfahren darf" },
+  "setting.admit.hint": {
+    en: "A blocked plate is always denied.",
+    de: "Ein gesperrtes Kennzeichen wird immer abgewiesen.",
+  },
+  "choice.admit.all": { en: "Everybody", de: "Alle" },
+  "choice.admit.known": { en: "Only known plates", de: "Nur bekannte Kennzeichen" },
+  "setting.near-match": { en: "Misread known plates", de: "Falsch gelesene Kennzeichen" },
+  "setting.near-match.hint": {
+    en: "When a reading counts as the only known plate that is like it.",
+    de: "Wann eine Lesung als das einzige ähnliche Kennzeichen der Liste gilt.",
+  },
+  "choice.near-match.off": { en: "Never", de: "Nie" },
+  "choice.near-match.look-alikes": {
+    en: "If only O and 0 or the like differ",
+    de: "Wenn nur O und 0 o. Ä. abweichen",
+  },
+  "choice.near-match.on": {
+    en: "Also if one character is wrong",
+    de: "Auch bei einem falschen Zeichen",
+  },
+  "setting.policy": { en: "Missed exits", de: "Fehlende Ausfahrten" },
+  "setting.policy.hint": {
+    en: "What happens when a car comes that counts as inside.",
+    de: "Was geschieht, wenn ein Fahrzeug kommt, das als anwesend gilt.",
+  },
+  "choice.policy.soft": {
+    en: "Let it in if a similar plate has left",
+    de: "Einlassen, wenn ein ähnliches ausfuhr",
+  },
+  "choice.policy.strict": { en: "Always deny it", de: "Immer abweisen" },
+  "choice.policy.forgiving": {
+    en: "Let it in, unless it has just used another gate",
+    de: "Einlassen, außer es kam gerade durch eine andere Schranke",
+  },
+  "setting.stay-hours": {
+    en: "Longest usual stay (hours)",
+    de: "Längste übliche Parkdauer (Stunden)",
+  },
+  "setting.stay-hours.hint": {
+    en: "After this time a visitor is probably gone. It has no effect if all recorded cars count.",
+    de: "Danach gilt ein Besucher als wohl ausgefahren. Ohne Wirkung, wenn alle erfassten Fahrzeuge zählen.",
+  },
+  "setting.count": { en: "Counting", de: "Zählweise" },
+  "setting.count.hint": {
+    en: "Whether cars that have probably left unrecognised are counted.",
+    de: "Ob Fahrzeuge zählen, die wohl unerkannt ausgefahren sind.",
+  },
+  "choice.count.listed": { en: "All recorded cars", de: "Alle erfassten Fahrzeuge" },
+  "choice.count.likely": {
+    en: "Only those likely to be inside",
+    de: "Nur wahrscheinlich anwesende",
+  },
+  "setting.reread-seconds": { en: "Repeated readings (s)", de: "Doppellesungen (s)" },
+  "setting.reread-seconds.hint": {
+    en: "For this long, a second reading of a plate is the same car.",
+    de: "So lange gilt eine zweite Lesung als dasselbe Fahrzeug.",
+  },
+  "setting.apart": { en: "During a network fault", de: "Bei einer Netzstörung" },
+  "setting.apart.hint": {
+    en: "How a machine admits cars while it cannot reach the others.",
+    de: "Wie ein Rechner einlässt, solange er die anderen nicht erreicht.",
+  },
+  "choice.apart.admit": { en: "While it sees a free space", de: "Solange er freie Plätze sieht" },
+  "choice.apart.share": {
+    en: "Only into its share of the spaces",
+    de: "Nur auf seinen Anteil der Plätze",
+  },
+};
