@@ -1,6 +1,6 @@
-/** Numbers, times and durations for people. Times are in the time zone of the browser. */
+/** Numbers, times and durations for people. Times are in the time zone that `zoneName` gives. */
 
-import { nowMs } from "../api/queries.js";
+import { nowMs, office } from "../api/queries.js";
 import { locale, t } from "./translate.js";
 
 /** @typedef {string | number | Date} Time */
@@ -8,18 +8,49 @@ import { locale, t } from "./translate.js";
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
 
+export const BROWSER_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** @type {Map<string, Intl.DateTimeFormat>} Making a format takes far longer than using it. */
 const formats = new Map();
+
+/**
+ * @param {string} language
+ * @param {Intl.DateTimeFormatOptions} options
+ */
+function formatOf(language, options) {
+  const key = JSON.stringify([language, options]);
+  const format = formats.get(key) ?? new Intl.DateTimeFormat(language, options);
+  formats.set(key, format);
+  return format;
+}
+
+/** The car park's time zone, if it has one that the browser knows. Otherwise the browser's. */
+export function zoneName() {
+  const timeZone = Object(office().value?.lot).time_zone ?? BROWSER_ZONE;
+  try {
+    formatOf("en", { timeZone });
+    return timeZone;
+  } catch {
+    return BROWSER_ZONE;
+  }
+}
 
 /**
  * @param {Time} time
  * @param {Intl.DateTimeFormatOptions} options
  */
 export function formatted(time, options) {
-  const key = JSON.stringify([locale(), options]);
-  const format = formats.get(key) ?? new Intl.DateTimeFormat(locale(), options);
-  formats.set(key, format);
-  return format.format(new Date(time));
+  return formatOf(locale(), { timeZone: zoneName(), ...options }).format(new Date(time));
+}
+
+/**
+ * What is added to UTC to get local time.
+ * @param {number} ms
+ */
+function offsetMs(ms, timeZone = zoneName()) {
+  const text = formatOf("en", { timeZone, timeZoneName: "longOffset" }).format(ms);
+  const [, sign, hours = 0, minutes = 0] = text.match(/GMT(.)(\d+):(\d+)/) ?? [];
+  return (sign === "+" ? 1 : -1) * (Number(hours) * HOUR_MS + Number(minutes) * 60_000);
 }
 
 /** @param {number | null} value */
@@ -38,27 +69,57 @@ export function date(time) {
 }
 
 /**
- * The day as `2026-12-24`.
+ * The local time as `2026-12-24 18:30:00`.
  * @param {Time} time
  */
-export function isoDay(time) {
-  const local = new Date(time);
-  return new Date(local.getTime() - local.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+export function localTime(time) {
+  const ms = new Date(time).getTime();
+  const shifted = Math.min(ms + offsetMs(ms), Date.UTC(10_000) - 1);
+  return new Date(shifted).toISOString().slice(0, 19).replace("T", " ");
 }
 
 /**
- * The midnight that begins a day, or a day that many days later.
- * @param {string} day As `2026-12-24`.
+ * The day as `2026-12-24`.
+ * @param {Time} time
  */
+export function localDate(time) {
+  return localTime(time).slice(0, 10);
+}
+
+/**
+ * When the clocks show this day and time. Where they repeat or skip it, the earlier offset applies.
+ * @param {string} day
+ */
+export function localMs(day, time = "00:00") {
+  const face = Date.parse(`${day}T${time}Z`);
+  const [before, after] = [face - offsetMs(face - DAY_MS), face - offsetMs(face + DAY_MS)];
+  return [before, after].find((ms) => ms + offsetMs(ms) === face) ?? before;
+}
+
+/**
+ * @param {string} day
+ * @param {number} days
+ */
+export function addDays(day, days) {
+  return new Date(Date.parse(day) + days * DAY_MS).toISOString().replace(/T.*/, "");
+}
+
+/** The end of the present local hour. */
+export function nextHourMs() {
+  const ms = nowMs();
+  return ms + HOUR_MS - ((ms + offsetMs(ms)) % HOUR_MS);
+}
+
+export const isoDay = localDate;
+
+/** @param {string} day */
 export function midnight(day, later = 0) {
-  const time = new Date(`${day}T00:00`);
-  time.setDate(time.getDate() + later);
-  return time;
+  return new Date(localMs(addDays(day, later)));
 }
 
 /** @param {Time} time */
 export function isToday(time) {
-  return isoDay(time) === isoDay(nowMs());
+  return localDate(time) === localDate(nowMs());
 }
 
 /**
