@@ -20,6 +20,19 @@ export function gateName(number) {
   return name || t("gate.numbered", { number: String(number ?? "") });
 }
 
+/** @param {string | undefined} plate The node makes up a key for a plate that was not read. */
+export function isUnread(plate) {
+  return /^NOPLATE\w{8}$/.test(plate ?? "");
+}
+
+/**
+ * A plate as people know it.
+ * @param {{plate?: string, text?: string | null}} car
+ */
+export function plateText({ plate, text }) {
+  return !plate || isUnread(plate) ? t("car.no_plate") : (text ?? plate);
+}
+
 /**
  * What happened to a car at a gate. Undefined for other events.
  * @param {JournalEvent} event
@@ -98,9 +111,9 @@ export function actor(event) {
 export function changeText(event) {
   if (event.type === "recounted" && event.inside === undefined) return t("change.estimate");
   const values = {
-    plate: event.text ?? event.plate ?? t("car.no_plate"),
+    plate: plateText(event),
     gate: gateName(event.gate ?? Number(event.name?.match(/^gate (\d+)$/)?.[1])),
-    was: event.was,
+    was: event.was && plateText({ plate: event.was }),
     like: event.like,
     name: event.name,
     inside: event.inside,

@@ -14,7 +14,7 @@ import {
   secondsSince,
 } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { mayChange, plateLink, plateText } from "../widgets/controls.js";
+import { mayChange, plateLink, spacedPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
@@ -55,7 +55,7 @@ export function carView(text) {
     h(
       "header.card.car",
       {},
-      h("h1.plate.large", {}, plateText(own?.text ?? plate)),
+      h("h1.plate.large", {}, spacedPlate(own ?? { plate })),
       h(
         "div",
         {},

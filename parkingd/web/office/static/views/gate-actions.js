@@ -1,6 +1,7 @@
 /** What an attendant can do at a gate. */
 
 import { change } from "../api/client.js";
+import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { gateName } from "../text/events.js";
 import { secondsSince } from "../text/format.js";
@@ -19,6 +20,11 @@ const WAITING_S_MAX = 600;
 /** @param {import("../api/documents.js").JournalEvent | undefined} last A car's last passage. */
 export function isWaiting(last) {
   return last?.type === "denied" && secondsSince(last.time) < WAITING_S_MAX;
+}
+
+/** The denials whose drivers still wait, by gate. `href("gates", gate)` leads to such a gate. */
+export function waitingCars() {
+  return (office().value?.gates ?? []).flatMap(({ cars }) => cars.slice(0, 1)).filter(isWaiting);
 }
 
 /** @param {number} gate */

@@ -8,7 +8,7 @@ import { href, state, update } from "../app/state.js";
 import { passage } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { plateText } from "../widgets/controls.js";
+import { spacedPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
 import { listingText } from "./plate-form.js";
@@ -125,7 +125,7 @@ function result({ plate, text, last, listed, inside_since: since, probably_gone:
   return h(
     "a.result",
     { key: plate, href: href("car", plate), onclick: clear },
-    h("span.plate", {}, plateText(text ?? plate)),
+    h("span.plate", {}, spacedPlate({ plate, text })),
     h(
       "span.small",
       {},

@@ -4,6 +4,7 @@ import { isLost, session } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
+import { plateText } from "../text/events.js";
 import { t } from "../text/translate.js";
 import { icon } from "./icons.js";
 
@@ -42,10 +43,10 @@ export function actionButton(id, label, action, attributes = {}) {
 
 /**
  * A plate with a gap between letters and digits, which also shows an O that should be a 0.
- * @param {string} plate
+ * @param {{plate?: string, text?: string | null}} car
  */
-export function plateText(plate) {
-  const groups = plate.split(/(?<=\d)(?=\p{L})|(?<=\p{L})(?=\d)/u);
+export function spacedPlate(car) {
+  const groups = plateText(car).split(/(?<=\d)(?=\p{L})|(?<=\p{L})(?=\d)/u);
   return h(
     "bdi.groups",
     {},
@@ -60,7 +61,11 @@ export function plateText(plate) {
  */
 export function plateLink({ plate, text }, style = "plate") {
   if (!plate) return h("span.soft", {}, t("car.no_plate"));
-  return h("a", { key: plate, class: style, href: href("car", plate) }, plateText(text ?? plate));
+  return h(
+    "a",
+    { key: plate, class: style, href: href("car", plate) },
+    spacedPlate({ plate, text }),
+  );
 }
 
 /**
