@@ -13,7 +13,7 @@ from tests import ROOT
 
 STATIC = ROOT / "parkingd/web/office/static"
 SOURCES = {str(path.relative_to(STATIC)): path.read_text() for path in STATIC.rglob("*.js")}
-_ROW = r'"([\w.-]+)": \{\s*en: "(.*?)",\s*de: "(.*?)",?\s*\}'
+_ROW = r'"([^"\n]+)": \{\s*en: "(.*?)",\s*de: "(.*?)",?\s*\}'
 TABLES = "".join(text for name, text in SOURCES.items() if name.startswith("text/tables/"))
 TEXTS = {key: (en, de) for key, en, de in re.findall(_ROW, TABLES)}
 
@@ -38,6 +38,20 @@ def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
     for key, text in warnings.items():
         kind = WarningKind[key.removeprefix("warning.").upper()]
         assert placeholders(text) <= placeholders(kind.value[1]), key
+
+
+def test_every_translated_sentence_is_one_that_the_node_says() -> None:
+    code = "".join(path.read_text() for path in (ROOT / "parkingd").rglob("*.py"))
+    code = re.sub(r'"\n\s*f?"', "", code)
+    for key in (it for it in TEXTS if it.startswith("said:")):
+        assert placeholders(TEXTS[key][0]) <= placeholders(key), key
+        parts = re.split(r"\{\w+\}", key.removeprefix("said:"))
+        assert [it for it in parts if it.strip(": ") not in code] == [], key
+
+
+def test_no_text_has_an_internal_word() -> None:
+    internal = re.compile(r"(?<!\{)\b(lot|node|member|replica|dot|quorum|daemon|Knoten)s?\b")
+    assert [key for key, texts in TEXTS.items() if internal.search(" ".join(texts))] == []
 
 
 def test_the_device_form_offers_every_camera_format_and_relay() -> None:

@@ -7,6 +7,7 @@ import { loadWanted } from "./api/queries.js";
 import { patch } from "./app/dom.js";
 import { guardPresses, isPressed } from "./app/presses.js";
 import { followAddress, onUpdate, state } from "./app/state.js";
+import { translateBubbles } from "./app/validation.js";
 import { page, pageTitle } from "./views/page.js";
 import { focusSearchOnSlash } from "./views/search.js";
 
@@ -25,6 +26,7 @@ function draw() {
 onUpdate(draw);
 guardPresses(draw);
 focusSearchOnSlash();
+translateBubbles();
 followAddress();
 setInterval(draw, TICK_MS);
 document.addEventListener("visibilitychange", draw);

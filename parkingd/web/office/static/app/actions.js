@@ -4,6 +4,7 @@ import { RequestError } from "../api/client.js";
 import { refresh } from "../api/queries.js";
 import { errorText } from "../text/problems.js";
 import { state, update } from "./state.js";
+import { focusRefusedField } from "./validation.js";
 
 const NOTICE_MS = 6000;
 
@@ -11,7 +12,7 @@ const NOTICE_MS = 6000;
  * Runs an action unless it is running already. Then everything on the page is loaded again.
  * @param {string} id Identifies the action in `state.pending`.
  * @param {() => Promise<unknown>} action
- * @param {(text: string) => void} [onError] By default, a notice shows the error.
+ * @param {(text: any) => void} [onError] By default, a notice shows the error.
  */
 export async function run(id, action, onError = showError) {
   if (state.pending.has(id)) return;
@@ -21,7 +22,8 @@ export async function run(id, action, onError = showError) {
     await action();
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
-    onError(errorText(error));
+    const isRefused = error.code === "usage" && error.status > 0;
+    onError(errorText(error, isRefused ? focusRefusedField(error.message) : undefined));
   } finally {
     state.pending.delete(id);
     refresh();
@@ -30,7 +32,7 @@ export async function run(id, action, onError = showError) {
 
 /**
  * Reports a success. A notice with warnings stays until it is dismissed.
- * @param {string} text
+ * @param {import("./dom.js").Child} text
  * @param {{warnings?: string[]}} [answer]
  */
 export function showDone(text, answer) {
@@ -43,7 +45,7 @@ export function showDone(text, answer) {
   setTimeout(() => state.notice === notice && update({ notice: null }), NOTICE_MS);
 }
 
-/** @param {string} text */
+/** @param {import("./dom.js").Child} text */
 export function showError(text) {
   update({ notice: { tone: "bad", text, details: [] } });
 }

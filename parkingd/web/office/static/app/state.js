@@ -1,9 +1,10 @@
 /** The state of the page, apart from the answers of the node (see api/queries.js). */
 
 /**
+ * @typedef {import("./dom.js").Child} Child
  * @typedef {"en" | "de"} Language
  * @typedef {Record<string, string>} Values The fields of a form, by name.
- * @typedef {{tone: "good" | "warn" | "bad", text: string, details: string[]}} Notice
+ * @typedef {{tone: "good" | "warn" | "bad", text: Child, details: string[]}} Notice
  */
 
 const LANGUAGE_KEY = "parkingd-language";
@@ -22,7 +23,7 @@ export const state = {
   search: "",
   /** The text that filters the known plates, and the number of further pages that are shown. */
   plates: { filter: "", pages: 0 },
-  /** Why the last sign-in failed. */
+  /** @type {Child} Why the last sign-in failed. */
   signInError: "",
 };
 

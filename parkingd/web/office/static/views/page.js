@@ -6,6 +6,7 @@ import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
 import { SETUP_VIEWS, setupView } from "../setup/setup.js";
 import { lotName } from "../text/events.js";
+import { remarks } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { dialogView, openDialog } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
@@ -144,7 +145,7 @@ function noticeView() {
     notice &&
       banner(notice.tone, [
         h("b", {}, notice.text),
-        notice.details.map((detail) => h("p.small", { lang: "en" }, detail)),
+        remarks(notice.details),
         h("button.quiet.corner", dismiss, icon("cross")),
       ]),
   );

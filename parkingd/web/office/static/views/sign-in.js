@@ -86,7 +86,7 @@ function form(fields, label, submit) {
     event.preventDefault();
     const { remember, ...values } = formValues(event);
     update({ signInError: "", dialog: null, notice: null });
-    const onError = (/** @type {string} */ signInError) => update({ signInError });
+    const onError = (/** @type {Child} */ signInError) => update({ signInError });
     run("sign-in", () => submit({ ...values, remember: Boolean(remember) }), onError);
   };
   return h(

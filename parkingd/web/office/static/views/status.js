@@ -3,7 +3,7 @@
 import { isLost, office } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { formatted } from "../text/format.js";
-import { sentence, warningText } from "../text/problems.js";
+import { technical, warningText } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { openDialog } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
@@ -51,15 +51,7 @@ function openWarnings() {
     const warnings = office().value?.warnings ?? [];
     if (warnings.length === 0) return banner("good", t("status.no_warning"));
     return warnings.map((warning) =>
-      banner("warn", [
-        h("b", {}, warningText(warning)),
-        h(
-          "details.small",
-          {},
-          h("summary", {}, t("status.technical")),
-          h("p", { lang: "en" }, sentence(warning.text), " ", warning.remedy),
-        ),
-      ]),
+      banner("warn", [h("b", {}, warningText(warning)), technical(warning.text, warning.remedy)]),
     );
   };
   openDialog({ title: t("status.warnings"), body });

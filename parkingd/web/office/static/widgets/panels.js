@@ -16,8 +16,8 @@ import { icon } from "./icons.js";
  * @returns {Child}
  */
 export function loaded({ value, error }, view) {
-  // The status line reports a node that is silent.
-  const isOutdated = error && !isUnanswered(error);
+  // The status line reports a node that is silent, and the sign-in a session that has ended.
+  const isOutdated = error && !isUnanswered(error) && error.status !== 401;
   if (value !== undefined) return [isOutdated && banner("warn", errorText(error)), view(value)];
   if (!error)
     return h(
@@ -31,7 +31,7 @@ export function loaded({ value, error }, view) {
     { key: "failed", role: "alert" },
     icon("warning", "bad"),
     h("b", {}, t("view.failed")),
-    h("p", {}, isUnanswered(error) ? t("status.lost") : errorText(error)),
+    h("div", {}, isUnanswered(error) ? t("status.lost") : errorText(error)),
     h("button", { type: "button", onclick: refresh }, t("view.retry")),
   );
 }

@@ -55,7 +55,7 @@ export const FRAME = {
   "status.more": { en: "{count} more", de: "{count} weitere" },
   "status.warnings": { en: "Warnings", de: "Warnungen" },
   "status.no_warning": { en: "All warnings have ended.", de: "Alle Warnungen sind behoben." },
-  "status.technical": { en: "For the operator", de: "Für den Betreiber (englisch)" },
+  "status.technical": { en: "Technical details", de: "Technische Details (englisch)" },
 
   // Signing in
   "sign_in.title": { en: "Sign in to the office", de: "Im Büro anmelden" },

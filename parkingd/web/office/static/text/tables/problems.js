@@ -1,12 +1,79 @@
 /** The texts of the node's errors and warnings. */
 
 export const PROBLEMS = {
+  // A field that is wrong
+  "invalid.other": { en: "This input is not valid.", de: "Diese Eingabe ist ungültig." },
+  "invalid.missing": { en: "This is required.", de: "Diese Angabe fehlt." },
+  "invalid.short": { en: "At least {count} characters.", de: "Mindestens {count} Zeichen." },
+  "invalid.pattern": { en: "This spelling is not valid.", de: "Diese Schreibweise ist ungültig." },
+  "invalid.date": { en: "This date is not possible.", de: "Dieses Datum ist nicht möglich." },
+  "invalid.number": { en: "Enter a whole number.", de: "Geben Sie eine ganze Zahl ein." },
+  "invalid.low": { en: "At least {min}.", de: "Mindestens {min}." },
+  "invalid.high": { en: "At most {max}.", de: "Höchstens {max}." },
+
+  // Parts of the node's sentences. The first that matches applies.
+  "said:is not an integer from {min} to {max}": {
+    en: "Enter a whole number from {min} to {max}.",
+    de: "Geben Sie eine ganze Zahl von {min} bis {max} ein.",
+  },
+  "said:of at most {max} printable": {
+    en: "At most {max} characters.",
+    de: "Höchstens {max} Zeichen.",
+  },
+  "said:: days:": { en: "Write days like Mon-Fri.", de: "Schreiben Sie Tage wie Mo-Fr." },
+  "said:: hours:": {
+    en: "Write hours like 08:00-18:00.",
+    de: "Schreiben Sie Zeiten wie 08:00-18:00.",
+  },
+  "said:would expire before it begins": {
+    en: "The last day is before the first.",
+    de: "Der letzte Tag liegt vor dem ersten.",
+  },
+  "said:has already expired": { en: "It has already expired.", de: "Der Eintrag ist abgelaufen." },
+  "said:lifts the denial of {plates}": {
+    en: "No longer blocked: {plates}.",
+    de: "Nicht mehr gesperrt: {plates}.",
+  },
+  "said:kept for groups": {
+    en: "That reserves more spaces for groups than the car park has.",
+    de: "Damit sind mehr Plätze für Gruppen reserviert, als die Anlage hat.",
+  },
+  "said:closed at every gate": { en: "All gates are closed.", de: "Alle Schranken sind gesperrt." },
+  "said:so every car is denied": {
+    en: "No plate is known yet, so no car is let in.",
+    de: "Die Kennzeichenliste ist leer, daher wird niemand eingelassen.",
+  },
+  "said:will be counted twice": {
+    en: "A machine is unreachable. Set the count again when it is back.",
+    de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
+  },
+  "said:{names} may still accept": {
+    en: "It takes effect on {names} only when that machine is reachable and up to date.",
+    de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
+  },
+  "said:{plate} was just read at this gate": {
+    en: "{plate} was just read here. If it is the same car, remove that plate.",
+    de: "Hier wurde eben {plate} gelesen. Entfernen Sie es, falls es dasselbe Fahrzeug ist.",
+  },
+  "said:does not come from the office's page": {
+    en: "A proxy has changed the request. It must use HTTPS and pass on all headers.",
+    de: "Ein Proxy hat die Anfrage verändert. Er muss HTTPS nutzen und alle Header weitergeben.",
+  },
+
   // The codes of errors
   "error.no_answer": {
     en: "The machine did not answer. Check whether this has taken effect before you try again.",
     de: "Der Rechner hat nicht geantwortet. Prüfen Sie vor einem neuen Versuch, ob die Aktion gewirkt hat.",
   },
-  "error.usage": { en: "{reason}", de: "Die Eingabe wurde abgelehnt: {reason}" },
+  "error.other": { en: "This did not work.", de: "Das ist fehlgeschlagen." },
+  "error.remark": { en: "There is a warning.", de: "Es gibt eine Warnung." },
+  "error.name_taken": { en: "This name is taken.", de: "Dieser Name ist schon vergeben." },
+  "error.unknown_name": {
+    en: "This name no longer exists.",
+    de: "Diesen Namen gibt es nicht mehr.",
+  },
+  "error.unknown_gate": { en: "There is no such gate.", de: "Diese Schranke gibt es nicht." },
+  "error.member_alive": { en: "This machine is still running.", de: "Dieser Rechner läuft noch." },
   "error.too_large": { en: "The file is larger than 1 MB.", de: "Die Datei ist größer als 1 MB." },
   "error.wrong_password": {
     en: "The name or the password is wrong.",

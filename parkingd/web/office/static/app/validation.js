@@ -1,0 +1,44 @@
+/** Says which field of a form is wrong, in the language of the page instead of the browser's. */
+
+import { t } from "../text/translate.js";
+
+/**
+ * Moves the focus to the field that a refusal such as `list_add: hours: ...` names, and returns its
+ * label. A field has the name of its argument, or `value` if it is the only one.
+ * @param {string} reason
+ */
+export function focusRefusedField(reason) {
+  for (const name of [...(reason.match(/(?<=^|: )\w+/g) ?? []), "value"]) {
+    const [input, twin] = document.querySelectorAll(`form .field [name="${name}"]`);
+    if (!(input instanceof HTMLElement)) continue;
+    input.closest("details")?.setAttribute("open", "");
+    if (!twin) input.focus();
+    return input.closest(".field")?.firstElementChild?.textContent;
+  }
+  return undefined;
+}
+
+/** @param {HTMLInputElement} input */
+function complaint({ validity, type, min, max, minLength }) {
+  if (validity.valueMissing && !validity.badInput) return t("invalid.missing");
+  if (validity.tooShort) return t("invalid.short", { count: minLength });
+  if (validity.patternMismatch) return t("invalid.pattern");
+  if (type !== "number") return t(type === "date" ? "invalid.date" : "invalid.other");
+  if (validity.rangeUnderflow) return t("invalid.low", { min: Number(min) });
+  return validity.rangeOverflow ? t("invalid.high", { max: Number(max) }) : t("invalid.number");
+}
+
+/** Words the browser's bubbles. A message blocks its form, so the next input or click clears it. */
+export function translateBubbles() {
+  const word = (/** @type {Event} */ event) => {
+    const input = /** @type {HTMLInputElement} */ (event.target);
+    input.closest("details")?.setAttribute("open", "");
+    if (input.validity.customError) return;
+    input.setCustomValidity(complaint(input));
+    worded.push(input);
+  };
+  const worded = /** @type {HTMLInputElement[]} */ ([]);
+  const clear = () => worded.splice(0).map((input) => input.setCustomValidity(""));
+  addEventListener("invalid", word, true);
+  for (const type of ["input", "click"]) addEventListener(type, clear, true);
+}
