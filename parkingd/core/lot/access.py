@@ -9,7 +9,8 @@ Each has an id of 13 letters: random for an account, and derived from its digest
     rID   the tombstone
 
 The tombstone removes its id by existing, whatever its value and time. So no concurrent write, no
-merge and no wrong clock undoes a removal. A new password or role is a removal and a new id.
+merge and no wrong clock undoes a removal. A new link or role is a removal and a new id. A person's
+own change of password keeps the id, so that it cannot outlive a concurrent removal.
 
 Versions up to 0.2.0 show the value of every register, so a hash is never a value. It is the field
 `Setting.secret`, which they do not read. They also omit it from their snapshots: such a token or

@@ -145,7 +145,7 @@ class AccessChanges:
             return Failure(ErrorCode.USAGE, "the account was removed", "ask for a new link")
         if isinstance(command, commands.SignOut):
             write = Setting(access.STAMP + account.id, self._shared.rng.randbytes(8).hex(), None)
-        elif account.has_password:
+        elif (account.has_password, account.secret) != (bool(command.replaces), command.replaces):
             return Failure(ErrorCode.USAGE, "the account has a password", "ask for a new link")
         else:
             write = Setting(access.PASSWORD + account.id, 1, None, secret=command.hash)

@@ -84,10 +84,12 @@ class RemoveUser(Attributed):
 
 @dataclass(frozen=True, slots=True)
 class SetPassword(Attributed):
-    """Store the hash of an account's first password."""
+    """Store the hash of an account's password."""
 
     id: str
     hash: str = field(repr=False)
+    replaces: str = field(default="", repr=False)
+    """The hash that the account must have now; empty: it must have no password."""
 
 
 @dataclass(frozen=True, slots=True)
