@@ -1,9 +1,10 @@
 """The list of known plates (season tickets, staff, denied plates), an observed-remove map.
 
-Each change is one event (docs/protocol-cars.md#known-plates). It covers the entries of its plate
-that its origin had seen, and replaces them; a removal puts nothing in their place. So the list
-needs no tombstones, and its entries are a pure function of the applied events. If two nodes list
-one plate concurrently, both entries are kept, and the later one takes effect.
+An entry is one period of a plate (see `tickets`). Its event covers the entries that it replaces,
+as far as its origin had seen them; a removal puts nothing in their place. So the list needs no
+tombstones, and its entries are a pure function of the applied events. If two nodes list one plate
+concurrently, both entries are kept, and the later one hides the other if it would have replaced it
+(docs/protocol-cars.md#known-plates).
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions. Before its start, after its expiry and
@@ -17,11 +18,12 @@ latest removed entries, kept in memory, identify those.
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
+from parkingd.core.cars.tickets import NEVER_MS, Ticket, outdated, replaces
 from parkingd.core.events.erased import erased_among, erased_key, is_erased
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.events.records import (
@@ -44,11 +46,10 @@ from parkingd.core.plates.normalization import (
     without_region,
 )
 from parkingd.core.plates.similarity import SimilarPlates
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
 CHECKSUM_MODULUS: Final = 2**64
-
-NEVER_MS: Final = 2**63
 
 REMOVED_MAX: Final = 10_000
 """How many removed entries a node recognises. Their fingerprints take about 1 MB."""
@@ -66,6 +67,17 @@ def listed_by(event: Event) -> Listed | None:
 def terms_of(entry: Listed) -> Terms:
     """The terms of this entry."""
     return entry[DETAILS][TERMS]
+
+
+def ticket_of(entry: Listed) -> Ticket:
+    """The content of this entry."""
+    _, _, _, _, access, until, group, (reason, terms) = entry
+    return Ticket(access == ACCESS_DENIED, until, group, reason, *terms)
+
+
+def hides(later: Listed, earlier: Listed) -> bool:
+    """Whether the entry that was written later takes the place of the other entry of its key."""
+    return replaces(ticket_of(later), ticket_of(earlier), physical_ms(later[TIME]))
 
 
 def permit_of(entry: Listed) -> str:
@@ -105,13 +117,15 @@ def _applies(entry: Listed, now_ms: int) -> bool:
 
 
 def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
-    """Of two entries of one key, the one with the greater value takes effect."""
+    """Of two entries of one key, the one with the greater value was written later."""
     return entry[TIME], entry[ORIGIN], entry[SEQ]
 
 
 def _fingerprint(entry: Listed) -> int:
-    """A hash of the entry without its dot."""
-    text = "\0".join(map(str, entry[TIME:])).encode(errors="surrogatepass")
+    """A hash of the entry without its dot and its holder, as version 0.3.0 computes it."""
+    reason, terms = entry[DETAILS]
+    details = str((reason, terms._replace(holder=""))).removesuffix(", holder=''))") + "))"
+    text = "\0".join([*map(str, entry[TIME:DETAILS]), details]).encode(errors="surrogatepass")
     return int.from_bytes(blake2b(text, digest_size=8).digest(), "big")
 
 
@@ -130,6 +144,8 @@ class PlateList:
         """Bare key -> the entries of that text, of all regions."""
         self._similar, self._similar_denied = SimilarPlates(), SimilarPlates()
         """The indexes of `similar_plates`. They are always current, so no car waits for a build."""
+        self.key_count = 0
+        """The number of keys that have an entry; read only."""
         self.shared_count = 0
         """The number of entries that name a permit; read only."""
         self.checksum = 0
@@ -154,6 +170,7 @@ class PlateList:
         if fingerprint in self._removed:
             self.returned[dot] = entry
         text = without_region(entry[PLATE])
+        self.key_count += not self.of(entry[PLATE])
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         self.shared_count += bool(terms_of(entry).permit)
         self._changed(text)
@@ -174,6 +191,7 @@ class PlateList:
             self._by_plate[text] = rest
         else:
             del self._by_plate[text]
+        self.key_count -= not self.of(entry[PLATE])
         self.shared_count -= bool(terms_of(entry).permit)
         self._changed(text)
         self._unsaved.dropped[dot] = None
@@ -222,6 +240,15 @@ class PlateList:
         ]
         return tuple(sorted(found, key=_recency, reverse=True))
 
+    def periods(self, key: str, now_ms: int) -> Sequence[Listed]:
+        """The present and future periods of exactly this key, in order; or else its last one."""
+        known = self.of(key)
+        if len(known) < 2:
+            return known
+        found = [it for at, it in enumerate(known) if not any(hides(new, it) for new in known[:at])]
+        found.sort(key=lambda it: terms_of(it).from_ms or 0)
+        return found[outdated(list(map(ticket_of, found)), now_ms) :]
+
     def find(self, key: str, now_ms: int) -> Listed | None:
         """The entry in effect for a car with this key. An entry of the exact key is preferred to
         one that differs by having or lacking a region."""
@@ -230,17 +257,18 @@ class PlateList:
             return None
         if len(found) == 1 and found[0][PLATE] == key:  # The common case.
             return found[0] if _applies(found[0], now_ms) else None
-        return next((entry for entry in self.candidates(key) if _applies(entry, now_ms)), None)
+        return next((it for it in self.candidates(key, now_ms) if _applies(it, now_ms)), None)
 
     def denies(self, key: str, now_ms: int) -> bool:
         """Whether the entry in effect denies a car with this key."""
         entry = self.find(key, now_ms)
         return entry is not None and is_denied(entry)
 
-    def candidates(self, key: str) -> list[Listed]:
+    def candidates(self, key: str, now_ms: int) -> list[Listed]:
         """The entries of which `find` returns the first that applies."""
-        latest = {entry[PLATE]: entry for entry in sorted(self.entries_matching(key), key=_recency)}
-        return sorted(latest.values(), key=lambda it: (it[PLATE] == key, _recency(it)))[::-1]
+        keys = {entry[PLATE] for entry in self.entries_matching(key)}
+        present = [self.periods(each, now_ms)[0] for each in keys]
+        return sorted(present, key=lambda it: (it[PLATE] == key, _recency(it)), reverse=True)
 
     def similar_plates(self, key: str, *, only_denied: bool = False) -> dict[str, int]:
         """The other listed plates that are like this key, with their distance, the most similar
@@ -253,7 +281,10 @@ class PlateList:
             return {each: cost for each, cost in keys.items() if self.entries_matching(each)}
         return found
 
-    def counting(self) -> list[Listed]:
-        """The latest entry of each key, sorted by key."""
-        latest = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_recency)}
-        return [latest[key] for key in sorted(latest)]
+    def counting(self, now_ms: int) -> list[Listed]:
+        """The first of the `periods` of each key, sorted by key."""
+        first: dict[str, Listed] = {}
+        for entry in self.entries.values():
+            key = entry[PLATE]
+            first[key] = self.periods(key, now_ms)[0] if key in first else entry
+        return [first[key] for key in sorted(first)]

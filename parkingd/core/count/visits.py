@@ -10,8 +10,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.plate_list import NEVER_MS, PlateList, is_denied
+from parkingd.core.cars.plate_list import PlateList, is_denied
 from parkingd.core.cars.stays import Stays, stay_since_ms
+from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.events.records import (
     CAUSES,
     GATE,
@@ -164,7 +165,7 @@ def _until(
     if length >= DAY:
         if any(0 <= start - it < DAY for it in left):
             length = max(length, REGULAR_STAY)
-        for entry in plates.candidates(plate) if limits.sees_exits else ():
+        for entry in plates.candidates(plate, physical_ms(start)) if limits.sees_exits else ():
             if not is_denied(entry):
                 length = max(length, min(KNOWN_STAY, from_ms(entry[UNTIL] or NEVER_MS) - start))
     if not count.cars and start <= count.time:  # The lot was found empty.

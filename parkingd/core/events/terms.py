@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 from parkingd.core.time.zones import DAY_MS, offset_at, weekday, zone_name
 
 PERMIT_LENGTH_MAX: Final = 40
+HOLDER_LENGTH_MAX: Final = 100
 RANGES_MAX: Final = 4
 """The number of ranges of hours in one entry."""
 
@@ -45,6 +46,13 @@ class Terms(NamedTuple):
     """The time zone of the days and hours: as typed in a request, and with its rule in a node."""
     permit: str = ""
     """The name of a permit that several plates share, of which one may be inside."""
+    holder: str = ""
+    """Whose ticket it is. No rule depends on it, and version 0.3.0 drops it."""
+
+    @property
+    def packed(self) -> tuple[object, ...]:
+        """The array in events and records. Without a holder it is that of version 0.3.0."""
+        return self[:] if self.holder else self[:-1]
 
     @property
     def is_weekly(self) -> bool:

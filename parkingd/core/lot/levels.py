@@ -31,6 +31,8 @@ LEVEL_OF_APPROACHES: Final = 4
 """Nodes of a lower level do not know the message `ApproachSeen`."""
 LEVEL_OF_GENERAL_DEVICES: Final = 4
 """Nodes of a lower level ignore a whole table of devices that has a newer key, kind or format."""
+LEVEL_OF_TICKETS: Final = 4
+"""Nodes of a lower level drop the holder of a known plate, and use only its last period."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 1_024

@@ -93,7 +93,7 @@ class Rule(NamedTuple):
     @property
     def is_always_listed(self) -> bool:
         """Whether `settings` has a row for it even if it was never set."""
-        is_optional = self.decides_admission or self.key == STAY_HOURS
+        is_optional = self.decides_admission or self.key in (STAY_HOURS, PICTURES)
         return isinstance(self.values, range | dict) and not is_optional
 
 
@@ -113,6 +113,7 @@ NEAR_MATCH: Final = "nearmatch"
 OFF: Final = "off"
 LOOK_ALIKES: Final = "look-alikes"
 TITLE: Final = "title"
+PICTURES: Final = "pictures"
 
 RULES: Final = {rule.key: rule for rule in (
     Rule(APART_KEY, "apart", "how nodes admit cars during a partition",
@@ -144,6 +145,10 @@ RULES: Final = {rule.key: rule for rule in (
           LOOK_ALIKES: "if they differ only in characters such as O and 0",
           "on": "also if one character is wrong, missing or extra"},
          default=OFF, decides_admission=True),
+    Rule(PICTURES, PICTURES, "whether the office shows the pictures that cameras send",
+         {OFF: "they are discarded",
+          "on": "the receiving node keeps the last few in its memory, for minutes"},
+         default=OFF),
     Rule(TITLE, "title", "the name of the car park in the office", None,
          default="", about_value="The name; empty: that of the cluster"),
 )}  # fmt: skip

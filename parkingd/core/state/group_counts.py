@@ -16,8 +16,9 @@ from __future__ import annotations
 from heapq import heappop, heappush
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.plate_list import NEVER_MS, PlateList, is_over, permit_of, phase_of
+from parkingd.core.cars.plate_list import PlateList, is_over, permit_of, phase_of
 from parkingd.core.cars.stays import Stays
+from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
 from parkingd.core.events.records import GROUP, PLATE, TIME
 from parkingd.core.events.terms import Phase
@@ -142,8 +143,9 @@ class GroupCounts:
             return
         plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
         unexpired = None
-        for listed in plates.candidates(plate):
+        for listed in plates.entries_matching(plate):
             self._note_phase(phase_of(listed, now_ms), slot)
+        for listed in plates.candidates(plate, now_ms):
             unexpired = unexpired or (None if is_over(listed, now_ms) else listed)
         entry = plates.find(plate, now_ms)
         group = None if entry is None else entry[GROUP]

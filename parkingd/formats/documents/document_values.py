@@ -16,6 +16,7 @@ from datetime import UTC, date, datetime
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
+from parkingd.core.cars.tickets import Ticket
 from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
@@ -173,6 +174,8 @@ def listed_items(rows: Rows) -> list[Document]:
             "by": node,
             "time": rfc3339(at_ms),
             **_term_fields(),
+            "holder": "",
+            "later": [],
         }
         for plate, access, until_ms, group, reason, node, at_ms in _without_new_columns(rows, 7)
     ]
@@ -183,6 +186,18 @@ def _term_fields(
 ) -> Document:
     start = None if from_ms is None else rfc3339(from_ms)
     return {"valid_from": start, "days": days, "hours": hours, "zone": zone, "permit": permit}
+
+
+def period_item(period: Ticket) -> Document:
+    """See `document_shapes.LaterPeriod`."""
+    return {
+        "access": "deny" if period.is_denied else "allow",
+        "until": None if period.until_ms is None else rfc3339(period.until_ms),
+        "group": period.group,
+        "reason": period.reason,
+        **_term_fields(*period.terms[:5]),
+        "holder": period.holder,
+    }
 
 
 _ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
@@ -199,6 +214,8 @@ SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "texts": lambda text: {"text": text},
     "gone": lambda: {"probably_gone": True},
     "terms": _term_fields,
+    "holders": lambda holder: {"holder": holder},
+    "later": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
 }
 """Keys of a page that hold a row index with values, and the fields that the item gets for them."""
 

@@ -30,7 +30,8 @@ def look_up(
         return None, None
     listed = state.plate_list.find(key, now_ms)
     if listed is None:
-        entry = next((it for it in state.plate_list.candidates(key) if not is_denied(it)), None)
+        known = state.plate_list.candidates(key, now_ms)
+        entry = next((it for it in known if not is_denied(it)), None)
         return None, entry and Refusal(Denial.UNKNOWN_PLATE, _why_not_in_effect(entry, now_ms))
     if permit := permit_of(listed):
         users = (it for it in state.permit_users(permit, now_ms) if is_inside(state, it))

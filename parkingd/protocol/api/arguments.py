@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple, TypeAlias
 
-from parkingd.core.events.terms import PERMIT_LENGTH_MAX, parse_days, parse_hours
+from parkingd.core.events.terms import HOLDER_LENGTH_MAX, PERMIT_LENGTH_MAX, parse_days, parse_hours
 from parkingd.core.lot import access
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
@@ -314,6 +314,7 @@ NAMED_GROUP: Final = Text(1, GROUP_LENGTH_MAX, _named_group)
 DAYS: Final = _parsed(parse_days, "mon-fri")
 HOURS: Final = _parsed(parse_hours, "08:00-18:00")
 ZONE: Final = _name(ZONE_LENGTH_MAX)
+HOLDER: Final = _name(HOLDER_LENGTH_MAX)
 PERMIT: Final = _name(PERMIT_LENGTH_MAX)
 DISPLAY_NAME: Final = Text(0, DISPLAY_NAME_MAX, _display_name)
 GATE_NAME: Final = Text(0, DISPLAY_NAME_MAX, _gate_name)

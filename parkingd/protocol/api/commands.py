@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
-from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE
@@ -32,12 +32,13 @@ from parkingd.protocol.api.access_commands import AccessChange, AccessRead, Attr
 from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
 from parkingd.protocol.api.list_arguments import (
     CONDITIONS,
+    ENTRY_ARGUMENTS,
     IMPORT_ROWS,
     LIST_ROWS,
-    TERM_ARGUMENTS,
     Condition,
     ImportRow,
     ListRow,
+    entry_row,
 )
 from parkingd.protocol.values.limits import (
     GATES_MAX,
@@ -402,6 +403,8 @@ class ListPlate(Attributed):
     """Add a plate to the list of known plates, or update its entry. Idempotent."""
 
     row: ListRow
+    period_ms: int | None = None
+    """Edit the period that governs at this time, instead of adding one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -416,6 +419,8 @@ class UnlistPlate(Attributed):
     """Take a plate off the list of known plates."""
 
     plate: str
+    period_ms: int | None = None
+    """Remove only the period with this start; any past time means the present period."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -680,6 +685,9 @@ _VIEW: Final = (
 )
 _REASON: Final = Argument("reason", types.REASON, "The reason, for the journal", default="")
 _GROUP: Final = Argument("group", types.GROUP, "The group of known plates", default="")
+_PERIOD: Final = Argument(
+    "period_ms", types.TIME, "Only the period with this start; a past time means the present one"
+)
 LINE_FILTERS: Final = (
     Argument("types", types.TYPES, "Only these types of events", default=()),
     Argument("plate", types.NORMALISED_PLATE, "Only lines about this plate"),
@@ -770,9 +778,7 @@ def _prepare_remove(fields: Fields) -> Fields:
 
 
 def _prepare_list_add(fields: Fields) -> Fields:
-    terms = Terms._make(fields[name] for name in Terms._fields)
-    fields |= {"line": 1, "is_denied": fields["access"] == "deny", "terms": terms}
-    return {"row": ListRow._make(fields[name] for name in ListRow._fields)}
+    return {"row": entry_row(1, str(fields["plate"]), fields), "period_ms": fields["period_ms"]}
 
 
 def _prepare_journal(fields: Fields) -> Fields:
@@ -873,15 +879,12 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("list", ReadList, "The list of known plates", "PlateList", _READERS, (_GROUP,)),
     Verb("list_add", ListPlate, "Put a plate on the list of known plates, or change it", "Change",
          _STAFF,
-         (_PLATE,
-          Argument("access", types.ACCESS, "Whether the car may come in; default: allow"),
-          _GROUP, Argument("until_ms", types.TIME, "When the entry expires"), _REASON,
-          *TERM_ARGUMENTS),
+         (_PLATE, *ENTRY_ARGUMENTS, _PERIOD),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
     Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
-         _STAFF, (_PLATE,), changes=True),
+         _STAFF, (_PLATE, _PERIOD), changes=True),
 
     # Tokens and accounts.
     Verb("tokens", access.ReadTokens, "The tokens of the car park and of this node's file",

@@ -66,8 +66,24 @@ class UnmatchedExit:
 
 
 @dataclass(frozen=True, slots=True)
+class LaterPeriod:
+    """A future period of a known plate. At its start it takes the place of the one before."""
+
+    access: str
+    until: WallMs | None
+    group: str
+    reason: str
+    valid_from: WallMs | None
+    days: str
+    hours: str
+    zone: str
+    permit: str
+    holder: str
+
+
+@dataclass(frozen=True, slots=True)
 class ListedPlate:
-    """An entry of the list of known plates."""
+    """An entry of the list of known plates: its present period, or else the next or the last."""
 
     plate: str
     access: str
@@ -86,6 +102,8 @@ class ListedPlate:
     """The time zone of the days and hours."""
     permit: str = ""
     """A permit of several plates, of which one may be inside."""
+    holder: str = ""
+    later: tuple[LaterPeriod, ...] = ()
 
 
 ITEMS: Final[dict[type, type]] = {

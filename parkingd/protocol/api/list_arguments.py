@@ -2,21 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
+from parkingd.core.cars.tickets import Ticket
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
+    ACCESS,
     DAYS,
+    FLAG,
     GATE,
     GROUP,
+    HOLDER,
     HOURS,
     PERMIT,
+    REASON,
     TIME,
     WALL_MS,
     ZONE,
     Argument,
+    Choice,
     Encoded,
     Number,
     check_list,
@@ -31,11 +38,14 @@ CONDITION_VALUE_MAX: Final = 2**31 - 1
 CONDITION_KEYS: Final = (*COUNTED, *FLAGS)
 
 LINE_MAX: Final = 2**32 - 1
+_FIELD: Final = Choice(Ticket._fields)
 _LINE: Final = Number(1, LINE_MAX)
 
 
 LIFTS_DENIAL: Final = "the request lifts the denial of "
 """The start of the warning that names the plates which are no longer denied."""
+TAKES_AWAY: Final = "the request takes away "
+"""The start of each warning that names other `tickets.Losses`."""
 
 
 class ListRow(NamedTuple):
@@ -49,20 +59,52 @@ class ListRow(NamedTuple):
     group: str = ""
     reason: str = ""
     terms: Terms = NO_TERMS
+    keeps: tuple[str, ...] = ()
+    """The fields of `Ticket` that keep their present value."""
+
+    @property
+    def ticket(self) -> Ticket:
+        """The period that the row describes."""
+        return Ticket(self.is_denied, self.until_ms, self.group, self.reason, *self.terms)
 
 
 TERM_ARGUMENTS: Final = (
-    Argument("valid_from_ms", TIME, "When the entry begins", field="from_ms"),
-    Argument("days", DAYS, "The weekdays on which it applies, such as mon-fri", default=""),
-    Argument("hours", HOURS, "The hours at which it applies, such as 08:00-18:00", default=""),
-    Argument(
-        "zone", ZONE, "The time zone of days and hours; default: that of the node", default=""
-    ),
-    Argument(
-        "permit", PERMIT, "A permit of several plates, of which one may be inside", default=""
-    ),
+    Argument("valid_from_ms", TIME, "When the entry begins; until then the present one applies"),
+    Argument("days", DAYS, "The weekdays on which it applies, such as mon-fri"),
+    Argument("hours", HOURS, "The hours at which it applies, such as 08:00-18:00"),
+    Argument("zone", ZONE, "The time zone of days and hours; default: the lot's, or the node's"),
+    Argument("permit", PERMIT, "A permit of several plates, of which one may be inside"),
+    Argument("holder", HOLDER, "Whose ticket it is"),
 )
 """The fields of `Terms`, in their order."""
+
+ENTRY_ARGUMENTS: Final = (
+    Argument("access", ACCESS, "Whether the car may come in; default: allow"),
+    Argument("until_ms", TIME, "When the entry expires"),
+    Argument("group", GROUP, "The group of known plates"),
+    Argument("reason", REASON, "A note"),
+    *TERM_ARGUMENTS,
+    Argument("merge", FLAG, "Absent arguments keep their value; an empty text clears it"),
+    Argument(
+        "clear",
+        Choice(("until", "valid_from", "until,valid_from", "valid_from,until")),
+        "With merge: the times to remove",
+    ),
+)
+"""The fields of `Ticket`, in their order, and how they are applied."""
+
+
+def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
+    """The row for checked `ENTRY_ARGUMENTS`."""
+    cleared = [f"{it}_ms" for it in str(given.get("clear")).split(",")]
+    values, keeps = Ticket()._asdict(), []
+    for field, argument in zip(Ticket._fields, ENTRY_ARGUMENTS, strict=False):
+        if (value := given.get(argument.name)) is not None:
+            values[field] = value
+        elif given.get("merge") and argument.name not in cleared:
+            keeps.append(field)
+    ticket = Ticket(**values)._replace(is_denied=given.get("access") == "deny")
+    return ListRow(line, plate, *ticket[:4], ticket.terms, tuple(keeps))
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +134,10 @@ def _list_row(row: object) -> ListRow:
     match row:
         case [line, plate, bool(is_denied), until_ms, group, str(reason), *terms] if len(
             reason
-        ) <= TEXT_LENGTH_MAX and len(terms) in (0, len(TERM_ARGUMENTS)):
+        ) <= TEXT_LENGTH_MAX and len(terms) in (0, 5, 6, 7):
+            keeps = (
+                check_list(terms[6], len(Ticket._fields), "list_rows: keeps") if terms[6:] else []
+            )
             return ListRow(
                 _LINE.check(line, "list_rows: line"),
                 check_text(plate, "list_rows: plate"),
@@ -101,18 +146,19 @@ def _list_row(row: object) -> ListRow:
                 GROUP.check(group, "list_rows: group"),
                 reason.strip(),
                 _terms(terms, f"list_rows: line {line}") if terms else NO_TERMS,
+                tuple([_FIELD.check(it, "list_rows: keeps") for it in keeps]),
             )
         case _:
             raise UsageError(
                 "list_rows: a row is not [line, plate, is_denied, until_ms, group, reason]",
-                f"these may follow: {', '.join(it.name for it in TERM_ARGUMENTS)}",
+                f"these may follow: {', '.join(it.name for it in TERM_ARGUMENTS)}, keeps",
             )
 
 
 def _terms(values: list[object], where: str) -> Terms:
     return Terms._make(
-        it.default if value is None else it.type.check(value, f"{where}: {it.name}")
-        for it, value in zip(TERM_ARGUMENTS, values, strict=True)
+        default if value is None else it.type.check(value, f"{where}: {it.name}")
+        for it, default, value in zip(TERM_ARGUMENTS, NO_TERMS, [*values, None], strict=False)
     )
 
 

@@ -196,7 +196,7 @@ ListedRow: TypeAlias = tuple[str, str, int | None, str, str, str, int]
 """plate, access (``allow`` or ``deny``), until (wall ms), group, reason, node, time (wall ms)."""
 
 TermsRow: TypeAlias = tuple[int, int | None, str, str, str, str]
-"""The index of a row, and the fields of its `Terms`."""
+"""The index of a row, and the fields of its `Terms` that a client of 0.3.0 knows."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -206,6 +206,9 @@ class PlateList:
     rows: Annotated[tuple[ListedRow, ...], Form.ROWS]
     terms: Annotated[tuple[TermsRow, ...], Form.ROWS, Key("terms", omit_empty=True)] = ()
     """One for each row that has terms."""
+    holders: Annotated[tuple[tuple[int, str], ...], Form.ROWS, Key("", omit_empty=True)] = ()
+    later: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
+    """The index of a row, and the fields of each `Ticket` that follows it."""
 
 
 @dataclass(frozen=True, slots=True)

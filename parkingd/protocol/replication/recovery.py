@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping
 from hashlib import blake2b
 from typing import cast
 
-from parkingd.core.cars.plate_list import terms_of
+from parkingd.core.cars.plate_list import hides, terms_of
 from parkingd.core.cars.restamping import next_visit
 from parkingd.core.cars.stays import is_corrected, stay_since_ms
 from parkingd.core.events.kinds import (
@@ -252,12 +252,15 @@ def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
 
 def _listing(state: LotState, entry: Listed) -> Listing | None:
     _, _, time, plate, access, until, group, (reason, terms) = entry
-    listed = state.plate_list.of(plate)
     # Version 0.2.0 stores an entry without its terms. The whole entry outranks such a copy.
-    rank = time, terms != NO_TERMS
-    if listed and (listed[0][TIME], terms_of(listed[0]) != NO_TERMS) >= rank:
-        return None
-    return Listing(plate, access, tuple(map(dot_of, listed)), until, group, reason, terms)
+    rank, covers = (time, terms != NO_TERMS), []
+    for other in state.plate_list.of(plate):
+        if (other[TIME], terms_of(other) != NO_TERMS) >= rank:
+            if hides(other, entry):
+                return None
+        elif other[TIME] == time or hides(entry, other):
+            covers.append(dot_of(other))
+    return Listing(plate, access, tuple(covers), until, group, reason, terms)
 
 
 def _body_of(state: LotState, event: Event) -> Body | None:

@@ -336,7 +336,7 @@ class Intake:
             case ReadSettings():
                 return self._settings.settings()
             case ReadList(group=group):
-                return self._listing.pages(group)
+                return self._listing.pages(group, now)
             case _:
                 return self._reports.answer(command, now)
 

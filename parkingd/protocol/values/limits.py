@@ -91,6 +91,9 @@ LOOK_UPS_MAX: Final = 64
 HELLO_PEERS_MAX: Final = 200
 """Addresses that one hello passes on: the members of the largest cluster."""
 
+PERIODS_MAX: Final = 16
+"""Present and future periods of one known plate: enough for a year of monthly tickets."""
+
 LISTED_MAX: Final = 20_000
 """Plates on the list of known plates: 8 MB. Half: too few for the staff of a large company. Double:
 reading the list delays heartbeats by 50 ms."""

@@ -129,7 +129,8 @@ LAYOUTS: Final[dict[int, Layout[Body]]] = {
     64: layout(
         kinds.Listing, 3,
         plate=PLATE, access=integer(kinds.ACCESS_NONE, kinds.ACCESS_DENIED), covers=COVERS,
-        until=optional(WALL_MS), group=GROUP, reason=TEXT, terms=checked(checks.terms, tuple),
+        until=optional(WALL_MS), group=GROUP, reason=TEXT,
+        terms=checked(checks.terms, lambda terms: terms.packed),
         by=TEXT,
     ),
 }  # fmt: skip

@@ -95,7 +95,7 @@ def record_rows(records: Sequence[Record]) -> list[Column]:
 def _flat(entry: Listed) -> Column:
     """The fields that version 0.2.0 knows, followed by the terms if there are any."""
     *fields, (reason, terms) = entry
-    return (*fields, reason) if terms == NO_TERMS else (*fields, reason, tuple(terms))
+    return (*fields, reason) if terms == NO_TERMS else (*fields, reason, terms.packed)
 
 
 def record_of(row: object) -> Record:

@@ -18,13 +18,10 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import ms_of
 from parkingd.formats.lists.import_rows import timed_rows
 from parkingd.protocol.api.arguments import (
-    ACCESS,
     CURSOR_PATTERN,
     GATE,
-    GROUP,
     PASSAGE_LENGTH_MAX,
     PLATE,
-    REASON,
     TIME,
     Argument,
     Choice,
@@ -39,7 +36,7 @@ from parkingd.protocol.api.arguments import (
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.event_types import EVENT_TYPES
-from parkingd.protocol.api.list_arguments import TERM_ARGUMENTS
+from parkingd.protocol.api.list_arguments import ENTRY_ARGUMENTS, entry_row
 from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX
 
 Schema = dict[str, Any]
@@ -223,14 +220,7 @@ ROW: Final = (
     _parameter(Argument("exit_time_ms", TIME, "The time of exit, if the car has left")),
 )
 
-PLATE_ROW: Final = (
-    ROW[0],
-    _parameter(Argument("access", ACCESS, "Whether the car may come in; default: allow")),
-    _parameter(Argument("until_ms", TIME, "When the entry expires")),
-    _parameter(Argument("group", GROUP, "The group of known plates")),
-    _parameter(Argument("reason", REASON, "A note")),
-    *map(_parameter, TERM_ARGUMENTS),
-)
+PLATE_ROW: Final = (ROW[0], *map(_parameter, ENTRY_ARGUMENTS))
 
 
 def _rows(fields: tuple[Parameter, ...], name: str, value: object) -> list[Any]:
@@ -258,17 +248,13 @@ def _plate_rows(name: str, value: object) -> object:
 
 
 def _plate_row(line: int, values: list[Any]) -> list[object]:
-    plate, access, until_ms, group, reason, *terms = values
-    is_denied = access is not None and ACCESS.check(access, f"row {line}: access") == "deny"
-    return [
-        line,
-        plate,
-        is_denied,
-        until_ms,
-        group,
-        REASON.check(reason or "", f"row {line}: reason"),
-        *terms,
-    ]
+    given = {
+        it.name: it.type.check(value, f"row {line}: {it.name}")
+        for it, value in zip(ENTRY_ARGUMENTS, values[1:], strict=True)
+        if value is not None
+    }
+    row = entry_row(line, values[0], given)
+    return [line, row.plate, *row.ticket, list(row.keeps)]
 
 
 def _dot(name: str, value: object) -> object:

@@ -397,10 +397,10 @@ def test_a_repair_restores_the_terms_that_version_0_2_0_has_dropped(permit: str)
     a, b = lot_with("a", "b")
     put(a, "KA314", Terms(permit=permit))
     a.stage.pass_ms(1_000)
-    (entry,) = b.node.state.plate_list.counting()
+    (entry,) = b.node.state.plate_list.counting(0)
     b.node.state.plate_list.add((*entry[:-1], ("", NO_TERMS)))
     a.stage.pass_ms(40_000)
-    entries = [it for box in (a, b) for it in box.node.state.plate_list.counting()]
+    entries = [it for box in (a, b) for it in box.node.state.plate_list.counting(0)]
     assert [terms_of(it).permit for it in entries] == [permit] * 2
 
 

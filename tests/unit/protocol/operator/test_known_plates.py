@@ -213,7 +213,7 @@ def test_the_list_survives_a_restart_and_is_part_of_a_snapshot() -> None:
 def test_invalid_plates_and_rows_beyond_the_limit_are_refused_individually(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("parkingd.protocol.operator.known_plates.LISTED_MAX", 2)
+    monkeypatch.setattr("parkingd.protocol.operator.list_writes.LISTED_MAX", 2)
     stage = Stage()
     (a,) = stage.found("a")
     rows = [ListRow(line, plate) for line, plate in enumerate(("A1", "?", "A2", "unknown", "A3"))]

@@ -71,9 +71,10 @@
  * @typedef {{plate: string, text?: string | null, since: string, gate: number, dot: Dot,
  *   probably_gone?: boolean}} Stay
  * @typedef {{plate: string, time: string, gate: number, dot: Dot, alike: Stay[]}} UnmatchedExit
- * @typedef {{plate: string, access: string, group: string, reason: string, until: string | null,
+ * @typedef {{access: string, group: string, reason: string, until: string | null,
  *   valid_from: string | null, days: string, hours: string, zone: string,
- *   permit: string}} ListedPlate
+ *   permit: string, holder: string}} Ticket
+ * @typedef {Ticket & {plate: string, later: Ticket[]}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number, reason: string}} FailedRow

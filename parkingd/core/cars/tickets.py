@@ -1,0 +1,156 @@
+"""The periods of one known plate, and what a write does to them.
+
+The periods of a plate are ordered by their start. Each *governs* from its start until the next one
+begins, so an earlier period never returns. The node and the preview of an import share these rules.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from parkingd.core.events.terms import Terms
+
+NEVER_MS: Final = 2**63
+
+TOUCHING_MS: Final = 1_000
+"""A period that ends at 23:59:59 touches one that begins at midnight."""
+
+_SPAN: Final = frozenset({"from_ms", "until_ms"})
+_LIMITS: Final = ("days", "hours", "permit")
+
+
+class Ticket(NamedTuple):
+    """One period of a plate. The last fields are those of `Terms`."""
+
+    is_denied: bool = False
+    until_ms: int | None = None
+    group: str = ""
+    reason: str = ""
+    from_ms: int | None = None
+    days: str = ""
+    hours: str = ""
+    zone: str = ""
+    permit: str = ""
+    holder: str = ""
+
+    @property
+    def terms(self) -> Terms:
+        """The fields that are stored as terms."""
+        return Terms(*self[4:])
+
+    @property
+    def start(self) -> int:
+        """Wall milliseconds."""
+        return self.from_ms or 0
+
+    @property
+    def end(self) -> int:
+        """Wall milliseconds; not included."""
+        return NEVER_MS if self.until_ms is None else self.until_ms
+
+
+class Losses(NamedTuple):
+    """What a write takes from a plate."""
+
+    access_ms: int
+    """For how long the plate is no longer allowed. Over half of `NEVER_MS`: without end."""
+    denial_ms: int
+    """The same for a denial."""
+    fields: dict[str, str]
+    """The old value of each field that was emptied, or whose change can restrict the plate."""
+
+
+def governing(periods: Sequence[Ticket], at_ms: int) -> int:
+    """The index of the last period that has begun; 0 if none has."""
+    return sum(it.start <= at_ms for it in periods[1:])
+
+
+def outdated(periods: Sequence[Ticket], now_ms: int) -> int:
+    """How many of the first periods are in the past. The last period is never among them."""
+    index = governing(periods, now_ms)
+    return index + (index + 1 < len(periods) and periods[index].end <= now_ms)
+
+
+def replaces(new: Ticket, old: Ticket, now_ms: int) -> bool:
+    """Whether a period that is written now takes the place of another. Only a period that has begun
+    replaces the present one. A future one is replaced if either contains the other, or if it would
+    cut short a period of the opposite access."""
+    if old.start <= now_ms:
+        return new.start <= now_ms
+    if new.start > old.start:
+        return new.end <= old.end
+    is_contrary = new.is_denied != old.is_denied and new.end > old.start
+    return new.start == old.start or new.end >= old.end or is_contrary
+
+
+def written(
+    periods: Sequence[Ticket],
+    row: Ticket,
+    keeps: Collection[str],
+    now_ms: int,
+    period_ms: int | None = None,
+) -> list[Ticket]:
+    """The periods after a write. ``keeps``: the fields that the row does not mention; a row without
+    both dates changes every period. ``period_ms``: the row edits the period that governs then.
+    Raises ValueError."""
+    found = list(periods)
+    if period_ms is not None and found:
+        old = found[governing(found, period_ms)]
+        found = _with(found, _merged(old, row, keeps), now_ms, old)
+    else:
+        bases = [it for it in found if not it.is_denied or it.end > now_ms] or [row]
+        if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
+            keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
+        if not _SPAN.issubset(keeps):
+            bases = [bases[governing(bases, row.end - 1 if "from_ms" in keeps else row.start)]]
+        for base in bases:
+            found = _with(found, _merged(base, row, keeps), now_ms)
+    return _joined(found[outdated(found, now_ms) :])
+
+
+def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
+    new = row._replace(**{name: getattr(old, name) for name in keeps})
+    if new.from_ms and new.start >= new.end:
+        raise ValueError("the entry would expire before it begins")
+    return new._replace(zone=(new.zone or row.zone or old.zone) if new.days or new.hours else "")
+
+
+def _with(
+    periods: list[Ticket], new: Ticket, now_ms: int, edited: Ticket | None = None
+) -> list[Ticket]:
+    span = new.is_denied, new.start, new.end
+    rest = [it for it in periods if (it.is_denied, it.start, it.end) != span]
+    if len(rest) == len(periods):
+        rest = [it for it in periods if not replaces(new, it, now_ms)]
+    return sorted([*(it for it in rest if it is not edited), new], key=lambda it: it.start)
+
+
+def _joined(periods: list[Ticket]) -> list[Ticket]:
+    """A period extends the one before it, if they touch and differ in nothing else."""
+    found = periods[:1]
+    for period in periods[1:]:
+        last = found[-1]
+        longer = period._replace(from_ms=last.from_ms)
+        is_alike = longer._replace(until_ms=last.until_ms) == last
+        is_touching = period.start <= last.end + TOUCHING_MS
+        found[-1:] = [longer] if is_alike and is_touching else [last, period]
+    return found
+
+
+def losses(before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int) -> Losses:
+    """Compare two states of a plate at every time from now on."""
+    lost_ms, fields = [0, 0], dict[str, str]()
+    after = after or [Ticket(until_ms=0)]
+    edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}
+    for at, until in pairwise(sorted(edges) if before else ()):
+        old, new = before[governing(before, at)], after[governing(after, at)]
+        is_kept = new.start <= at < new.end and new.is_denied == old.is_denied
+        if old.start <= at < old.end and not is_kept:
+            lost_ms[old.is_denied] += until - at
+        for name in ("holder", "group", "reason", *_LIMITS):
+            was, now = getattr(old, name), getattr(new, name)
+            if was != now and (not now or name in _LIMITS or (was and name == "group")):
+                fields.setdefault(name, was)
+    return Losses(lost_ms[False], lost_ms[True], fields)

@@ -1,0 +1,182 @@
+"""One request that changes the list of known plates: its events, and what it has to warn about.
+
+The rows of a plate are combined before anything is minted, and a change without effect is skipped.
+So importing a file is idempotent, also if it has several periods of a plate.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from functools import cached_property
+from typing import Final
+
+from parkingd.core.cars import tickets
+from parkingd.core.cars.plate_list import is_over, ticket_of
+from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
+from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
+from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
+from parkingd.core.lot.levels import LEVEL_OF_TICKETS
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot
+from parkingd.core.time.zones import DAY_MS
+from parkingd.protocol.api.list_arguments import LIFTS_DENIAL, TAKES_AWAY, ListRow
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.readings.imports import NOT_A_PLATE
+from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
+
+LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates at most"
+PERIODS_FULL: Final = f"too many periods: {PERIODS_MAX} for a plate and {2 * LISTED_MAX:,} in all"
+OLD_MEMBER: Final = "a member runs version 0.3.0, where a later period would end the present one"
+
+LISTED_TWICE: Final = "the last row is used for plates that come twice with different facts: "
+STILL_ERASED: Final = "a `forget` that is dated in the future will erase these entries again: "
+GAVE_WAY: Final = "the list is full, so these expired entries were removed: "
+NO_HOLDER: Final = "a member runs version 0.3.0, so no holder was stored for "
+
+DETAILED_MAX: Final = 5
+"""Of further plates, a warning names only the lost fields and not their values."""
+
+
+class ListWrite:
+    """Collects the results of one request."""
+
+    def __init__(self, shared: NodeContext, now_ms: int) -> None:
+        self._replica = shared.replica
+        self._plates = shared.replica.state.plate_list
+        self._now_ms = now_ms
+        self._is_mixed = shared.common_level() < LEVEL_OF_TICKETS
+        self._room = LISTED_MAX - self._plates.key_count - len(shared.replica.drafts or ())
+        self._rows: defaultdict[str, list[ListRow]] = defaultdict(list)
+        self._named: defaultdict[str, dict[str, None]] = defaultdict(dict)
+        """The start of a warning -> the plates that follow it."""
+        self._lost: dict[str, Losses] = {}
+        self.created: list[Dot] = []
+        self.unchanged: list[int] = []
+        self.failed: list[tuple[int, str]] = []
+        self.periods: list[Ticket] = []
+        """Those of the plate that was written last."""
+
+    def put(self, rows: Sequence[ListRow], period_ms: int | None = None) -> None:
+        """Store these rows. ``period_ms``: see `tickets.written`."""
+        for row in rows:
+            key = normalise_plate(row.plate)
+            if key is None or key in UNREAD_WORDS:
+                self.failed.append((row.line, NOT_A_PLATE))
+            else:
+                self._rows[key].append(row)
+        for key in self._rows:
+            self._put_plate(key, period_ms)
+
+    def _put_plate(self, key: str, period_ms: int | None) -> None:
+        now_ms, lines, repeats = self._now_ms, list[int](), list[int]()
+        before = after = list(map(ticket_of, self._plates.periods(key, now_ms)))
+        last: Ticket | None = None
+        for row in self._rows[key]:
+            new = row.ticket
+            if new.holder and self._is_mixed:
+                new = new._replace(holder="")
+                self._named[NO_HOLDER][key] = None
+            try:
+                after = tickets.written(after, new, row.keeps, now_ms, period_ms)
+            except ValueError as error:
+                self.failed.append((row.line, str(error)))
+                continue
+            if last and new != last and tickets.replaces(new, last, now_ms):
+                self._named[LISTED_TWICE][key] = None
+            (repeats if new == last else lines).append(row.line)
+            last = new
+        if not lines:
+            return
+        if refusal := self._make_room(len(before), len(after)):
+            self.failed += [(line, refusal) for line in lines + repeats]
+            return
+        self.periods = after
+        self.unchanged += repeats if self.store(key, after) else lines + repeats
+        if self._replica.state.is_erasure_ahead(key):
+            self._named[STILL_ERASED][key] = None
+        if before and before != after:
+            lost = tickets.losses(before, after, now_ms)
+            if lost.denial_ms:
+                self._named[LIFTS_DENIAL][key] = None
+            if lost.access_ms or lost.fields:
+                self._lost[key] = lost
+
+    def _make_room(self, before: int, after: int) -> str | None:
+        """Make room for a plate to go from one number of periods to another, or say why not."""
+        if after > max(1, before):
+            if self._is_mixed:
+                return OLD_MEMBER
+            if after > PERIODS_MAX or len(self._plates.entries) >= 2 * LISTED_MAX:
+                return PERIODS_FULL
+        if not before:
+            self._room -= 1
+            if self._room < 0:
+                if not self._expired:
+                    return LIST_FULL
+                key = self._expired.pop()
+                self.remove(key, self._plates.of(key))
+                self._named[GAVE_WAY][key] = None
+        return None
+
+    @cached_property
+    def _expired(self) -> list[str]:
+        """The plates that may give way, the earliest expiry last."""
+        over = (it for it in self._plates.counting(self._now_ms) if is_over(it, self._now_ms))
+        ordered = sorted(over, key=lambda it: it[UNTIL] or 0, reverse=True)
+        return [it[PLATE] for it in ordered if it[PLATE] not in self._rows]
+
+    def store(self, key: str, periods: Sequence[Ticket]) -> bool:
+        """Give a plate these periods, at least one. Returns whether that has changed anything.
+
+        Every period after a changed one is written again, because the later of two entries may
+        hide the other. For that reason an entry from a fast clock is written again too."""
+        known, present = self._plates.of(key), self._plates.periods(key, self._now_ms)
+        if len(known) == len(present) and list(map(ticket_of, present)) == periods:
+            return False
+        kept: list[Listed] = []
+        for entry, period in zip(present, periods[:-1], strict=False):
+            if ticket_of(entry) != period or physical_ms(entry[TIME]) > self._now_ms:
+                break
+            kept.append(entry)
+        covered = [it for it in known if it not in kept]
+        for new in periods[len(kept) :]:
+            access = ACCESS_DENIED if new.is_denied else ACCESS_ALLOWED
+            body = Listing(key, access, (), new.until_ms, new.group, new.reason, new.terms)
+            self._mint(body, covered)
+            covered = []
+        return True
+
+    def remove(self, key: str, entries: Sequence[Listed]) -> None:
+        """Take a plate with these entries off the list."""
+        self._mint(Listing(key, ACCESS_NONE), entries)
+
+    def _mint(self, body: Listing, covered: Sequence[Listed]) -> None:
+        """Entries beyond those that one event can cover are left to the next change."""
+        covers = tuple(map(dot_of, covered[:COVERS_MAX]))
+        event = self._replica.mint(body._replace(covers=covers), self._now_ms)
+        self.created.append((event.origin, event.seq))
+
+    def warnings(self) -> list[str]:
+        """What the request has taken away, or could not do."""
+        named = {start: list(keys) for start, keys in self._named.items()}
+        for key, lost in self._lost.items():
+            what = _in_words(lost, has_values=len(self._lost) <= DETAILED_MAX)
+            named.setdefault(f"{TAKES_AWAY}{what} from ", []).append(key)
+        return [start + ", ".join(keys) for start, keys in named.items()]
+
+
+def _in_words(lost: Losses, *, has_values: bool) -> str:
+    parts = []
+    if lost.access_ms > NEVER_MS // 2:
+        parts.append("access without an end date")
+    elif lost.access_ms:
+        days = round(lost.access_ms / DAY_MS)
+        parts.append(f"{days:,} days of access" if has_values and days > 1 else "some access time")
+    for name, was in lost.fields.items():
+        if was:
+            parts.append(f"the {name} {was!r}" if has_values else f"the {name}")
+        else:
+            parts.append("an unshared permit" if name == "permit" else f"unrestricted {name}")
+    return ", ".join(parts)
