@@ -131,6 +131,8 @@
  * @typedef {object} Writes The answer of each POST that is sent only once.
  * @property {Session} sign_in
  * @property {Session} sign_out
+ * @property {Session} forget_session
+ * @property {Session} change_password
  * @property {{name: string}} link_check
  * @property {Session} link_accept
  * @property {ListPreview} list_preview
