@@ -1,17 +1,30 @@
-"""The time zone files of this machine."""
+"""The time zone files of this machine, and the local time of this process.
+
+The daemon and parkingd-ctl make the car park's zone their local time, with `use_zone`. The Python
+client never does, because the process is not its own.
+"""
 
 from __future__ import annotations
 
 import os
 import re
+import struct
 from collections.abc import Mapping
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta, tzinfo
+from functools import cache
 from io import BytesIO
-from time import time_ns
+from time import time_ns, tzset
 from typing import Final
 from zoneinfo import ZoneInfo
 
-from parkingd.core.time.zones import DAY_MS, ZONE_LENGTH_MAX, offset_at
+from parkingd.core.time.zones import (
+    DAY_MS,
+    ZONE_LENGTH_MAX,
+    ZONE_NAME,
+    offset_at,
+    zone_name,
+    zone_rule,
+)
 from parkingd.errors import UsageError
 
 ZONE_FOLDERS: Final = ("/usr/share/zoneinfo", "/share/zoneinfo", "/etc/zoneinfo")
@@ -22,7 +35,48 @@ _NEEDS_NO_FILE: Final = r"(Etc/)?(UTC|GMT)$|(<[^>]+>|[A-Za-z]{3,})[+-]?[0-9]"
 
 
 _LOCAL_FILE: Final = "/etc/localtime"
-_ZONE_NAME: Final = r"[A-Za-z][-+\w]*(/[-+\w]+)*"
+
+_used = ""
+
+
+def use_zone(zone: str) -> None:
+    """Make this stored zone the local time; empty restores the machine's. `os.environ` is left
+    as it is, so hooks and the programs of barriers keep the machine's zone."""
+    global _used
+    if zone != _used:
+        _used = zone
+        if (value := zone_rule(zone) or os.environ.get("TZ")) is None:
+            os.unsetenv("TZ")
+        else:
+            os.putenv("TZ", value)
+        tzset()
+
+
+def used_zone() -> str:
+    """The last argument of `use_zone`."""
+    return _used
+
+
+def machine_zone() -> tzinfo | None:
+    """The zone of this machine; None while that is the local time."""
+    return _loaded(*_local_zone(os.environ)) if _used else None
+
+
+@cache
+def _loaded(rule: str, path: str | None) -> tzinfo:
+    try:
+        if path is None:
+            return zone_of_rule(rule)
+        with open(path, "rb") as file:
+            return ZoneInfo.from_file(file)
+    except (OSError, ValueError):
+        return UTC  # As in the C library.
+
+
+def zone_of_rule(rule: str) -> tzinfo:
+    """A POSIX rule, read as a zone file without transitions (RFC 8536). Raises ValueError."""
+    block = struct.pack(">5s31x2l7x", b"TZif2", 1, 1)
+    return ZoneInfo.from_file(BytesIO(2 * block + f"\n{rule}\n".encode()))
 
 
 def unknown_zone(environ: Mapping[str, str]) -> str | None:
@@ -34,11 +88,13 @@ def unknown_zone(environ: Mapping[str, str]) -> str | None:
 
 def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
     """The zone as a lot stores it: see `core.time.zones`. ``zone`` is a name, a POSIX rule, or a
-    stored zone; empty means the zone of this machine. Raises UsageError."""
-    if not zone:
+    stored zone; empty means local time. Raises UsageError."""
+    if not (zone := zone or _used):
         zone, path = _local_zone(environ)
     else:
-        path = _file_of(zone, environ) if re.fullmatch(_ZONE_NAME, zone, re.ASCII) else None
+        path = _file_of(zone, environ) if re.fullmatch(ZONE_NAME, zone, re.ASCII) else None
+        if path is None and _used and zone == zone_name(_used):
+            return _used
     try:
         if zone.upper() in ("UTC", "ETC/UTC"):
             return "UTC UTC0"

@@ -14,6 +14,8 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 ZONE_LENGTH_MAX: Final = 120
+NO_ZONE: Final = "none"
+ZONE_NAME: Final = r"[A-Za-z][-+\w]*(?:/[-+\w]+)*"
 DAY_MS: Final = 86_400_000
 
 _HOUR_MS: Final = 3_600_000
@@ -35,6 +37,20 @@ class Offset(NamedTuple):
     """Not included."""
 
 
+class NamedZones:
+    """The valid time zones of a lot: `NO_ZONE`, or a stored zone with a name for browsers."""
+
+    def __contains__(self, value: object) -> bool:
+        if not isinstance(value, str) or not re.fullmatch(f"{ZONE_NAME} {_RULE}", value, re.ASCII):
+            return value == NO_ZONE
+        return all(abs(it.ms) < DAY_MS for it in _offsets(zone_rule(value), 1970))
+
+
+def zone_rule(zone: str) -> str:
+    """The POSIX rule of a stored zone."""
+    return zone.rpartition(" ")[2]
+
+
 def zone_name(zone: str) -> str:
     """The name of a stored zone; its rule if it has no name."""
     return zone.partition(" ")[0]
@@ -47,7 +63,7 @@ def weekday(day: int) -> int:
 
 def offset_at(zone: str, at_ms: int) -> Offset:
     """The offset of a stored zone at these wall milliseconds. Raises ValueError."""
-    offsets = _offsets(zone.rpartition(" ")[2], 1970 + at_ms // _YEAR_MS)
+    offsets = _offsets(zone_rule(zone), 1970 + at_ms // _YEAR_MS)
     return next(it for it in offsets if at_ms < it.until_ms)
 
 

@@ -154,6 +154,8 @@ class ReadPast(NamedTuple):
     is_newest_first: bool = True
     only_copies: bool = False
     """Only the lines that this node's own journal lacks."""
+    manual: bool = False
+    """Only what people did at gates."""
 
 
 class PastSlice(NamedTuple):
