@@ -177,5 +177,9 @@ class Arrivals:
             self._shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
             if car.waiting is None:
                 self._waiting_cars.note_car(car.key, car.gate, now)
-        is_repeated = before is not None and before[1:3] == (reason, passage)
+        is_repeated = False
+        if before is not None and before.reason is reason:
+            reread_ms = self._shared.replica.state.metadata.reread_ms
+            is_reread = before.plate == car.key and now.mono_ms - before.mono_ms < reread_ms
+            is_repeated = is_reread or before.passage == passage
         return not is_repeated and reason != car.earlier.denial
