@@ -259,7 +259,7 @@ class UnmatchedList(ListAnswer[UnmatchedExit]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListedPlate:
-    """An entry of the list of known plates."""
+    """An entry of the list of known plates: its present period, or else the next or the last."""
 
     plate: str
     access: str
@@ -273,6 +273,7 @@ class ListedPlate:
     hours: str = ""
     zone: str = ""
     permit: str = ""
+    holder: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -1009,6 +1010,7 @@ class KnownPlate:
     hours: str = ""
     zone: str = ""
     permit: str = ""
+    holder: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -435,14 +435,18 @@ class Requests:
         hours: str | None = None,
         zone: str | None = None,
         permit: str | None = None,
+        holder: str | None = None,
+        merge: bool = False,
     ) -> Change:
         """Add a plate to the list, or replace its entry. The entry applies from ``valid_from`` to
         ``until``, on ``days`` such as ``"mon-fri"`` and at ``hours`` such as ``"08:00-18:00"`` in
-        ``zone``, by default that of the node. One car of a shared ``permit`` may be inside."""
-        access = "deny" if deny else "allow"
+        ``zone``, by default that of the lot. One car of a shared ``permit`` may be inside. A period
+        that begins later leaves the present one in effect. With ``merge``, the entry keeps what the
+        call does not mention, including a denial."""
+        access = "deny" if deny else None
         args = {"group": group, "until_ms": _bound_ms(until), "reason": reason or None}
         args |= {"valid_from_ms": _bound_ms(valid_from), "days": days, "hours": hours}
-        args |= {"zone": zone, "permit": permit}
+        args |= {"zone": zone, "permit": permit, "holder": holder, "merge": merge or None}
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
 
     @_request
@@ -450,7 +454,9 @@ class Requests:
         """Add or update many entries. Unchanged entries are skipped, and other plates stay."""
         rows: list[SentRow] = []
         for line, it in enumerate(entries, 1):
-            terms = Terms(_bound_ms(it.valid_from), it.days, it.hours, it.zone, it.permit)
+            terms = Terms(
+                _bound_ms(it.valid_from), it.days, it.hours, it.zone, it.permit, it.holder
+            )
             rows.append(
                 listed_row(line, it.plate, it.deny, _bound_ms(it.until), it.group, it.reason, terms)
             )

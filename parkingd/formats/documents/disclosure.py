@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.other_plates import near_match_in, withhold
 
 PLATE_LISTS: Final = ("conflict_plates",)
@@ -27,6 +28,8 @@ def without_other_plates(document: Document, *, keeps_keys: bool = True) -> Docu
             found[key] = without_other_plates(value, keeps_keys=keeps_keys)
         else:
             found[key] = value
+    if found.get("reason") == Denial.PLATE_DENIED and found.get("hint"):
+        found["hint"] = "the plate is denied"  # The note of an entry may name its holder.
     if near_match := near_match_in(document.get("warnings", ())):
         reading, listed = near_match
         for key in found.keys() & {"plate", "hint"}:

@@ -22,6 +22,7 @@ from parkingd.core.lot.registers import (
     ALMOST_FULL,
     APART_KEY,
     LEVEL_3_RULES,
+    NEAR_MATCH,
     RULES,
     STAY_HOURS,
     THRESHOLD_KEYS,
@@ -59,6 +60,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.readings.car_events.near_matches import strangers_warning
 from parkingd.protocol.values.limits import GROUPS_MAX
 
 INSIDE: Final = "inside"
@@ -99,11 +101,8 @@ class LotSettings:
                 if isinstance(pair, Failure):
                     return pair
                 return self._set(command, pair, current, now)
-            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
-                reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
-                return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
-            case SetRule(key=key, value=value, current=current):
-                return self._set(command, ((key, value),), current, now)
+            case SetRule():
+                return self._set_rule(command, now)
             case SetMode(gate=gate, mode=mode, current=held):
                 refusal = self._unknown_gate(gate)
                 return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
@@ -119,6 +118,17 @@ class LotSettings:
             reason = "version 0.2.0 would ignore the new rules, so it may not decide cars"
             body = Setting("admission", self._record.admission + LEVEL_3_RULES, None, reason)
             self._shared.replica.mint(body, self._shared.event_time_ms(now))
+
+    def _set_rule(self, command: SetRule, now: Now) -> Outcome:
+        key, value, shared = command.key, command.value, self._shared
+        if key == APART_KEY and shared.is_strong:
+            reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
+            return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
+        outcome = self._set(command, ((key, value),), command.current, now)
+        if (key, value) == (NEAR_MATCH, "on") and isinstance(outcome, Change):
+            warning = strangers_warning(shared.replica.state, shared.event_time_ms(now))
+            return replace(outcome, warnings=(*outcome.warnings, warning))
+        return outcome
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group

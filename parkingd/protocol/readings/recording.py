@@ -221,7 +221,11 @@ class Recording:
             what += "; its earlier stay has ended"
         # A second reading would not get a pulse of its own.
         codes = (WARNING_MISSED_EXIT, WARNING_READ_AGAIN, WARNING_CORRECTED, WARNING_UNREADABLE)
-        return Change((), (entry.dot,), tuple(it for it in entry.warnings if it not in codes), what)
+        warnings = tuple(it for it in entry.warnings if it not in codes)
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        if self._shared.replica.state.plate_list.denies(entry.plate, now_ms):
+            warnings += (f"{entry.plate} is denied in the list of known plates",)
+        return Change((), (entry.dot,), warnings, what)
 
     def _duplicate_entry(
         self, plate: str, command: Track, at: HybridTime | None, now: Now

@@ -10,6 +10,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
+from parkingd.core.cars.plate_list import is_denied, is_over
 from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
@@ -22,6 +23,7 @@ from parkingd.core.plates.normalization import (
     without_region,
 )
 from parkingd.core.plates.similarity import EDIT_COST, folded, plate_distance
+from parkingd.core.plates.strangers import strangers
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import other_plates
@@ -126,6 +128,21 @@ def likeness_warnings(
         for plate in named if gate is not None else ():
             shared.replies.when_decided(partial(note, detail=((LIKE, plate), ("access", access))))
     return warnings
+
+
+def strangers_warning(state: LotState, now_ms: int) -> str:
+    """How many strangers ``near-match on`` would take for an allowed plate that has not expired."""
+    plates, matched = state.plate_list, 0
+    tried = list(strangers(plates.texts, 1_000))
+    if not tried:
+        return "strangers can be admitted as a listed plate: fill the list to get an estimate"
+    for alike in map(plates.similar_plates, tried):
+        entries = plates.candidates(min(alike), now_ms) if len(alike) == 1 else ()
+        matched += any(not is_denied(it) and not is_over(it, now_ms) for it in entries)
+    return (
+        f"about {round(1_000 * matched / len(tried))} in 1,000 strangers whose plates resemble"
+        " those of the list would be admitted as a listed plate"
+    )
 
 
 def _matches(state: LotState, key: str) -> list[str]:

@@ -1,0 +1,35 @@
+"""Generates plates that the neighbours of the listed cars may have, to estimate false matches.
+
+A stranger gets the pattern of letters and digits of a listed plate, and the part of its beginning
+that many listed plates share, such as the code of a district. All other characters are random.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterator, Set
+from random import Random
+from string import ascii_uppercase, digits
+from typing import Final
+
+from parkingd.core.plates.normalization import is_tag
+
+SHARED_MIN: Final = 10
+"""The number of plates that make a beginning common. In a short list, half of them do."""
+
+
+def strangers(listed: Set[str], count: int) -> Iterator[str]:
+    """Up to ``count`` plates that are not listed. Equal lists give equal plates."""
+    plates, rng = sorted(it for it in listed if not is_tag(it)), Random(0)
+    shared = max(2, min(SHARED_MIN, len(plates) // 2))
+
+    def is_common(head: str) -> bool:
+        last = bisect_left(plates, head) + shared - 1
+        return last < len(plates) and plates[last].startswith(head)
+
+    for model in rng.choices(plates, k=count) if plates else ():
+        # The last three characters are a serial number, also where a fleet has consecutive ones.
+        kept = sum(is_common(model[:end]) for end in range(1, len(model) - 2))
+        tail = (rng.choice(digits if it.isdigit() else ascii_uppercase) for it in model[kept:])
+        if (plate := model[:kept] + "".join(tail)) not in listed:
+            yield plate

@@ -1,0 +1,235 @@
+"""Periods, holders and merging writes of the list of known plates."""
+
+from __future__ import annotations
+
+from random import Random
+from string import ascii_uppercase
+
+import pytest
+
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import (
+    ForgetPlate,
+    LetIn,
+    ListPlates,
+    ReadList,
+    ReadLot,
+    SetGroupSpaces,
+    SetRule,
+    UnlistPlate,
+)
+from parkingd.protocol.api.list_arguments import ListRow, entry_row
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
+from parkingd.protocol.replication.recovery import _listing
+from tests.unit.protocol.admission.test_permits import enter, lot_with, seen_by_a_lane
+
+DAY = 86_400_000
+PLATE = "KA314"
+FACTS = {"group": "season", "reason": "bay 12", "permit": "P17", "holder": "Example Ltd"}
+
+
+def day(box, number):
+    return None if number is None else (box.now.wall_ms // DAY + number) * DAY
+
+
+def span(box, first, end):
+    return {"valid_from_ms": day(box, first), "until_ms": day(box, end)}
+
+
+def add(box, first=None, end=None, answer=Change, **args):
+    command = parse_command("list_add", {"plate": PLATE, **span(box, first, end), **args})
+    return box.ask(command, answer)
+
+
+def items(box):
+    handle = box.submit(ReadList(""))
+    box.stage.pass_ms(50)
+    return [it for page in box.replies[handle] for it in to_document(page)[1]["items"]]
+
+
+def groups_on(box, *days):
+    """The group of the entry in effect on each day; None if there is none."""
+    found = (box.node.state.plate_list.find(PLATE, day(box, it)) for it in days)
+    return [it and it[6] for it in found]
+
+
+@pytest.mark.parametrize(
+    ("first", "group", "later", "expected"),
+    [
+        (20, "a", 0, ["a", "a", "a", None]),
+        (10, "a", 0, ["a", "a", "a", None]),
+        (30, "a", 1, ["a", None, "a", None]),
+        (20, "b", 1, ["a", "b", "b", None]),
+    ],
+)
+def test_a_later_period_leaves_the_present_one_in_effect(first, group, later, expected):
+    a, b = lot_with("a", "b", admit="known")
+    add(a, -300, 20, group="a")
+    assert "present period stays" in add(a, first, 385, group=group).what
+    a.stage.pass_ms(500)
+    assert enter(b, PLATE).reason == "ok"
+    assert groups_on(b, 1, 25, 384, 385) == expected
+    assert [len(it["later"]) for it in items(b)] == [later]
+
+
+@pytest.mark.parametrize("group", "ab")
+def test_importing_two_periods_is_idempotent(group):
+    (a,) = lot_with("a")
+    periods = span(a, -300, 20) | {"group": "a"}, span(a, 20, 385) | {"group": group}
+    command = ListPlates(tuple(entry_row(line, PLATE, it) for line, it in enumerate(periods, 1)))
+    first, second = a.ask(command, ImportResult), a.ask(command, ImportResult)
+    assert (first.accepted, first.warnings, second.accepted, second.warnings) == (2, (), 0, ())
+
+
+def test_a_replacing_write_names_what_is_lost():
+    (a,) = lot_with("a")
+    add(a, end=100, **FACTS)
+    assert add(a, end=30).warnings == (
+        "the request takes away 70 days of access, the holder 'Example Ltd', the group 'season',"
+        " the reason 'bay 12', the permit 'P17' from KA314",
+    )
+
+
+def test_a_merging_write_changes_only_what_it_mentions():
+    (a,) = lot_with("a")
+    add(a, end=20, **FACTS)
+    assert add(a, 30, 385, merge=True).warnings == ()
+    assert add(a, reason="bay 13", merge=True).warnings == ()
+    add(a, merge=True, clear="until")
+    (item,) = items(a)
+    for period in (item, *item["later"]):
+        assert period.items() >= (FACTS | {"reason": "bay 13"}).items()
+    assert groups_on(a, 1, 25, 999) == ["season", None, "season"]
+
+
+@pytest.mark.parametrize("merge", [False, True])
+def test_neither_the_times_of_a_ticket_nor_its_renewal_end_a_block(merge):
+    (a,) = lot_with("a")
+    add(a, end=20, days="sat", zone="UTC UTC0")
+    add(a, 30, 385)
+    assert "days of access" in add(a, access="deny", merge=merge).warnings[0]
+    assert all(a.node.state.plate_list.denies(PLATE, day(a, it)) for it in (1, 2, 25, 40, 999))
+
+
+def test_a_later_ticket_leaves_a_block_until_its_start_and_warns():
+    (a,) = lot_with("a")
+    add(a, access="deny")
+    assert add(a, 30, 385).warnings == ("the request lifts the denial of KA314",)
+    assert enter(a, PLATE).reason == "plate_denied"
+
+
+def test_one_period_can_be_edited_and_removed_and_a_retry_removes_no_other():
+    (a,) = lot_with("a")
+    add(a, group="a")
+    add(a, 30, 40, group="b")
+    add(a, 50, 60, merge=True, period_ms=day(a, 30))
+    add(a, group="c", merge=True, period_ms=0)
+    assert groups_on(a, 35, 55, 65) == ["c", "b", None]
+    a.ask(UnlistPlate(PLATE, day(a, 50)), Change)
+    assert a.ask(UnlistPlate(PLATE, day(a, 50)), Failure).code == ErrorCode.NOT_LISTED
+    assert groups_on(a, 55) == ["c"]
+
+
+def test_a_parked_car_changes_its_group_when_the_next_period_begins():
+    (a,) = lot_with("a")
+    a.ask(SetGroupSpaces("b", 5, None), Change)
+    add(a, group="a")
+    add(a, group="b", valid_from_ms=a.now.wall_ms + 3_000)
+    enter(a, PLATE)
+    assert a.ask(ReadLot(), Lot).groups[0].inside == 0
+    a.stage.pass_ms(3_000)
+    assert a.ask(ReadLot(), Lot).groups[0].inside == 1
+
+
+@pytest.mark.parametrize("lost", [0, 1])
+def test_a_repair_restores_one_period_without_covering_the_other(lost):
+    (a,) = lot_with("a")
+    add(a, end=20)
+    add(a, 30, 385)
+    state = a.node.state
+    dot, entry = list(state.plate_list.entries.items())[lost]
+    assert _listing(state, entry) is None
+    state.plate_list.drop(dot)
+    assert _listing(state, entry).covers == ()
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_no_sequence_of_writes_takes_access_or_lifts_a_block_in_silence(seed):
+    (a,) = lot_with("a")
+    rng, plates = Random(seed), a.node.state.plate_list
+
+    def rights():
+        return {(it, e[4]) for it in range(1, 12) if (e := plates.find(PLATE, day(a, it)))}
+
+    for _ in range(150):
+        first, end = sorted(rng.sample(range(-2, 11), 2))
+        args = {"access": rng.choice([None, "allow", "deny"]), "group": rng.choice([None, *"ab"])}
+        args |= {"merge": rng.random() < 0.5, "period_ms": rng.choice([None, None, day(a, end)])}
+        before = rights()
+        done = add(a, rng.choice([None, first, first]), rng.choice([None, end]), object, **args)
+        said = str(getattr(done, "warnings", ()))
+        assert before <= rights() or "access" in said or "lifts" in said
+        assert len(plates.entries) == len(plates.periods(PLATE, a.now.wall_ms))
+
+
+def test_the_entry_that_expired_first_gives_way(monkeypatch):
+    monkeypatch.setattr("parkingd.protocol.operator.list_writes.LISTED_MAX", 3)
+    (a,) = lot_with("a")
+    for plate, end in (("OLD1", -1), ("OLD9", -9), (PLATE, 20)):
+        add(a, end=end, plate=plate)
+    assert add(a, 30, 385).warnings == ()
+    assert add(a, plate="NEW1").warnings[0].endswith("were removed: OLD9")
+    done = a.ask(ListPlates((ListRow(1, "NEW2"), ListRow(2, "OLD1"))), ImportResult)
+    assert [it.line for it in done.failed] == [1]
+    assert [it["plate"] for it in items(a)] == [PLATE, "NEW1", "OLD1"]
+
+
+def test_beside_version_0_3_0_a_ticket_is_extended_but_gets_no_second_period_or_holder():
+    a, _ = lot_with("a", "b")
+    a.node.members[0].level = 3
+    assert "no holder was stored" in add(a, end=20, holder="Example Ltd").warnings[0]
+    assert add(a, 30, 385, Failure).code == ErrorCode.OLD_MEMBER
+    add(a, 20, 385)
+    assert groups_on(a, 1, 384) == ["", ""]
+
+
+def test_forget_erases_every_period():
+    a, b = lot_with("a", "b")
+    add(a, end=20, **FACTS)
+    add(a, 30, 385, **FACTS)
+    a.ask(ForgetPlate(PLATE), Change)
+    a.stage.pass_ms(1_000)
+    assert items(a) == items(b) == []
+
+
+def test_a_lane_sees_neither_holder_nor_note_and_passing_the_block_warns():
+    (a,) = lot_with("a")
+    add(a, access="deny", **FACTS)
+    denial = enter(a, PLATE)
+    assert denial.hint == "bay 12"
+    assert not any(FACTS[it] in seen_by_a_lane(denial) for it in ("reason", "holder"))
+    warnings = a.ask(LetIn(PLATE, 1, None), Change).warnings
+    assert warnings == ("KA314 is denied in the list of known plates",)
+
+
+def test_rereads_of_a_denied_car_are_one_denial():
+    (a,) = lot_with("a", admit="known", reread=10)
+    for pause_ms in (4_000, 4_000, 4_000, 11_000, 1_000):
+        assert enter(a, PLATE).reason == "unknown_plate"
+        a.stage.pass_ms(pause_ms)
+    assert len(a.lines("denied")) == 2
+
+
+@pytest.mark.slow
+def test_near_match_estimates_the_strangers_that_it_admits():
+    (a,) = lot_with("a")
+    rng = Random(1)
+
+    def plate():
+        return f"HD{''.join(rng.choices(ascii_uppercase, k=2))}{rng.randrange(100, 1_000)}"
+
+    a.ask(ListPlates(tuple(ListRow(1, plate()) for _ in range(500))), ImportResult)
+    (warning,) = a.ask(SetRule("nearmatch", "on", None), Change).warnings
+    true = sum(len(a.node.state.plate_list.similar_plates(plate())) == 1 for _ in range(1_000))
+    assert 0.7 * true < int(warning.split()[1]) < 1.4 * true
