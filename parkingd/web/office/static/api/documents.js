@@ -99,7 +99,8 @@
  *   sender: string | null, last_car: string | null, plate: string | null, message: string | null,
  *   cars: number, exits: number, unreadable_share: number | null,
  *   unmatched_share: number | null, ignored: Ignored[],
- *   refusal: {time: string, sender: string, reason: string, hint: string} | null}} Camera
+ *   refusal: {time: string, sender: string, cause: string, reason: string,
+ *     hint: string} | null}} Camera
  * @typedef {{name: string, state: string, address: string | null, version: string}} Member
  * @typedef {{name: string, role: string, has_password: boolean}} Account
  * @typedef {{name: string, role: string, source: string}} Token
