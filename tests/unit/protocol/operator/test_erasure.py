@@ -38,7 +38,7 @@ from parkingd.protocol.api.outcomes import (
     Failure,
     ImportResult,
 )
-from parkingd.protocol.operator.known_plates import STILL_ERASED
+from parkingd.protocol.operator.list_writes import STILL_ERASED
 from parkingd.protocol.wire.messages import Delta
 from tests.support.rows import ROW_PLATE
 from tests.support.scripted import WALL_MS, Box, Stage
