@@ -24,6 +24,8 @@ class Site(NamedTuple):
 
     title: str
     api_url: str | None
+    shared_api_url: str | None = None
+    shared_office_url: str | None = None
 
 
 class OfficePast(NamedTuple):
