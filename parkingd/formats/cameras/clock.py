@@ -23,6 +23,7 @@ from datetime import UTC, datetime, tzinfo
 from typing import Final, NamedTuple
 
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
+from parkingd.system.time_zones import machine_zone
 
 TOLERANCE_S: Final[float] = DEVICE_CLOCK_TOLERANCE_S
 """A live message takes at most this long to arrive. A greater offset deserves a warning."""
@@ -60,7 +61,7 @@ class Stamp(NamedTuple):
 
 
 def parse_stamp(text: str, zone: tzinfo | None, now_s: float) -> Stamp | None:
-    """The time in this text, or None. ``zone``: of a text that names none; None is the node's."""
+    """The time in this text, or None. ``zone``: of a text that names none; None: the machine's."""
     try:
         if compact := _COMPACT.fullmatch(text):
             date, time, ms, suffix = compact.groups()
@@ -74,7 +75,8 @@ def parse_stamp(text: str, zone: tzinfo | None, now_s: float) -> Stamp | None:
         if found.tzinfo is not None:
             return Stamp(found.timestamp(), round(found.timestamp() * 1_000))
         # When summer time ends, one hour occurs twice.
-        both = [found.replace(tzinfo=zone, fold=fold).timestamp() for fold in (0, 1)]
+        assumed = zone or machine_zone()
+        both = [found.replace(tzinfo=assumed, fold=fold).timestamp() for fold in (0, 1)]
         face_ms = round(found.replace(tzinfo=UTC).timestamp() * 1_000)
         return Stamp(min(both, key=lambda at_s: abs(at_s - now_s)), face_ms, zone is None)
     except (ValueError, OverflowError, OSError):
