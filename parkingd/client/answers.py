@@ -173,6 +173,8 @@ class LotCounts:
     listed: int = 0
     warnings: tuple[str, ...] = ()
     admit: str = "all"
+    time_zone: str | None = None
+    time_zone_rule: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

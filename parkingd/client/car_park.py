@@ -264,7 +264,7 @@ class Requests:
         each_gate: bool = False,
     ) -> Report:
         """The traffic of each ``hour`` of today, or of each of the last 30 days with ``day``, in
-        local time. A `timedelta` is a time that long ago."""
+        the car park's time zone or else local time. A `timedelta` is a time that long ago."""
         period = by, _bound_ms(since), _bound_ms(until)
         total_s = max(self._timeout_s, LONGER_TIMEOUTS_S["report"])
         found = self._perform(
@@ -750,9 +750,11 @@ class CarPark(Requests):
         until: datetime | timedelta | None = None,
         order: str = "newest",
         limit: int | None = None,
+        manual: bool = False,
     ) -> Events:
         """The events and denials of all nodes, the same on every node: the ``newest`` or the
-        ``oldest`` first, and at most ``limit``. Their ``seq`` is 0."""
+        ``oldest`` first, and at most ``limit``. Their ``seq`` is 0. ``manual``: only
+        what people did at gates."""
         chosen = Selection(tuple(types), plate, _bound_ms(since), _bound_ms(until))
 
         def ask(
@@ -760,7 +762,9 @@ class CarPark(Requests):
         ) -> Document:
             return self._send(verb, args, self._timeout_s, take_items=take_items)
 
-        return shared_events(past_pages(ask, chosen, limit, gate=gate, order=order))
+        return shared_events(
+            past_pages(ask, chosen, limit, gate=gate, order=order, manual=manual or None)
+        )
 
     def watch(
         self,

@@ -17,7 +17,8 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import shown_table
-from parkingd.core.lot.registers import SPACES_MAX
+from parkingd.core.lot.registers import RULES, SPACES_MAX, TIME_ZONE
+from parkingd.core.time.zones import zone_name
 
 GROUP_LENGTH_MAX: Final = 40
 """The maximum length of a group name, in characters."""
@@ -63,7 +64,9 @@ def group_of(register: str, value: int | str) -> tuple[str, int] | None:
 
 
 def shown_setting(register: str, value: int | str) -> tuple[str, int | str]:
-    """The key and value of a register for display. It differs for groups and devices."""
+    """The key and value of a register for display. It differs for groups, devices and zones."""
+    if register == TIME_ZONE:
+        return RULES[register].name, zone_name(str(value))
     if (group := group_of(register, value)) is not None:
         return shown_group(group[0]), group[1]
     return shown_table(register, value) or (register, value)

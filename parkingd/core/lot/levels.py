@@ -33,6 +33,8 @@ LEVEL_OF_GENERAL_DEVICES: Final = 4
 """Nodes of a lower level ignore a whole table of devices that has a newer key, kind or format."""
 LEVEL_OF_TICKETS: Final = 4
 """Nodes of a lower level drop the holder of a known plate, and use only its last period."""
+LEVEL_OF_TIME_ZONE: Final = 4
+"""Nodes of a lower level use the time zone of their machine."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 1_024

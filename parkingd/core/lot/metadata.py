@@ -51,6 +51,7 @@ from parkingd.core.lot.registers import (
     RULES,
     SPACES_MAX,
     THRESHOLD_KEYS,
+    TIME_ZONE,
     Band,
     Thresholds,
     clamped,
@@ -64,6 +65,7 @@ from parkingd.core.lot.registers import (
 from parkingd.core.lot.texts import Texts, is_text_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+from parkingd.core.time.zones import NO_ZONE, zone_name
 
 FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
 """Registers whose first value is the one in the founding."""
@@ -145,12 +147,15 @@ class LotMetadata:
         self.has_level_3_rules = False
         """See `registers.LEVEL_3_RULES`."""
         self.admits_only_known = False
+        self.time_zone = ""
+        """A stored zone (see `core.time.zones`); empty if none is set."""
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         """The admission rule for a node that is partitioned from other members."""
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         """Within this time, another reading of a car at the same gate is a duplicate."""
         self.policy = str(self.rule(POLICY))
+        self.time_zone = "" if (zone := self.rule(TIME_ZONE)) == NO_ZONE else str(zone)
         """The kind of anti-passback."""
         self.thresholds = DEFAULT_THRESHOLDS
         self.bands: tuple[Band, Band] = DEFAULT_THRESHOLDS.bands(0)
@@ -455,6 +460,8 @@ def value_of(metadata: LotMetadata, key: str) -> int | str:
             return metadata.gates
         case "admission":
             return metadata.admission
+        case _ if key == TIME_ZONE:
+            return zone_name(metadata.time_zone) or NO_ZONE
         case _ if key in RULES:
             return metadata.rule(key)
         case _ if key in THRESHOLD_KEYS:

@@ -20,6 +20,7 @@ from ipaddress import IPv4Address
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
+from parkingd.core.time.zones import NO_ZONE, NamedZones
 
 DEFAULT_SPACES: Final = 100
 DEFAULT_GATES: Final = 4
@@ -75,7 +76,7 @@ class Rule(NamedTuple):
     """The name that operators type and see."""
     about: str
     """Completes the sentence "Set ..."."""
-    values: range | Mapping[str, str] | HostAddresses | None
+    values: range | Mapping[str, str] | HostAddresses | NamedZones | None
     """The valid numbers, or the valid words with their meaning. None: any name."""
     default: int | str
     about_value: str = "The rule"
@@ -114,6 +115,7 @@ OFF: Final = "off"
 LOOK_ALIKES: Final = "look-alikes"
 TITLE: Final = "title"
 PICTURES: Final = "pictures"
+TIME_ZONE: Final = "timezone"
 
 RULES: Final = {rule.key: rule for rule in (
     Rule(APART_KEY, "apart", "how nodes admit cars during a partition",
@@ -149,6 +151,8 @@ RULES: Final = {rule.key: rule for rule in (
          {OFF: "they are discarded",
           "on": "the receiving node keeps the last few in its memory, for minutes"},
          default=OFF),
+    Rule(TIME_ZONE, "time-zone", "the time zone of tickets, the office and reports", NamedZones(),
+         default=NO_ZONE, about_value="A name such as Europe/Berlin, or none"),
     Rule(TITLE, "title", "the name of the car park in the office", None,
          default="", about_value="The name; empty: that of the cluster"),
 )}  # fmt: skip

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
-from datetime import UTC, date, datetime
+from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
@@ -51,11 +51,10 @@ def end_of_day_ms(day: date) -> int:
     return ms_of(datetime.fromordinal(day.toordinal() + 1))
 
 
-@lru_cache(maxsize=4)  # The cars of one batch have the same time.
-def midnight_ms(wall_ms: int) -> int:
-    """The start of the local day that has this time."""
-    day = datetime.fromtimestamp(wall_ms / 1_000).astimezone()
-    return round(datetime(day.year, day.month, day.day).astimezone().timestamp() * 1_000)
+def midnight_ms(wall_ms: int, zone: tzinfo | None = None) -> int:
+    """The start of the day that has this time. ``zone``: None is local time."""
+    day = datetime.fromtimestamp(wall_ms / 1_000, zone)
+    return ms_of(datetime(day.year, day.month, day.day, tzinfo=zone))
 
 
 @lru_cache(maxsize=64)  # The entries of a batch have the same millisecond.

@@ -23,8 +23,9 @@ from parkingd.core.lot.access import OPERATOR as OPERATOR
 from parkingd.core.lot.access import READ as READ
 from parkingd.core.lot.access import ROLES as ROLES
 from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
+from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, LEVEL_OF_TIME_ZONE
 from parkingd.core.time.ids import REQUEST_ID_BYTES
+from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as access
 from parkingd.protocol.api import arguments as types
@@ -749,6 +750,8 @@ def _rule(rule: registers.Rule) -> Verb:
         type_ = Number(values[0], values[-1])
     elif isinstance(values, registers.HostAddresses):
         type_ = types.SHARED_ADDRESS
+    elif isinstance(values, NamedZones):
+        type_ = types.ZONE
     elif values is not None:
         type_ = Choice(tuple(values))
     value = required(name, type_, rule.about_value, "value")
@@ -928,6 +931,8 @@ VERBS: Final = {verb.name: verb for verb in (
           Argument("order", Choice(("newest", "oldest")), "Which come first", default="newest"),
           Argument("limit", Number(1, LINES_MAX), "The maximum number of lines", default=100),
           Argument("after", types.PAST_CURSOR, "`next` of the previous response, from any node"),
+          Argument("manual", types.FLAG, "Only what people did at gates: pulses, changes of mode,"
+                   " and cars that they let in", default=False),
           Argument("only_copies", types.FLAG, default=False)),
          needs_quorum=False, prepare=_prepare_past),
     Verb("counts", ReadCounts, "Entries and exits in each quarter of an hour", "Counts", (),
@@ -989,6 +994,8 @@ def required_level(command: Write) -> int | None:
             | SetRule(key=registers.STAY_HOURS)
         ):
             return LEVEL_OF_EXPIRY
+        case SetRule(key=registers.TIME_ZONE):
+            return LEVEL_OF_TIME_ZONE
         case _:
             return None
 

@@ -132,6 +132,10 @@ class Lot:
     """The free spaces that are not reserved for a group; None: no group has reserved spaces."""
     gate_names: Annotated[tuple[tuple[int, str], ...], Form.OBJECT] = ()
     """The gates that have a name, and that name."""
+    time_zone: str | None = None
+    """The name of the car park's time zone, if it has one."""
+    time_zone_rule: str | None = None
+    """Its POSIX rule, for machines without zone files."""
     conflicts: Annotated[tuple[str, ...], Key("conflicts", is_count=True), Key("conflict_plates")]
     """Plates that are inside more than once."""
     warnings: tuple[str, ...] = ()

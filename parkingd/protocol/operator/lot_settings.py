@@ -12,8 +12,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
+from parkingd.core.cars.plate_list import is_over, terms_of
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
+from parkingd.core.events.records import PLATE, UNTIL, Listed
 from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
 from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
@@ -26,6 +28,7 @@ from parkingd.core.lot.registers import (
     RULES,
     STAY_HOURS,
     THRESHOLD_KEYS,
+    TIME_ZONE,
     Thresholds,
     gate_key,
     gate_name_key,
@@ -34,6 +37,7 @@ from parkingd.core.lot.registers import (
 )
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, Now
+from parkingd.core.time.zones import DAY_MS, NO_ZONE, offset_at, zone_name, zone_rule
 from parkingd.protocol.api.commands import (
     NameGate,
     PulseGate,
@@ -46,6 +50,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     SetThreshold,
 )
+from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
@@ -101,6 +106,12 @@ class LotSettings:
                 if isinstance(pair, Failure):
                     return pair
                 return self._set(command, pair, current, now)
+<<<<<<< ours
+=======
+            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
+                reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
+                return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
+>>>>>>> theirs
             case SetRule():
                 return self._set_rule(command, now)
             case SetMode(gate=gate, mode=mode, current=held):
@@ -149,6 +160,23 @@ class LotSettings:
         return self._set(
             command, ((group_register(group), value),), command.current, now, (change,)
         )
+
+    def _set_rule(self, command: SetRule, now: Now) -> Outcome:
+        if command.key != TIME_ZONE:
+            return self._set(command, ((command.key, command.value),), command.current, now)
+        zone = str(command.value)
+        change = SettingChange(shown(TIME_ZONE), self._value(TIME_ZONE), zone_name(zone))
+        outcome = self._set(command, ((TIME_ZONE, zone),), command.current, now, (change,))
+        if not isinstance(outcome, Change) or zone == NO_ZONE:
+            return outcome
+        entries = self._shared.replica.state.plate_list.entries.values()
+        now_ms = self._shared.event_time_ms(now)
+        if plates := {
+            it[PLATE] for it in entries if not is_over(it, now_ms) and _differs(it, zone)
+        }:
+            kept = f"known plates that keep the hours or dates of another time zone: {len(plates)}"
+            return replace(outcome, warnings=(*outcome.warnings, kept))
+        return outcome
 
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
@@ -306,6 +334,15 @@ class LotSettings:
     @property
     def _record(self) -> LotMetadata:
         return self._shared.replica.state.metadata
+
+
+def _differs(entry: Listed, zone: str) -> bool:
+    """Whether the entry has hours of another zone, or a bound that is midnight only elsewhere."""
+    terms = terms_of(entry)
+    return (terms.is_weekly and zone_rule(terms.zone) != zone_rule(zone)) or any(
+        ms and ms % QUARTER_MS == 0 and (ms + offset_at(zone, ms).ms) % DAY_MS
+        for ms in (terms.from_ms, entry[UNTIL])
+    )
 
 
 def shown(key: str) -> str:

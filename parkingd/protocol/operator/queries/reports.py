@@ -23,6 +23,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.time.hybrid import COUNTER_BITS, from_ms
 from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.core.time.zones import zone_name, zone_rule
 from parkingd.protocol.api.commands import (
     ExportDevices,
     ReadGates,
@@ -213,6 +214,8 @@ class Reports:
             warnings=self._read_warnings(),
             thresholds=record.thresholds,
             gate_names=tuple(record.gate_names().items()),
+            time_zone=zone_name(record.time_zone) or None,
+            time_zone_rule=zone_rule(record.time_zone) or None,
             kept=self._fair_shares.listed(),
             groups=groups.rows,
             free_for_all=groups.room() if groups.reserved else None,

@@ -12,6 +12,7 @@ from parkingd.core.lot.registers import (
     HELD_KEYS,
     RULES,
     THRESHOLD_KEYS,
+    TIME_ZONE,
     Rule,
     is_key,
 )
@@ -99,16 +100,20 @@ def test_a_setting_has_its_default_until_it_is_set_and_then_replicates(rule: Rul
     assert rule.values is None or rule.default in rule.values
     assert b.node.state.metadata.rule(rule.key) == rule.default
     assert value_at_b() == (rule.default if rule.is_always_listed else None)
-    values = ["10.0.0.100"] if rule.key == ADDRESS else rule.values or ["Market Street"]
+    values = (
+        {ADDRESS: ["10.0.0.100"], TIME_ZONE: ["UTC UTC0"]}.get(rule.key)
+        or rule.values
+        or ["Market Street"]
+    )
     other = next(value for value in values if value != rule.default)
     a.ask(_set(rule, other), Change)
     stage.pass_ms(1_000)
-    assert value_at_b() == other
+    assert value_at_b() == ("UTC" if rule.key == TIME_ZONE else other)
 
 
 @pytest.mark.parametrize("rule", RULES.values(), ids=lambda rule: rule.name)
 def test_an_invalid_value_of_a_setting_is_refused_and_never_takes_effect(rule: Rule) -> None:
-    for value in ("unheard-of" * 5, 2**40, True, None):
+    for value in ("unheard-of" * 15, 2**40, True, None):
         with pytest.raises(UsageError):
             _set(rule, value)
         assert rule.effective(value) in (rule.values or ("", "unheard-of" * 4))

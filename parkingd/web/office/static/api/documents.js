@@ -35,6 +35,7 @@
  * @property {string} [key]
  * @property {string | number} [new]
  * @property {string} [verb]
+ * @property {Dot} [dot]
  * @property {string} [name]
  */
 
@@ -57,7 +58,7 @@
 /**
  * @typedef {{group: string, spaces: number, inside: number}} Group
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
- *   groups: Group[]}} Lot
+ *   groups: Group[], time_zone?: string | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
  *   reason: string, time: string | null}} Device
  * @typedef {{code: string, text: string, remedy: string,
