@@ -11,10 +11,11 @@ from functools import partial
 
 from parkingd import __version__
 from parkingd.config import Config
+from parkingd.config.urls import Port, Urls
 from parkingd.core.lot.metadata import FOUNDING_KEYS
 from parkingd.core.lot.registers import Thresholds
 from parkingd.core.time.ids import ReplicaId, replica_hex
-from parkingd.peers.discovery.addresses import LOOPBACK, OwnNetwork, is_ip_address, is_loopback
+from parkingd.peers.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.peers.discovery.local import AddressFile, LocalSource
 from parkingd.peers.discovery.search import Source
 from parkingd.peers.discovery.static import StaticSource
@@ -27,8 +28,6 @@ from parkingd.system.clock import boot_id
 COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 """Settings of the lot that a configuration may hold too. `status` warns when they differ."""
 
-
-ANY_HOSTS = ("0.0.0.0", "::")
 
 STRONG_MARK = "/strong"
 """A cluster name cannot contain a slash, so the suffix is unambiguous."""
@@ -174,14 +173,12 @@ def describe_start(
     cookie: Cookie,
     *,
     size: tuple[int, int] | None,
-    ops: Address | None,
-    api: Address | None,
-    office: str | None,
+    urls: Callable[[Port], Urls],
 ) -> Started:
     """Build the start banner. ``size`` holds the spaces and gates of the stored lot, if any."""
     spaces, gates = (config.spaces, config.gates) if size is None else size
     origin = "if this node founds the lot" if size is None else "from the data on disk"
-    scheme = "http" if config.api_cert is None else "https"
+    api = urls("api").shown
     return Started(
         config.name,
         config.cluster,
@@ -194,21 +191,11 @@ def describe_start(
         str(config.data_dir) if config.data_dir is not None else "nothing is kept on disk",
         f"{spaces} spaces, {gates} gates {origin}",
         source_names(config),
-        page=None if ops is None else f"http://{_reachable(ops, own)}/",
-        api=None if api is None else f"{scheme}://{_reachable(api, own)}/v1/",
+        page=urls("ops").shown,
+        api=api and f"{api}v1/",
         advertised=None if config.advertise is None else str(config.advertise),
-        office=office,
+        office=urls("office").shown,
     )
-
-
-def office_url(config: Config, address: Address, own: Endpoint) -> str:
-    """The URL of the office that listens on this address. On loopback it is plain HTTP, for which
-    a browser shows no warning."""
-    place = _reachable(address, own)
-    if config.advertise is not None and address.host in ANY_HOSTS:
-        place = Address(config.advertise.host, address.port)
-    is_local = is_ip_address(place.host) and is_loopback(place.host)
-    return f"{'http' if is_local else 'https'}://{place}/"
 
 
 def start_log_fields(config: Config, own: Endpoint) -> dict[str, object]:
@@ -222,14 +209,6 @@ def start_log_fields(config: Config, own: Endpoint) -> dict[str, object]:
         "addresses": _listening(own),
         "data": str(config.data_dir) if config.data_dir is not None else None,
     }
-
-
-def _reachable(address: Address, own: Endpoint) -> Address:
-    """Replace a wildcard address with one that other machines can connect to."""
-    if address.host not in ANY_HOSTS:
-        return address
-    hosts = [host for host in own.addresses if ":" not in host or address.host == "::"]
-    return Address(hosts[0] if hosts else LOOPBACK, address.port)
 
 
 def _listening(own: Endpoint) -> list[str]:

@@ -15,7 +15,6 @@ import logging
 import os
 import time
 from collections.abc import Callable, Iterator
-from functools import partial
 from random import SystemRandom
 from typing import Final
 
@@ -265,6 +264,7 @@ class Daemon:
             self._cameras,
             self._shutdown,
             cleanup,
+            lambda: self._machine.network.addresses,
         )
 
     def _open_direct_verbs(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
@@ -306,7 +306,7 @@ class Daemon:
         services, feed, relays = self._services, self._device_feed, self._config.barriers
         tally = services.open_ops(self._view)
         services.open_api()
-        services.open_office(partial(self._endpoint, keys), self._access)
+        services.open_office(keys, self._access)
         etcd = services.open_etcd()
         feed.subscribe(services.update_mqtt)
         barriers = BarrierService(relays, self._driver.observe_now)
@@ -324,7 +324,7 @@ class Daemon:
             show=self._show,
         )
         self._observe(LocalBarriers(frozenset(relay.gate for relay in relays)))
-        if (url := services.office_url()) is not None:
+        if (url := services.urls("office").own) is not None:
             self._observe(OfficeOpened(url))
         self._driver.start(executor, self._control, self._access, feed, tally)
 
@@ -363,13 +363,7 @@ class Daemon:
     def _announce_start(self, keys: KeyPair) -> None:
         own, cookie = self._endpoint(keys), self._cookie
         started = describe_start(
-            self._config,
-            own,
-            cookie,
-            size=self._node.size,
-            ops=self._services.ops,
-            api=self._services.api,
-            office=self._services.office_url(),
+            self._config, own, cookie, size=self._node.size, urls=self._services.urls
         )
         self._announce(started)
         _log.info("started", extra={"values": start_log_fields(self._config, own)})

@@ -15,19 +15,17 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from parkingd.config import Config
+from parkingd.config.urls import Port, Urls, urls_of
 from parkingd.control.calls import NodeCalls
 from parkingd.core.lot.devices import Devices
-from parkingd.core.lot.registers import TITLE
+from parkingd.core.lot.registers import ADDRESS, TITLE
 from parkingd.daemon.access_feed import AccessFeed
-from parkingd.daemon.assembly import (
-    Endpoint,
-    office_url,
-)
 from parkingd.daemon.credentials import Credentials
 from parkingd.daemon.driver import NodeDriver
 from parkingd.daemon.ending import Shutdown
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.office import Site
+from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.ops.scrape import DaemonView
 from parkingd.web.ops.tally import Tally
@@ -54,8 +52,10 @@ class Services:
         cameras: CameraRegistry,
         shutdown: Shutdown,
         cleanup: contextlib.AsyncExitStack,
+        hosts: Callable[[], tuple[str, ...]],
     ) -> None:
-        """``cleanup`` closes what was opened."""
+        """``cleanup`` closes what was opened. ``hosts`` returns this machine's addresses."""
+        self._hosts = hosts
         self._config = config
         self._credentials = credentials
         self._driver = driver
@@ -66,8 +66,8 @@ class Services:
         self._mqtt: MqttService | None = None
         self.ops: Address | None = None
         self.api: Address | None = None
+        self.office: Address | None = None
         """The addresses on which these ports listen."""
-        self.office_url: Callable[[], str | None] = lambda: None
 
     def open_ops(self, view: Callable[[], DaemonView]) -> Tally | None:
         """Open the ops port. Returns the counters behind its metrics."""
@@ -104,7 +104,7 @@ class Services:
         values = {"address": str(self.api), "tls": tls is not None}
         _log.info("api_listening", extra={"values": values})
 
-    def open_office(self, endpoint: Callable[[], Endpoint], access: AccessFeed) -> None:
+    def open_office(self, keys: KeyPair, access: AccessFeed) -> None:
         """Open the port of the office, and let ``access`` make links to it."""
         config, credentials = self._config, self._credentials
         if config.office is None or credentials is None or credentials.tokens is None:
@@ -117,13 +117,13 @@ class Services:
             credentials.tokens,
             credentials.tls,
             self._ended,
-            endpoint().keys,
+            keys,
             title=lambda: self.site().title,
         )
-        address = self._listen(office)
-        self.office_url = lambda: office_url(config, address, endpoint())
-        access.make_link = lambda id_: f"{self.office_url()}#link={office.sessions.link(id_)}"
-        values = {"address": str(address), "url": self.office_url()}
+        self.office = self._listen(office)
+        link = office.sessions.link
+        access.make_link = lambda id_: f"{self.urls('office').shown}#link={link(id_)}"
+        values = {"address": str(self.office), "url": self.urls("office").own}
         _log.info("office_listening", extra={"values": values})
 
     def open_etcd(self) -> Etcd | None:
@@ -147,11 +147,18 @@ class Services:
         if self._mqtt is not None:
             self._mqtt.update(devices.mqtt, self._cameras.values())
 
+    def urls(self, port: Port) -> Urls:
+        """Where this port is reached now."""
+        listener = {"ops": self.ops, "api": self.api, "office": self.office}[port]
+        shared = str(self._driver.node.state.metadata.rule(ADDRESS))
+        return urls_of(self._config, port, listener, self._hosts(), shared)
+
     def site(self) -> Site:
-        """The title of the lot and the URL of the API, as the office shows them."""
+        """The title of the lot and the URLs of its ports, as the office shows them."""
         title = self._driver.node.state.metadata.rule(TITLE) or self._config.cluster
         scheme = "http" if self._config.api_cert is None else "https"
-        return Site(str(title), None if self.api is None else f"{scheme}://{self.api}")
+        api = None if self.api is None else f"{scheme}://{self.api}"
+        return Site(str(title), api, self.urls("api").shared, self.urls("office").shared)
 
     def _listen(self, service: OpsService | ApiService) -> Address:
         self._cleanup.push_async_callback(service.stop)

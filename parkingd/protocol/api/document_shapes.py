@@ -458,6 +458,10 @@ class Office:
     members: tuple[OfficeMember, ...]
     has_journal: bool
     """False: the node has no working disk, so cars, counts and changes are missing."""
+    shared_api_url: str | None = None
+    """The URL of `--api` at the shared address; None: there is none, or the port is not on it."""
+    shared_office_url: str | None = None
+    """The same for `--office`."""
 
 
 @dataclass(frozen=True, slots=True)

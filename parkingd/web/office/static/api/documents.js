@@ -64,6 +64,7 @@
  * @typedef {{code: string, text: string, remedy: string,
  *   values: Record<string, string | number>}} Warning
  * @typedef {{node: string, at: string, api_url: string | null, lot: Lot | null, gates: Gate[],
+ *   shared_api_url?: string | null, shared_office_url?: string | null,
  *   devices: Device[], warnings: Warning[], changes: JournalEvent[], has_journal: boolean,
  *   members: {name: string, state: string, office: string | null}[]}} Office
  */
