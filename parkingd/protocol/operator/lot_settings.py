@@ -106,12 +106,6 @@ class LotSettings:
                 if isinstance(pair, Failure):
                     return pair
                 return self._set(command, pair, current, now)
-<<<<<<< ours
-=======
-            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
-                reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
-                return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
->>>>>>> theirs
             case SetRule():
                 return self._set_rule(command, now)
             case SetMode(gate=gate, mode=mode, current=held):
@@ -131,15 +125,24 @@ class LotSettings:
             self._shared.replica.mint(body, self._shared.event_time_ms(now))
 
     def _set_rule(self, command: SetRule, now: Now) -> Outcome:
-        key, value, shared = command.key, command.value, self._shared
-        if key == APART_KEY and shared.is_strong:
+        key, value = command.key, command.value
+        if key == APART_KEY and self._shared.is_strong:
             reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
             return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
-        outcome = self._set(command, ((key, value),), command.current, now)
-        if (key, value) == (NEAR_MATCH, "on") and isinstance(outcome, Change):
-            warning = strangers_warning(shared.replica.state, shared.event_time_ms(now))
+        new = zone_name(str(value)) if key == TIME_ZONE else value
+        change = SettingChange(shown(key), self._value(key), new)
+        outcome = self._set(command, ((key, value),), command.current, now, (change,))
+        if isinstance(outcome, Change) and (warning := self._effect_on_list(key, str(value), now)):
             return replace(outcome, warnings=(*outcome.warnings, warning))
         return outcome
+
+    def _effect_on_list(self, key: str, value: str, now: Now) -> str | None:
+        state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
+        if key == TIME_ZONE and value != NO_ZONE:
+            entries = (it for it in state.plate_list.entries.values() if not is_over(it, now_ms))
+            if count := len({it[PLATE] for it in entries if _differs(it, value)}):
+                return f"known plates that keep the hours or dates of another time zone: {count}"
+        return strangers_warning(state, now_ms) if (key, value) == (NEAR_MATCH, "on") else None
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group
