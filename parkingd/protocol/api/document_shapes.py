@@ -325,19 +325,30 @@ class Event(PastEvent):
 
 
 @dataclass(frozen=True, slots=True)
-class PreviewedPlate:
-    """A row for `list_rows`."""
+class PreviewedPlate(LaterPeriod):
+    """A row for `list_rows`: one period as it will be. Send those of a plate in one request."""
 
     plate: str
-    access: str
-    until: WallMs | None
-    group: str
-    reason: str
-    valid_from: WallMs | None
-    days: str
-    hours: str
-    zone: str
-    permit: str
+
+
+@dataclass(frozen=True, slots=True)
+class PreviewedRemoval:
+    """The arguments of a `list_remove`, to be sent before the rows."""
+
+    plate: str
+    period: WallMs | None
+
+
+@dataclass(frozen=True, slots=True)
+class PreviewedChange:
+    """The periods of a plate before and after an import."""
+
+    plate: str
+    change: str
+    """``added``, ``changed`` or ``removed``."""
+    takes_away: bool
+    before: tuple[LaterPeriod, ...]
+    after: tuple[LaterPeriod, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -374,6 +385,11 @@ class ListPreview:
     warnings: tuple[str, ...]
     question: ListQuestion | None
     """If there is one, nothing was read."""
+    offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
+    """The columns without a certain meaning, each with the guess ``holder`` or ``ignore``."""
+    removals: tuple[PreviewedRemoval, ...]
+    changes: tuple[PreviewedChange, ...]
+    unchanged: int
 
 
 @dataclass(frozen=True, slots=True)

@@ -164,23 +164,6 @@ class LotSettings:
             command, ((group_register(group), value),), command.current, now, (change,)
         )
 
-    def _set_rule(self, command: SetRule, now: Now) -> Outcome:
-        if command.key != TIME_ZONE:
-            return self._set(command, ((command.key, command.value),), command.current, now)
-        zone = str(command.value)
-        change = SettingChange(shown(TIME_ZONE), self._value(TIME_ZONE), zone_name(zone))
-        outcome = self._set(command, ((TIME_ZONE, zone),), command.current, now, (change,))
-        if not isinstance(outcome, Change) or zone == NO_ZONE:
-            return outcome
-        entries = self._shared.replica.state.plate_list.entries.values()
-        now_ms = self._shared.event_time_ms(now)
-        if plates := {
-            it[PLATE] for it in entries if not is_over(it, now_ms) and _differs(it, zone)
-        }:
-            kept = f"known plates that keep the hours or dates of another time zone: {len(plates)}"
-            return replace(outcome, warnings=(*outcome.warnings, kept))
-        return outcome
-
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
         time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))

@@ -236,6 +236,7 @@ LATER: dict[str, msg.Message] = {
 TERMS = Terms(WALL_MS, "mon-fri", "07:00-19:00", "Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3", "P17")
 LATER_BODIES: dict[str, ev.Body] = {
     "event/Listing/terms": ev.Listing("AB12", ev.ACCESS_ALLOWED, (), None, "season", "", TERMS),
+    "event/Listing/holder": ev.Listing("AB12", ev.ACCESS_ALLOWED, terms=Terms(holder="Flat 12")),
     "event/Join/level": ev.Join("gary", False, 3),
     "event/Join/founder": ev.Join("gary", False, 3, 7),
     "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),

@@ -17,6 +17,7 @@ from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listin
 from parkingd.core.events.records import RequestEffect, effect_dot
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.similarity import folded
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Command,
@@ -64,6 +65,25 @@ def _local(terms: Terms, at_ms: int) -> datetime:
 
 def _is_over(entry: Listing, at_ms: int) -> bool:
     return entry.until is not None and at_ms >= entry.until
+
+
+def _span(entry: Listing) -> tuple[int, float]:
+    return entry.terms.from_ms or 0, float("inf") if entry.until is None else entry.until
+
+
+def _survives(old: Listing, new: Listing, written_ms: int) -> bool:
+    """Whether two entries are separate periods."""
+    (old_start, old_end), (start, end) = _span(old), _span(new)
+    if old_start < start:
+        return written_ms < start and (old_start <= written_ms or old_end < end)
+    is_compatible = end <= old_start or old.access == new.access
+    return max(start, written_ms) < old_start and end < old_end and is_compatible
+
+
+def _period_at(periods: list[Listing], at_ms: int) -> Listing:
+    begun = [it for it in periods if _span(it)[0] <= at_ms]
+    left = begun[-1:] + periods[len(begun) :]
+    return next((it for it in left if not _is_over(it, at_ms)), left[0])
 
 
 def _applies(entry: Listing, at_ms: int) -> bool:
@@ -199,7 +219,7 @@ class _Model:
         assert machine.node is not None
         self._state, self._line, self._batches = machine.node.state, line, batches
         self._history = history = workload.cluster.checkers.history
-        self._entries: dict[str, Listing] = {}
+        self._entries: dict[str, list[Listing]] = {}
         self._settings: dict[str, int | str] = {}
         context = self._state.context
         changes = (it for it in history.events.values() if isinstance(it.body, Listing | Setting))
@@ -213,7 +233,9 @@ class _Model:
         if isinstance(body, Setting):
             self._settings[body.key] = body.value
         elif isinstance(body, Listing) and body.access != ACCESS_NONE and not is_covered:
-            self._entries[body.plate] = body
+            earlier = self._entries.get(body.plate, ())
+            kept = [it for it in earlier if _survives(it, body, physical_ms(event.time))]
+            self._entries[body.plate] = sorted([*kept, body], key=_span)
 
     def _is_inside(self, plate: str) -> bool:
         own = self._line.replica, self._line.event
@@ -236,7 +258,8 @@ class _Model:
     def outcomes(self, plate: str, at_ms: int) -> set[str]:
         """The reasons that a decision at this time may have."""
         by_space = {"ok", "full"}
-        entry = self._entries.get(plate)
+        entries = {key: _period_at(it, at_ms) for key, it in self._entries.items()}
+        entry = entries.get(plate)
         if self._settings.get(f"gate{self._line.gate}") == "open":
             return {"ok"}
         is_valid = entry is not None and _applies(entry, at_ms)
@@ -248,7 +271,7 @@ class _Model:
             return {"unknown_plate"}
         users = [
             other
-            for other, it in self._entries.items()
+            for other, it in entries.items()
             if it.terms.permit.upper() == entry.terms.permit.upper() != ""
             and it.access != ACCESS_DENIED
             and not _is_over(it, at_ms)

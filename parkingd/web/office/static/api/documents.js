@@ -82,7 +82,10 @@
  * @typedef {{line: number, reason: string}} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
  * @typedef {{reason: string, answers: Answer[]}} Question
- * @typedef {List<ListedPlate> & {columns: Record<string, string>, unused: string[],
+ * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
+ *   offered: Record<string, string>, removals: {plate: string, period: string | null}[],
+ *   changes: ({plate: string, change: string, takes_away: boolean}
+ *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
  *   left_out: FailedRow[], warnings: string[], question: Question | null}} ListPreview
  * @typedef {{accepted: number, skipped: number, failed: FailedRow[],
  *   warnings: string[]}} ImportResult
