@@ -52,6 +52,27 @@ def test_a_session_has_its_role_only_from_the_page_and_until_the_sign_out(gary: 
     assert copy.ask("/v1/lot").code == (401, "unauthorized")
 
 
+@pytest.mark.slow
+def test_a_change_of_password_needs_the_old_one_and_ends_the_other_sessions(gary: Daemon) -> None:
+    desk, phone = signed_in(gary, "day"), Page(gary)
+    phone.ask("/v1/sign_in", {"name": "day", "password": PASSWORD, "remember": True})
+    path, change = "/v1/change_password", {"old_password": PASSWORD, "password": "red gate at dusk"}
+    assert Page(gary).ask(path, change).code == (401, "unauthorized")
+    assert phone.ask(path, change | {"password": "short"}).code == (400, "weak_password")
+    assert phone.ask(path, change).headers["Set-Cookie"].endswith("; Max-Age=2592000")
+    assert [it.ask("/v1/lot").status for it in (desk, phone)] == [401, 200]
+    assert phone.ask(path, change).code == (401, "wrong_password")
+    assert any(phone.ask(path, change).status == 429 for _ in range(12))
+
+
+@pytest.mark.slow
+def test_one_browser_forgets_its_session_and_the_others_stay(gary: Daemon) -> None:
+    desk, phone = signed_in(gary, "night"), Page(gary)
+    assert phone.ask("/v1/sign_in", {"name": "night", "password": PASSWORD}).status == 200
+    phone.ask("/v1/forget_session", {})
+    assert [it.ask("/v1/lot").status for it in (desk, phone)] == [200, 401]
+
+
 @pytest.mark.parametrize(
     "body", [[], {}, {"name": 1, "password": "x"}, {"name": "a", "password": "b", "remember": 1}]
 )

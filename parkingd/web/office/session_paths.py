@@ -47,7 +47,10 @@ SESSION_PATHS: Final = {f"/v1/{path.name}": path for path in (
                 ("link",), answer="LinkedAccount"),
     SessionPath("link_accept", "Set the password of a link's account, and start a session",
                 ("link", "password"), _REMEMBER),
+    SessionPath("change_password", "Replace the password and the session, and end the others",
+                ("old_password", "password")),
     SessionPath("sign_out", "End all sessions of the account that is signed in"),
+    SessionPath("forget_session", "Delete this browser's cookie; a copy of it stays valid"),
 )}  # fmt: skip
 
 _TEXT: Final = {"type": "string"}

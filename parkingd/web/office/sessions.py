@@ -1,4 +1,4 @@
-"""Sign-in, links and sign-out. Runs on the event loop; only the hashes run in a thread.
+"""Sign-in, links, passwords and sign-out. Runs on the event loop; only the hashes run in a thread.
 
 One password is hashed at a time, so sign-ins cannot take more than one core and 16 MiB. Sign-ins
 have their own connections: a flood of them blocks no session, link or token.
@@ -27,7 +27,7 @@ from parkingd.web.http.shares import Share
 from parkingd.web.office.passwords import hash_password, is_password, weakness
 from parkingd.web.office.session_paths import SessionPath
 from parkingd.web.office.throttle import Throttle
-from parkingd.web.office.tickets import REMEMBERED_S, SESSION_S, Tickets
+from parkingd.web.office.tickets import REMEMBERED_S, SESSION_S, Tickets, is_remembered
 
 BODY_BYTES_MAX: Final = 4 * 1024
 """Enough for the longest password with every character escaped."""
@@ -35,9 +35,11 @@ BODY_BYTES_MAX: Final = 4 * 1024
 WRONG_PASSWORD: Final = Trouble(
     "wrong_password", "the name or the password is wrong", "an operator can give you a new link"
 )
+WRONG_OLD_PASSWORD: Final = WRONG_PASSWORD._replace(reason="the old password is wrong")
 INVALID_LINK: Final = Trouble(
     "invalid_link", "this link has expired or has been used", "ask an operator for a new one"
 )
+SESSION_ENDED: Final = Trouble("unauthorized", "the session has ended", "sign in again")
 
 _log = logging.getLogger("parkingd")
 
@@ -75,12 +77,12 @@ class Sessions:
 
     def account(self, request: Request) -> Grant | None:
         """The account whose valid session cookie the request has."""
-        access, now_s = self._access(), time.time()
-        for cookie in request.headers.get("cookie", "").split(";"):
-            name, _, ticket = cookie.strip().partition("=")
-            if name == self._cookie_name and access.is_confirmed:
-                return self._sessions.holder(ticket, access, now_s)
-        return None
+        access, ticket = self._access(), self._ticket(request)
+        return self._sessions.holder(ticket, access, time.time()) if access.is_confirmed else None
+
+    def _ticket(self, request: Request) -> str:
+        cookies = (it.strip().partition("=") for it in request.headers.get("cookie", "").split(";"))
+        return next((ticket for name, _, ticket in cookies if name == self._cookie_name), "")
 
     def route(self, request: Request, path: SessionPath) -> Route | Response:
         """Serve a request that comes from the page and has the method of its path."""
@@ -103,7 +105,27 @@ class Sessions:
         self, request: Request, name: str, password: str, remember: bool
     ) -> Response | Trouble:
         name = name.strip()
-        account = self._access().account_named(name)
+        account = await self._verify(request, name, self._access().account_named(name), password)
+        if not isinstance(account, Grant):
+            return account
+        return self._start(request, account.id, account.secret, remember) or WRONG_PASSWORD
+
+    async def _change_password(
+        self, request: Request, old_password: str, password: str
+    ) -> Response | Trouble:
+        if (claimed := self.account(request)) is None:
+            return SESSION_ENDED
+        account = await self._verify(request, claimed.name, claimed, old_password)
+        if not isinstance(account, Grant):
+            return WRONG_OLD_PASSWORD if account is WRONG_PASSWORD else account
+        self._throttle.forgive(account.name)  # A weak new password is not a guess.
+        remember = is_remembered(self._ticket(request), time.time())
+        return await self._set_password(request, account, password, remember) or SESSION_ENDED
+
+    async def _verify(
+        self, request: Request, name: str, account: Grant | None, password: str
+    ) -> Grant | Response | Trouble:
+        """The account if this is its password, or else the refusal."""
         if wait_s := math.ceil(self._throttle.attempt(name, time.monotonic())):
             _report("sign_in_throttled", request, account)
             why = Trouble("too_many_attempts", "too many wrong passwords", f"wait {wait_s} s")
@@ -113,7 +135,7 @@ class Sessions:
         if account is None or not is_right:
             _report("sign_in_refused", request, account)
             return WRONG_PASSWORD
-        return self._start(request, account.id, stored, remember) or WRONG_PASSWORD
+        return account
 
     async def _link_check(self, request: Request, link: str) -> Response | Trouble:
         if (account := self._linked(request, link)) is None:
@@ -125,12 +147,22 @@ class Sessions:
     ) -> Response | Trouble:
         if (account := self._linked(request, link)) is None:
             return INVALID_LINK
+        return await self._set_password(request, account, password, remember) or INVALID_LINK
+
+    async def _set_password(
+        self, request: Request, account: Grant, password: str, remember: bool
+    ) -> Response | Trouble | None:
+        """A new session; None if the account was removed or got another password meanwhile."""
         if (reason := weakness(password, account.name)) is not None:
             return Trouble("weak_password", reason, "use four or more unrelated words")
         stored = await asyncio.wrap_future(self._hashing.submit(hash_password, password))
-        if (why := await self._change(account, "set_password", hash=stored)) is not None:
-            return INVALID_LINK if why.code == "usage" else why
-        return self._start(request, account.id, stored, remember) or INVALID_LINK
+        old = {"replaces": account.secret} if account.has_password else {}
+        if (why := await self._change(account, "set_password", hash=stored, **old)) is not None:
+            return None if why.code == "usage" else why
+        return self._start(request, account.id, stored, remember)
+
+    async def _forget_session(self, _request: Request) -> Response:
+        return self._session(None, self._cookie("", 0))
 
     async def _sign_out(self, request: Request) -> Response:
         no_cookie = self._cookie("", 0)

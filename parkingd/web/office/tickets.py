@@ -1,7 +1,7 @@
 """Sessions and links: signed texts that every node can verify and no node stores.
 
 A ticket is ``ID.END.NONCE.MAC``. The MAC also covers the account's password hash and stamp, which
-the ticket does not contain. So a link ends when the password is set, a session ends when the stamp
+the ticket does not contain. So a link ends when the password is set, a session ends when either
 changes, and both end when the account is removed or the cookie of the cluster changes.
 """
 
@@ -20,6 +20,11 @@ REMEMBERED_S: Final = 30 * 24 * 3_600
 
 NONCE_BYTES: Final = 8
 _TICKET: Final = re.compile(r"(([A-Z2-7]{13})\.([0-9]{1,12})\.[0-9a-f]{16})\.([0-9a-f]{64})")
+
+
+def is_remembered(ticket: str, now_s: float) -> bool:
+    """Whether this valid ticket outlasts an ordinary session, with an hour for other clocks."""
+    return int(ticket.split(".")[1]) > now_s + SESSION_S + 3_600
 
 
 class Tickets:

@@ -78,6 +78,27 @@ def test_a_removal_beats_a_later_password_from_behind_a_partition(admission: str
     assert [box.ask(asks.ReadUsers(), UserList).items for box in (a, b)] == [(), ()]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("is_removed", [False, True])
+def test_the_later_of_two_new_passwords_wins_but_not_against_a_removal(is_removed: bool) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    a.ask(asks.AddUser("anna", "attendant", ANNA), UserLink)
+    a.ask(asks.SetPassword(ANNA, "old"), Change)
+    stage.pass_ms(200)
+    stage.partition("b")
+    a.ask(asks.SetPassword(ANNA, "at a", "old"), Change)
+    assert a.ask(asks.SetPassword(ANNA, "stale", "old"), Failure).code == "usage"
+    if is_removed:
+        remove(a, asks.RemoveUser("anna"))
+    stage.pass_ms(200)
+    b.ask(asks.SetPassword(ANNA, "at b", "old"), Change)
+    stage.heal()
+    stage.pass_ms(8_000)
+    secrets = [it.secret for box in (a, b) for it in box.node.access.grants.values()]
+    assert secrets == ([] if is_removed else ["at b", "at b"])
+
+
 def test_a_merge_keeps_the_removals_of_both_records_and_names_what_it_brings() -> None:
     stage = Stage()
     a, b = stage.box("a", 1).start(), stage.box("b", 2).start()

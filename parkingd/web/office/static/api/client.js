@@ -37,8 +37,10 @@ async function request(path, init, timeoutMs) {
   let document;
   try {
     const headers = { "Parkingd-Page": "1", ...init.headers };
-    const signal = AbortSignal.timeout(timeoutMs);
-    const response = await fetch(`v1/${path}`, { ...init, headers, signal });
+    const over = new AbortController();
+    for (const each of [init.signal, AbortSignal.timeout(timeoutMs)])
+      each?.addEventListener("abort", () => over.abort());
+    const response = await fetch(`v1/${path}`, { ...init, headers, signal: over.signal });
     status = response.status;
     if (response.ok && response.headers.get("Content-Type")?.startsWith("text/csv")) {
       return await response.blob();
@@ -52,14 +54,49 @@ async function request(path, init, timeoutMs) {
 }
 
 /**
+ * A hedged request. Silence may be a slow node, or a dead one whose address has moved. So the first
+ * request stays open, copies go out beside it one at a time, and the first answer counts.
+ * @param {string} path
+ * @param {RequestInit} init
+ * @param {number} repeatMs No copy is sent after this time.
+ */
+function hedged(path, init, repeatMs) {
+  const [over, untilMs] = [new AbortController(), performance.now() + repeatMs];
+  // With its cache, a browser would hold back a copy until the first request has ended.
+  const send = (ms = PATIENT_MS) =>
+    request(path, { ...init, cache: "no-store", signal: over.signal }, ms);
+  const first = send();
+  const copies = async () => {
+    await pause(ATTEMPT_MS);
+    while (!over.signal.aborted && performance.now() < untilMs) {
+      try {
+        return await send(performance.now() + ATTEMPT_MS < untilMs ? ATTEMPT_MS : PATIENT_MS);
+      } catch (error) {
+        if (!isTransient(error)) throw error;
+      }
+      await pause(PAUSE_MS);
+    }
+    return first;
+  };
+  return Promise.race([first, copies()]).finally(() => over.abort());
+}
+
+const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const isTransient = (/** @type {unknown} */ error) =>
+  error instanceof RequestError && TRANSIENT.includes(error.code);
+
+/**
  * @template {keyof import("./documents.js").Reads} Verb
  * @param {Verb} verb
  * @param {Record<string, string>} [args]
- * @param {number} [timeoutMs]
  */
-export function get(verb, args = {}, timeoutMs = PATIENT_MS) {
+export function get(verb, args = {}) {
   const query = String(new URLSearchParams(args));
-  const answer = request(query ? `${verb}?${query}` : verb, {}, timeoutMs);
+  const answer = (verb === "office" ? hedged : request)(
+    query ? `${verb}?${query}` : verb,
+    {},
+    PATIENT_MS,
+  );
   return /** @type {Promise<import("./documents.js").Reads[Verb]>} */ (answer);
 }
 
@@ -95,14 +132,12 @@ export async function change(verb, args) {
   );
   const untilMs = performance.now() + REPEAT_MS;
   for (;;) {
-    const isLast = performance.now() + ATTEMPT_MS + PAUSE_MS >= untilMs;
     try {
-      const answer = await request(verb, init, isLast ? PATIENT_MS : ATTEMPT_MS);
+      const answer = await hedged(verb, init, untilMs - performance.now());
       return /** @type {import("./documents.js").Change} */ (answer);
     } catch (error) {
-      const isTransient = error instanceof RequestError && TRANSIENT.includes(error.code);
-      if (!isTransient || performance.now() + PAUSE_MS >= untilMs) throw error;
+      if (!isTransient(error) || performance.now() + PAUSE_MS >= untilMs) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    await pause(PAUSE_MS);
   }
 }

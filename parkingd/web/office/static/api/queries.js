@@ -3,7 +3,7 @@
  * After each drawing, `loadWanted` requests what is missing or old, and forgets the rest.
  */
 
-import { update } from "../app/state.js";
+import { state, update } from "../app/state.js";
 import { get, RequestError } from "./client.js";
 
 /** @typedef {import("./documents.js").Reads} Reads */
@@ -23,9 +23,10 @@ import { get, RequestError } from "./client.js";
  * @property {Result<unknown>} result
  */
 
-/** Without an answer to `office` for this long, the page is out of date. */
-const LOST_MS = 5000;
-const OFFICE_TIMEOUT_MS = 2000;
+/** The page is out of date when `office` has failed, or has been silent, for this long. */
+const FAILED_MS = 5000;
+const SILENT_MS = 10_000;
+const SLOW_MS = 3000;
 const RETRY_MS = 2000;
 /** A timer may fire a little early, which must not skip a whole tick. */
 const SLACK_MS = 100;
@@ -34,6 +35,7 @@ const SLACK_MS = 100;
 const entries = new Map();
 /** When the first of the requests for `office` that have no answer was sent. */
 let unansweredSinceMs = Infinity;
+let lastDelayMs = 0;
 let clockOffsetMs = 0;
 
 /**
@@ -73,7 +75,8 @@ export function setSession(value) {
 export function office() {
   return cached("office", 1000, async () => {
     unansweredSinceMs = Math.min(unansweredSinceMs, performance.now());
-    const answer = await get("office", {}, OFFICE_TIMEOUT_MS);
+    const answer = await get("office");
+    lastDelayMs = performance.now() - unansweredSinceMs;
     unansweredSinceMs = Infinity;
     clockOffsetMs = Date.parse(answer.at) - Date.now();
     return answer;
@@ -81,7 +84,12 @@ export function office() {
 }
 
 export function isLost() {
-  return performance.now() - unansweredSinceMs >= LOST_MS - SLACK_MS;
+  const limitMs = entries.get("office")?.result.error ? FAILED_MS : SILENT_MS;
+  return performance.now() - unansweredSinceMs >= limitMs - SLACK_MS;
+}
+
+export function isSlow() {
+  return Math.max(lastDelayMs, performance.now() - unansweredSinceMs) >= SLOW_MS;
 }
 
 /** The time by the node's clock, because the clock of a desk may be wrong. */
@@ -103,7 +111,8 @@ export function resetWanted() {
 export function loadWanted() {
   if (!entries.get("office")?.isWanted) unansweredSinceMs = Infinity;
   for (const [key, entry] of entries) {
-    const isDue = entry.dueMs === 0 || (!document.hidden && performance.now() >= entry.dueMs);
+    const isWatched = !document.hidden || ["office", "session"].includes(key);
+    const isDue = entry.dueMs === 0 || (isWatched && performance.now() >= entry.dueMs);
     if (!entry.isWanted) entries.delete(key);
     else if (isDue && !entry.isLoading) load(entry);
   }
@@ -120,7 +129,8 @@ async function load(entry) {
     entry.result = { ...entry.result, error };
     if (error.status !== 400) entry.dueMs = Math.min(entry.dueMs, performance.now() + RETRY_MS);
     const who = entries.get("session");
-    if (error.status === 401 && who && who !== entry) who.dueMs = 0;
+    // A change of password ends the old session just before its answer brings the new one.
+    if (error.status === 401 && who && who !== entry && state.pending.size === 0) who.dueMs = 0;
   } finally {
     entry.isLoading = false;
   }

@@ -54,8 +54,8 @@ export function followAddress() {
   const follow = () => {
     const [view, argument] = [...new URLSearchParams(location.hash.slice(1))][0] ?? ["gates", ""];
     const plates = { filter: "", pages: 0 };
-    update({ route: { view, argument }, dialog: null, search: "", plates, signInError: "" });
     scrollTo(0, 0);
+    update({ route: { view, argument }, dialog: null, search: "", plates, signInError: "" });
   };
   addEventListener("hashchange", follow);
   follow();

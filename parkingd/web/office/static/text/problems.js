@@ -24,7 +24,7 @@ export function sentence(text) {
 }
 
 /** @param {string} said A sentence of the node. */
-function translated(said) {
+export function translated(said) {
   for (const key of Object.keys(TEXTS).filter((each) => each.startsWith("said:"))) {
     const literal = key.slice("said:".length).replace(/[^\w {}]/g, "\\$&");
     const found = said.match(literal.replace(/\{(\w+)\}/g, "(?<$1>.+)"));

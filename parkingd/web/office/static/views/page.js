@@ -1,23 +1,24 @@
 /** The frame around every view: navigation, search, account, status line, dialog and notice. */
 
-import { post } from "../api/client.js";
 import { isLost, resetWanted, session } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
 import { SETUP_VIEWS, setupView } from "../setup/setup.js";
 import { lotName } from "../text/events.js";
 import { remarks } from "../text/problems.js";
-import { lookUp, t } from "../text/translate.js";
-import { dialogView, openDialog } from "../widgets/dialog.js";
+import { t } from "../text/translate.js";
+import { dialogView } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
-import { banner, facts, loaded } from "../widgets/panels.js";
+import { banner, loaded } from "../widgets/panels.js";
+import { openAccount } from "./account.js";
 import { carView } from "./car.js";
 import { gatesView } from "./gates.js";
 import { insideView } from "./inside.js";
 import { platesView } from "./plates.js";
 import { searchBox } from "./search.js";
-import { languageButton, linkView, signInView } from "./sign-in.js";
+import { insecureView, linkView, SIGNED_IN_KEY, signInView } from "./sign-in.js";
 import { statusLine } from "./status.js";
+import { soundButton, waitingText } from "./waiting.js";
 import { weekView } from "./week.js";
 
 /** @typedef {import("../api/documents.js").Session} Session */
@@ -42,11 +43,14 @@ function currentView() {
 }
 
 export function pageTitle() {
-  return session().value?.name ? `${t(`tab.${currentView()[0]}`)} · ${lotName()}` : lotName();
+  if (!session().value?.name) return `${t("sign_in.submit")} · ${lotName()}`;
+  const alert = isLost() ? t("status.offline") : waitingText();
+  return `${alert ? `(!) ${alert}` : t(`tab.${currentView()[0]}`)} · ${lotName()}`;
 }
 
 export function page() {
   resetWanted();
+  if (!isSecureContext) return insecureView();
   const who = session().value;
   const { view, argument } = state.route;
   if (!who)
@@ -58,6 +62,7 @@ export function page() {
     );
   if (view === "link") return linkView(who, argument);
   if (!who.name) return signInView(who);
+  sessionStorage.setItem(SIGNED_IN_KEY, "yes");
   const [tab, content] = currentView();
   const style = [content === gatesView && "full-width", isLost() && "outdated"]
     .filter(Boolean)
@@ -105,6 +110,7 @@ function topBar(who, current) {
       ),
     ),
     searchBox(),
+    soundButton(),
     h(
       "button.quiet.account",
       { ...account, onclick: () => openAccount(who) },
@@ -112,24 +118,6 @@ function topBar(who, current) {
       h("span", {}, who.name),
     ),
   );
-}
-
-/** @param {Session} who */
-function openAccount(who) {
-  openDialog({
-    title: who.name ?? "",
-    body: () => [
-      facts([
-        [t("access.role"), lookUp(`role.${who.role}`) ?? who.role],
-        [t("account.language"), languageButton()],
-      ]),
-      h("p.soft.small", {}, t("account.sign_out.hint")),
-    ],
-    get confirm() {
-      return t("account.sign_out");
-    },
-    submit: () => post("sign_out", {}),
-  });
 }
 
 function noticeView() {

@@ -14,6 +14,36 @@ import { banner, loaded } from "../widgets/panels.js";
 /** @typedef {import("../app/dom.js").Child} Child */
 
 const PASSWORD_LENGTH_MIN = 15;
+const VERBATIM = { required: true, autocapitalize: "none", spellcheck: "false" };
+/** Set while this tab has a session, so that the sign-in can explain its end. */
+export const SIGNED_IN_KEY = "parkingd-signed-in";
+
+/** @type {typeof field} */
+export const passwordField = (label, attributes, hint) => {
+  const secret = { name: "password", type: "password", autocomplete: "current-password" };
+  return field(label, { ...secret, ...VERBATIM, ...attributes }, hint);
+};
+
+export function newPasswordField(autofocus = false) {
+  const rules = { autocomplete: "new-password", minlength: PASSWORD_LENGTH_MIN, autofocus };
+  const hint = t("sign_in.password.hint", { count: PASSWORD_LENGTH_MIN });
+  return passwordField(t("password.new"), rules, hint);
+}
+
+/** Only the form holds this choice, so the next form hides its passwords again. */
+export function showSwitch() {
+  const onchange = (/** @type {Event} */ event) => {
+    const { form, checked } = /** @type {HTMLInputElement} */ (event.target);
+    for (const input of form?.querySelectorAll("[name$=password]") ?? [])
+      input.setAttribute("type", checked ? "text" : "password");
+  };
+  return choice(t("password.show"), { onchange });
+}
+
+/** Without HTTPS, a browser would send the password in the clear and drop the session's cookie. */
+export function insecureView() {
+  return entrance({ has_ca: false }, t("sign_in.title"), banner("bad", t("sign_in.insecure")));
+}
 
 export function languageButton() {
   const lang = state.language === "en" ? "de" : "en";
@@ -26,19 +56,19 @@ export function languageButton() {
 
 /** @param {Session} who */
 export function signInView(who) {
-  const typing = { required: true, autocapitalize: "none", spellcheck: "false" };
   const fields = [
-    field(t("access.name"), { name: "name", autocomplete: "username", autofocus: true, ...typing }),
-    field(t("sign_in.password"), {
-      name: "password",
-      type: "password",
-      autocomplete: "current-password",
-      ...typing,
+    field(t("access.name"), {
+      name: "name",
+      autocomplete: "username",
+      autofocus: true,
+      ...VERBATIM,
     }),
+    passwordField(t("sign_in.password"), {}),
   ];
   const command = h("code", {}, "parkingd-ctl user add NAME operator");
   return entrance(who, t("sign_in.title"), [
     !who.has_accounts && banner("warn", [t("sign_in.no_accounts"), " ", command]),
+    sessionStorage.getItem(SIGNED_IN_KEY) && banner("warn", t("sign_in.ended")),
     form(fields, t("sign_in.submit"), (args) => post("sign_in", args).then(setSession)),
     who.has_accounts && h("p.soft.small", {}, t("sign_in.lost_password")),
   ]);
@@ -58,19 +88,9 @@ export function linkView(who, link) {
     const signIn = h("a.button", { href: href("gates") }, t("sign_in.submit"));
     return entrance(who, t("sign_in.choose"), [banner("bad", t("error.invalid_link")), signIn]);
   }
-  const password = {
-    name: "password",
-    type: "password",
-    autocomplete: "new-password",
-    minlength: PASSWORD_LENGTH_MIN,
-  };
   const fields = (/** @type {string} */ name) => [
     field(t("access.name"), { value: name, readonly: true, autocomplete: "username" }),
-    field(
-      t("sign_in.password"),
-      { ...password, required: true, autofocus: true },
-      t("sign_in.password.hint", { count: PASSWORD_LENGTH_MIN }),
-    ),
+    newPasswordField(true),
   ];
   const content = loaded(account, ({ name }) => form(fields(name), t("sign_in.accept"), accept));
   return entrance(who, t("sign_in.choose"), content);
@@ -93,6 +113,7 @@ function form(fields, label, submit) {
     "form.stack",
     { key: label, onsubmit },
     fields,
+    showSwitch(),
     choice(t("sign_in.remember"), { name: "remember" }),
     state.signInError && banner("bad", state.signInError),
     h("button.primary", { "aria-busy": state.pending.has("sign-in") }, label),
@@ -100,7 +121,7 @@ function form(fields, label, submit) {
 }
 
 /**
- * @param {Session} who
+ * @param {{has_ca: boolean}} who
  * @param {string} purpose
  * @param {Child} content
  */

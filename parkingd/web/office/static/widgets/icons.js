@@ -5,6 +5,7 @@ import { h } from "../app/dom.js";
 const PATHS = {
   add: "M12 5v14M5 12h14",
   back: "M15 5l-7 7 7 7",
+  bell: "M4 18c4-4 0-14 8-14s4 10 8 14zM10 21h4",
   chart: "M5 20v-8M12 20V4M19 20v-11",
   check: "M4 13l5 5L20 6",
   cross: "M6 6l12 12M18 6L6 18",
@@ -16,6 +17,7 @@ const PATHS = {
   gate: "M5 21V6M2 21h6M5 8h17v5H5M12 8l-2 5M18 8l-2 5",
   list: "M8 6h13M8 12h13M8 18h13M3 6h.1M3 12h.1M3 18h.1",
   more: "M4 12h1M11.5 12h1M19 12h1",
+  muted: "M4 18c4-4 0-14 8-14s4 10 8 14zM10 21h4M3 3l18 18",
   pen: "M4 20l1-5L16 4l4 4L9 19z",
   person: "M16 8a4 4 0 1 1-8 0a4 4 0 0 1 8 0M4 21c1-8 15-8 16 0",
   print: "M7 8V3h10v5M7 17H3V8h18v9h-4M7 14h10v7H7z",

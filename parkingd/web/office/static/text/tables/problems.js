@@ -38,6 +38,7 @@ export const PROBLEMS = {
     en: "That reserves more spaces for groups than the car park has.",
     de: "Damit sind mehr Plätze für Gruppen reserviert, als die Anlage hat.",
   },
+  "said:overbooked by {cars}": { en: "Overbooked by {cars}.", de: "Um {cars} überbelegt." },
   "said:closed at every gate": { en: "All gates are closed.", de: "Alle Schranken sind gesperrt." },
   "said:so every car is denied": {
     en: "No plate is known yet, so no car is let in.",
@@ -62,8 +63,8 @@ export const PROBLEMS = {
 
   // The codes of errors
   "error.no_answer": {
-    en: "The machine did not answer. Check whether this has taken effect before you try again.",
-    de: "Der Rechner hat nicht geantwortet. Prüfen Sie vor einem neuen Versuch, ob die Aktion gewirkt hat.",
+    en: "There was no answer. Check whether this has taken effect before you try again.",
+    de: "Es kam keine Antwort. Prüfen Sie vor einem neuen Versuch, ob die Aktion gewirkt hat.",
   },
   "error.other": { en: "This did not work.", de: "Das ist fehlgeschlagen." },
   "error.remark": { en: "There is a warning.", de: "Es gibt eine Warnung." },
