@@ -38,7 +38,7 @@ COUNTERPARTS = {
     "list --from": "list_add.valid_from list_plate.valid_from",
     **{
         f"list --{it}": f"list_add.{it} list_plate.{it}"
-        for it in ("days", "hours", "zone", "permit")
+        for it in ("days", "hours", "zone", "permit", "holder", "merge")
     },
     "list --reason": "list_add.reason list_plate.reason",
     "list --until": "list_add.until list_plate.until",
@@ -62,6 +62,8 @@ TERMINAL = ("top", "demo", "completion")
 PART_OF_PLATE = ("--region", "--no-plate")
 FILES_AND_OUTPUT = (
     "--dry-run",
+    "--replace",
+    "--ending",
     "--yes",
     "--dates",
     "--encoding",
