@@ -11,6 +11,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from parkingd.control.pictures import Pictures
+from parkingd.control.steps import run_in_steps
 from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.errors import StorageError
 from parkingd.formats.documents import office
@@ -42,6 +44,7 @@ class OfficeVerbs:
         oldest_ms: Callable[[], int],
         queries: OfficeQueries,
         site: Callable[[], office.Site],
+        pictures: Pictures | None = None,
     ) -> None:
         self._loop = loop
         self._sink = sink
@@ -49,6 +52,7 @@ class OfficeVerbs:
         self._oldest_ms = oldest_ms
         self._queries = queries
         self._site = site
+        self._pictures = pictures or Pictures()
         self._is_overdue = False
         """Whether the store has answered nothing since a query was given up."""
 
@@ -61,33 +65,42 @@ class OfficeVerbs:
         self._query(values.ReadLatest(midnight_ms(wall_ms())), on_found)
 
     def _office_body(self, found: values.PastAnswer | StorageError) -> Document:
-        past = None
+        past, now, has_pictures = None, read_now(), self._pictures.is_on()
         if isinstance(found, values.Latest):
             past = office.office_past(found, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
-            past = office.with_record(past, self._queries)
-        return office.office_body(self._site(), self._queries.view(read_now()), past)
+            past = office.with_record(past, self._queries, self._pictures.id_for, now)
+        body = office.office_body(self._site(), self._queries.view(now), past)
+        return body | {"has_pictures": has_pictures}
 
     def search(self, handle: int, asked: SearchPlates) -> None:
         """Serve the verb ``search``."""
-        if (key := normalise_plate(asked.text)) is None:
-            body = {"items": [], "more": False, "has_journal": True}
-            self._sink.reply_document(handle, "SearchResult", body)
-            return
-        query = values.FindPlates(without_region(key), asked.limit, self._oldest_ms())
+        key = without_region(normalise_plate(asked.text) or "")
+        query = values.FindPlates(key, asked.limit, self._oldest_ms())
 
         def on_found(found: values.PastAnswer | StorageError) -> None:
-            self._reply(handle, "SearchResult", partial(self._search_body, query, found))
+            body_of = partial(self._search_body, query, found)
+            run_in_steps(
+                self._queries.search_texts(asked.text),
+                lambda named: self._reply(handle, "SearchResult", partial(body_of, named)),
+            )
 
-        self._query(query, on_found)
+        if key:
+            self._query(query, on_found)
+        else:
+            on_found(values.PastSlice((), None))
 
     def _search_body(
-        self, query: values.FindPlates, found: values.PastAnswer | StorageError
+        self,
+        query: values.FindPlates,
+        found: values.PastAnswer | StorageError,
+        named: dict[str, str],
     ) -> Document:
         lines = found.lines if isinstance(found, values.PastSlice) else ()
         last = {it.plate: past_item(it) for it in lines}
-        plates = self._queries.search(query.text, {it.plate: it.at_ms for it in lines if it.plate})
+        seen_ms = {it.plate: it.at_ms for it in lines if it.plate}
+        plates = self._queries.search(query.text, seen_ms, named)
         items = [
-            office.search_item(self._queries, plate, match, last.get(plate))
+            office.search_item(self._queries, plate, match, last.get(plate), read_now())
             for plate, match in plates[: query.limit]
         ]
         has_journal = not isinstance(found, StorageError)

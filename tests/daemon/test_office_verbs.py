@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from urllib.parse import quote
 
 import pytest
 
@@ -10,6 +11,7 @@ from parkingd.client import answers
 from parkingd.client.answers import answer_of
 from parkingd.web.api.answer_schemas import reference
 from tests.support.harness import Cluster, Daemon
+from tests.support.office_client import signed_in
 from tests.support.polling import until
 from tests.support.schemas import errors
 
@@ -60,3 +62,50 @@ def test_a_denied_car_is_seen_found_let_in_and_forgotten(cluster: Cluster) -> No
     for document in (office(), gary.read("search", "LM")):
         assert errors(document, reference(document["kind"])) == []
         assert answer_of(getattr(answers, document["kind"]), document).has_journal
+
+
+def test_a_denial_has_its_entry_or_those_that_it_resembles(cluster: Cluster) -> None:
+    gary = cluster.start("gary", "--office", 0)
+    page = signed_in(gary, "desk")
+    gary.read("set", "admit", "known")
+    for entry in (
+        {"plate": "QZNZ7197", "holder": "Example Ltd"},
+        {"plate": "QZNZ7191", "access": "deny", "reason": "unpaid"},
+        {"plate": "QZNZ7198", "valid_from": "2090-01-01T00:00:00Z"},
+    ):
+        page.ask("/v1/list_add", entry).checked()
+    for gate, plate in enumerate(("QZ-NZ 7I97", "QZNZ7198", "AB12"), 1):
+        gary.ctl("enter", plate, gate)
+
+    def last_cars() -> list[dict[str, Any]]:
+        return [car for it in page.ask("/v1/office").body["gates"] for car in it["cars"][:1]]
+
+    until(lambda: len(last_cars()) == 3, "the denials are saved")
+    misread, early, stranger = last_cars()
+    assert [it["state"] for it in misread["alike"]] == ["blocked", "valid", "not_begun"]
+    assert (misread["text"], misread["alike"][1]["holder"]) == ("QZ-NZ 7I97", "Example Ltd")
+    assert (early["listed"]["state"], stranger["alike"]) == ("not_begun", [])
+
+    gary.read("let-in", "QZ-NZ 7197", 4)
+    assert [it.get("has_passed") for it in last_cars()] == [True, None, None, None]
+    assert last_cars()[3]["text"] == "QZ-NZ 7197"
+    assert errors(gary.read("office"), reference("Office")) == []
+
+
+def test_search_finds_holders_and_notes(cluster: Cluster) -> None:
+    gary = cluster.start("gary", "--office", 0)
+    page, note = signed_in(gary, "desk"), "paid? " + "a long note " * 12 + "ends"
+    for plate, holder in {"A1": "Bäckerei Straße", "A2": "Пример 示例", "A3": "Li Ltd"}.items():
+        page.ask("/v1/list_add", {"plate": plate, "holder": holder}).checked()
+    page.ask("/v1/list_add", {"plate": "LI4", "holder": "Limited", "reason": note}).checked()
+    for text, expected in {
+        "STRASSE, backer": [("A1", "holder")],
+        "прим": [("A2", "holder")],
+        "例": [("A2", "holder")],
+        "li": [("A3", "holder"), ("LI4", "part")],
+        note: [("LI4", "note")],
+        "x" * 900: [],
+    }.items():
+        items = page.ask(f"/v1/search?text={quote(text)}").body["items"]
+        assert [(it["plate"], it["match"]) for it in items] == expected
+    assert "Li Ltd" in gary.ctl("search", "ltd").out

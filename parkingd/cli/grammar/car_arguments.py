@@ -37,7 +37,7 @@ def add_let_in(parser: argparse.ArgumentParser) -> None:
 
 def add_search(parser: argparse.ArgumentParser) -> None:
     """The arguments of `search`."""
-    parser.add_argument("text", metavar="TEXT", help="a part of a plate, in any spelling")
+    parser.add_argument("text", metavar="TEXT", help="a part of a plate, a holder or a note")
     parser.add_argument("--limit", metavar="N", type=int, help="at most N plates; default: 8")
 
 

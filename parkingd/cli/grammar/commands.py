@@ -156,8 +156,8 @@ COMMANDS: Final = {
     ),
     "search": CommandHelp(
         "TEXT",
-        "Find plates by a part, also of cars that have left.",
-        ("search 'LM 48'", "search 314 --limit 20 --json"),
+        "Find cars by a part of their plate, holder or note.",
+        ("search 'LM 48'", "search 'Example Ltd'", "search 314 --limit 20 --json"),
         car_arguments.add_search,
         verb="search",
         sends=("text", "limit"),

@@ -29,7 +29,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "VehicleList": "plate since gate entered_at_node dot conflict",
     "Vehicle": "plate since gate entered_at_node dot conflict",
     "ConflictList": "plate since gate entered_at_node dot settle",
-    "SearchResult": "plate match inside_since access group time type gate reason",
+    "SearchResult": "plate match inside_since access group time type gate reason holder note",
     "Office": "gate name mode mode_by entries_today exits_today time type plate reason",
     "UnmatchedList": "time plate gate node dot alike since settle",
     "GateList": "gate owner epoch state claims target mode mode_reason name",
@@ -446,7 +446,8 @@ def _items(document: Document) -> Iterable[Document]:
 
 
 def _access(listed: Document | None) -> Document:
-    return {key: listed[key] for key in ("access", "group")} if listed else {}
+    keys = {"access": "access", "group": "group", "holder": "holder", "note": "reason"}
+    return {name: listed.get(key) for name, key in keys.items()} if listed else {}
 
 
 def _unmatched(exit_: Document) -> list[Document]:

@@ -12,11 +12,13 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from queue import SimpleQueue
 from typing import Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.control.pictures import Picture, Pictures, identified
 from parkingd.devices.camera_contacts import contact_of
 from parkingd.devices.mqtt.link import Received
 from parkingd.devices.mqtt.topics import matches
@@ -48,13 +50,17 @@ class CameraIntake:
     """Has a thread of its own, so a car that waits for its decision delays no other camera."""
 
     def __init__(
-        self, reader: CameraReader, calls: NodeCalls, observe: Callable[[Fact], None]
+        self,
+        reader: CameraReader,
+        calls: NodeCalls,
+        observe: Callable[[Fact], None],
+        pictures: Pictures | None = None,
     ) -> None:
         self._reader = reader
-        self._call = calls.call_from_thread
-        self._node = calls.node
+        self._calls = calls
+        self._pictures = pictures
         self._observe = observe
-        self._waiting: SimpleQueue[tuple[Received, BodyReducer] | None] = SimpleQueue()
+        self._waiting: SimpleQueue[tuple[Received, BodyReducer, Picture] | None] = SimpleQueue()
         threading.Thread(target=self._run, name="mqtt-camera", daemon=True).start()
 
     def close(self) -> None:
@@ -77,11 +83,18 @@ class CameraIntake:
         else:
             body = BodyReducer("")  # It drops the pictures.
             body.feed(message.payload)
-            self._waiting.put((message._replace(payload=message.payload[:VALUE_BYTES_MAX]), body))
+            picture, start = Picture(message.at_ms), message.payload[:VALUE_BYTES_MAX]
+            self._tell_pictures(Pictures.feed, picture, message.payload)
+            self._waiting.put((message._replace(payload=start), body, picture))
+
+    def _tell_pictures(self, method: Callable[..., None], *args: object) -> None:
+        if self._pictures is not None and self._pictures.permission():
+            with suppress(RuntimeError):  # The loop has closed.
+                self._calls.server.loop.call_soon_threadsafe(method, self._pictures, *args)
 
     def _run(self) -> None:
         camera = self._reader.camera
-        for message, body in iter(self._waiting.get, None):
+        for message, body, picture in iter(self._waiting.get, None):
             if message.topic == camera.availability_topic:
                 content = _AVAILABILITY.get(message.payload, Content.OTHER)
                 self._observe(DeviceContact(CAMERA, camera.name, SENDER, content))
@@ -90,13 +103,16 @@ class CameraIntake:
             fields = {"topic": message.topic, "payload": message.payload.decode(errors="replace")}
             readings = self._reader.read("", body, arrived_s, fields)
             cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
+            replies = []
             for reading in cars or readings[:1]:
                 result, answer = self._record(reading, message)
+                replies.append(answer)
                 contact = contact_of(self._reader, SENDER, result, answer)
                 if result in (_RETAINED, _NOT_OWNER):  # The table has not left it out.
                     contact = contact._replace(content=Content.OTHER)
                 shown = message_excerpt(body.shown, lambda _: False)
                 self._observe(contact._replace(message=shown))
+            self._tell_pictures(Pictures.keep, picture, "", readings, replies)
 
     def _record(self, reading: Reading, message: Received) -> tuple[Reading, Document | Trouble]:
         if message.is_retained:
@@ -107,9 +123,13 @@ class CameraIntake:
             return reading, {}
         if "request" not in reading.args and self._is_for_another_node(reading):
             return _NOT_OWNER, {}
-        return reading, self._call(reading.verb, reading.args, Arrival(message.at_ms))
+        return reading, self._calls.call_from_thread(
+            reading.verb, identified(reading), Arrival(message.at_ms)
+        )
 
     def _is_for_another_node(self, car: Car) -> bool:
-        gates = self._call("gates", {})
+        gates = self._calls.call_from_thread("gates", {})
         rows = () if isinstance(gates, Trouble) else gates["items"]
-        return any(it["gate"] == car.args["gate"] and it["owner"] != self._node for it in rows)
+        return any(
+            it["gate"] == car.args["gate"] and it["owner"] != self._calls.node for it in rows
+        )

@@ -13,6 +13,7 @@ from contextlib import ExitStack, suppress
 from typing import Final, NamedTuple
 
 from parkingd.control.calls import NodeCalls
+from parkingd.control.pictures import Pictures
 from parkingd.core.lot.devices import STILL_SEALED, Broker
 from parkingd.devices.mqtt.intake import CameraIntake
 from parkingd.devices.mqtt.link import Link, LinkError, Received
@@ -37,6 +38,7 @@ class NodeAccess(NamedTuple):
     cluster: str
     calls: NodeCalls
     observe: Callable[[Fact], None]
+    pictures: Pictures | None = None
     """Called on the event loop."""
 
 
@@ -91,7 +93,7 @@ class _Session(threading.Thread):
         self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
         unique = hashlib.blake2b(f"{topics.prefix} {node.calls.node}".encode(), digest_size=7)
         self._client_id = f"parkingd{unique.hexdigest()}"  # Some brokers allow 23 characters.
-        self._intakes = [CameraIntake(it, node.calls, observe) for it in readers]
+        self._intakes = [CameraIntake(it, node.calls, observe, node.pictures) for it in readers]
         self._publisher = (
             Publisher(broker, topics, node.calls, had_plates=had_plates) if broker.publish else None
         )

@@ -1,6 +1,6 @@
 """Reduces the body of a camera's POST to its text, piece by piece while the body arrives.
 
-Nearly all of a large message is pictures, which the node does not use. They are dropped at once, so
+Nearly all of a large message is pictures, which `pictures` reads. Here they are dropped at once, so
 an upload needs little memory however large or slow it is. A picture is a part with an image type,
 or any value that is longer than `VALUE_BYTES_MAX`; such a value becomes empty.
 
@@ -98,9 +98,15 @@ class BodyReducer:
 def _format_of(content_type: str, start: bytes) -> _Value | _Fields:
     if not content_type.lower().startswith("multipart/"):
         return _Value(_DOCUMENT_STARTS) if start[0] in _DOCUMENT_STARTS else _Form()
-    if (boundary := _BOUNDARY.search(content_type)) is None:
+    if (boundary := boundary_of(content_type)) is None:
         raise UsageError("the Content-Type header has no boundary")
-    return _Multipart((boundary[1] or boundary[2]).strip().encode("latin-1"))
+    return _Multipart(boundary)
+
+
+def boundary_of(content_type: str) -> bytes | None:
+    """The boundary between the parts of a multipart body."""
+    found = _BOUNDARY.search(content_type)
+    return (found[1] or found[2]).strip().encode("latin-1") if found else None
 
 
 def _check_size(size: int) -> None:

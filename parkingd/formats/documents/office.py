@@ -6,6 +6,8 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.core.plates.similarity import plate_distance
+from parkingd.core.time.ids import Now
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.denials import Denial
@@ -57,18 +59,49 @@ def office_past(
     return OfficePast(cars, changes, entries, exits)
 
 
-def with_record(past: OfficePast, queries: OfficeQueries) -> OfficePast:
-    """Add to each car what the record has about its plate."""
+def with_record(
+    past: OfficePast, queries: OfficeQueries, picture_of: Callable[[Document], str | None], now: Now
+) -> OfficePast:
+    """Add to each car its picture, and what the record has about its plate."""
+    by_hand = [it for cars in past.cars.values() for it in cars if "author" in it and "plate" in it]
 
     def completed(event: Document) -> Document:
-        facts, more = queries.plate(event.get("plate", "")), {}
-        if facts.since_ms is not None and event.get("reason") == Denial.ALREADY_INSIDE:
-            more["inside_since"] = rfc3339(facts.since_ms)
-        for entry in to_document(facts.listed)[1]["items"]:
-            more |= {"group": entry["group"]} if entry["group"] else {}
-        return more | event
+        found = _gate_event(queries, event, now, by_hand)
+        return found | ({"picture": id_} if (id_ := picture_of(event)) else {})
 
     return past._replace(cars={gate: list(map(completed, it)) for gate, it in past.cars.items()})
+
+
+def _gate_event(
+    queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document] = ()
+) -> Document:
+    """See `document_shapes.GateEvent`. ``by_hand``: the latest entries that people have made."""
+    if (plate := event.get("plate")) is None:
+        return event
+    facts, listed = queries.plate(plate), _listed(queries, plate, now)
+    more: Document = {"text": facts.text, "listed": listed, "group": listed and listed["group"]}
+    if event.get("reason") == Denial.ALREADY_INSIDE:
+        more["inside_since"] = _time(facts.since_ms)
+    if event["type"] == "denied":
+        times = [rfc3339(facts.passed_ms)]
+        if listed is None:  # A listed plate is no misreading, however similar those of a fleet are.
+            alike = {it: queries.plate(it) for it in queries.alike(plate, now)}
+            more["alike"] = [
+                entry | {"is_inside": it.since_ms is not None and not it.is_gone}
+                for key, it in alike.items()
+                if (entry := _listed(queries, key, now))
+                and (entry["access"] == "allow" or entry["state"] == "blocked")
+            ]
+            times += [rfc3339(it.since_ms or 0) for it in alike.values()]
+            times += [it["time"] for it in by_hand if plate_distance(plate, it["plate"])]
+        more["has_passed"] = max(times) > event["time"]
+    return {name: value for name, value in more.items() if value or name == "alike"} | event
+
+
+def _listed(queries: OfficeQueries, plate: str, now: Now) -> Document | None:
+    if (found := queries.entry(plate, now)) is None:
+        return None
+    return {**to_document(found[0])[1]["items"][0], "state": found[1]}
 
 
 def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
@@ -105,7 +138,9 @@ def _warning(it: NodeWarning) -> Document:
     return {"code": it.kind.code, "text": it.text, "remedy": it.remedy, "values": it.shown_values}
 
 
-def search_item(queries: OfficeQueries, plate: str, match: str, last: Document | None) -> Document:
+def search_item(
+    queries: OfficeQueries, plate: str, match: str, last: Document | None, now: Now
+) -> Document:
     """``last``: the plate's latest event at a gate."""
     facts = queries.plate(plate)
     return {
@@ -113,8 +148,8 @@ def search_item(queries: OfficeQueries, plate: str, match: str, last: Document |
         "text": facts.text or (last or {}).get("text"),
         "match": match,
         "inside_since": _time(facts.since_ms),
-        "listed": next(iter(to_document(facts.listed)[1]["items"]), None),
-        "last": last,
+        "listed": _listed(queries, plate, now),
+        "last": last and _gate_event(queries, last, now),
     } | ({"probably_gone": True} if facts.is_gone else {})
 
 

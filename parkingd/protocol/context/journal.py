@@ -234,6 +234,8 @@ class Journal:
     ) -> None:
         """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
         detail = _text(text, plate)
+        if plate and not detail and not text.isalnum():  # No stay keeps this spelling.
+            detail = ((TEXT, text),)
         known = gate if 1 <= gate <= self._replica.state.metadata.gates else None
         if not self._denial_budget.spend(known, now.mono_ms):
             detail += ((LOCAL, True),)

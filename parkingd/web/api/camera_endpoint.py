@@ -15,6 +15,7 @@ from urllib.parse import parse_qsl
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival
+from parkingd.control.pictures import Picture, Pictures, identified
 from parkingd.core.lot.device_tables import gate_of_camera
 from parkingd.devices.camera_contacts import contact_of
 from parkingd.formats.cameras.bodies import BodyReducer
@@ -37,6 +38,26 @@ from parkingd.web.http.messages import CLOSE, Request, Response
 SLOW_PARSING_S: Final = 0.002
 """A message that takes more processor time to parse is followed by a pause of the same length, so
 that a flood of them leaves half of the event loop to the node."""
+
+
+class Upload(BodyReducer):
+    """Also copies the body for its picture, if pictures are on."""
+
+    def __init__(self, content_type: str, pictures: Pictures) -> None:
+        super().__init__(content_type)
+        self._pictures = pictures
+        self._picture = Picture(boot_ms()) if pictures.is_on() else None
+
+    def feed(self, data: bytes) -> None:
+        """Take the next piece."""
+        super().feed(data)
+        if self._picture:
+            self._pictures.feed(self._picture, data)
+
+    def end(self, readings: Sequence[Reading], replies: Sequence[object]) -> None:
+        """See `Pictures.keep`."""
+        if self._picture:
+            self._pictures.keep(self._picture, self._content_type, readings, replies)
 
 
 class CameraEndpoint:
@@ -68,7 +89,7 @@ class CameraEndpoint:
         return replace(response, status=HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
 
     async def take(
-        self, readers: Sequence[CameraReader], request: Request, body: BodyReducer, by: str
+        self, readers: Sequence[CameraReader], request: Request, body: Upload, by: str
     ) -> tuple[Response, DeviceContact]:
         """Record each car of a message for the token ``by``.
 
@@ -89,14 +110,15 @@ class CameraEndpoint:
                 await asyncio.sleep(took_s)
         began_ms = boot_ms()
         cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
+        answers = [
+            await self._outcome(each, request.arrival, boot_ms() - began_ms, by) for each in cars
+        ]
+        body.end(readings, answers)
         if not cars:
             why = readings[0].reason if isinstance(readings[0], PassedOver) else "it is a heartbeat"
             reason = f"the message reports no car: {why}"
             note = self._answers.note("passed_over", reason, reader.answer)
             return note, contact_of(reader, request.host, readings[0], {})
-        answers = [
-            await self._outcome(each, request.arrival, boot_ms() - began_ms, by) for each in cars
-        ]
         more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
         car, chosen = max(zip(cars, answers, strict=True), key=lambda it: _severity(it[1]))
         contact = contact_of(reader, request.host, car, chosen)
@@ -114,7 +136,7 @@ class CameraEndpoint:
             return Trouble("usage", car.reason, car.hint)
         if car.verb == "enter":
             arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
-        return await self._answers.acting_as(by).call(car.verb, car.args, arrival)
+        return await self._answers.acting_as(by).call(car.verb, identified(car), arrival)
 
     def _as_document(self, answer: Document | Trouble) -> Document:
         return self._answers.error(answer) if isinstance(answer, Trouble) else answer

@@ -17,9 +17,9 @@ from urllib.parse import parse_qs
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
+from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
 from parkingd.errors import UsageError
-from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_loopback
@@ -29,7 +29,7 @@ from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.answers import Answers, document, wrong_role
 from parkingd.web.api.camera_contacts import CameraContacts
-from parkingd.web.api.camera_endpoint import CameraEndpoint
+from parkingd.web.api.camera_endpoint import CameraEndpoint, Upload
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.camera_readiness import READY_PATH, NodeHealth, camera_readiness
 from parkingd.web.api.capacity import Capacity
@@ -94,6 +94,7 @@ class ApiService:
         cameras: Mapping[str, CameraReader],
         observe: Callable[[Fact], None] = lambda _: None,
         health: NodeHealth | None = None,
+        pictures: Pictures | None = None,
     ) -> None:
         """``ended``: see `HttpServer`. ``cameras`` may change. ``observe`` passes a fact about
         cameras to the node."""
@@ -106,6 +107,7 @@ class ApiService:
         self._contacts = CameraContacts(cameras, tokens, observe)
         self._tokens = tokens
         self._health = health
+        self._pictures = pictures or Pictures()
         self._server = HttpServer(
             address,
             self._route,
@@ -215,7 +217,7 @@ class ApiService:
         elif (refusal := self._wrong_method(request, first.answer)) is not None:
             self._contacts.refuse(request, Cause.WRONG_METHOD)
             return refusal
-        body = BodyReducer(request.headers.get("content-type", ""))
+        body = Upload(request.headers.get("content-type", ""), self._pictures)
         answer = partial(self._answer_camera, token.name, readers, body)
         large = partial(self._cameras.too_large, first) if first.answer else None
         return Route(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
@@ -302,7 +304,7 @@ class ApiService:
         return answers.refusal(found) if isinstance(found, Trouble) else document(found)
 
     async def _answer_camera(
-        self, by: str, readers: Sequence[CameraReader], body: BodyReducer, request: Request
+        self, by: str, readers: Sequence[CameraReader], body: Upload, request: Request
     ) -> Response:
         response, contact = await self._cameras.take(readers, request, body, by)
         text = body.shown or request.query.encode()

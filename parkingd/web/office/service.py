@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Callable
+from collections.abc import AsyncGenerator, Callable
 from typing import Any, Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
+from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
+from parkingd.formats.cameras.pictures import STEP_BYTES
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.camera_paths import camera_in
@@ -29,6 +31,9 @@ from parkingd.web.office.static_files import static_files
 
 NO_SESSION: Final = Trouble("unauthorized", "no valid session", "sign in, or send a token")
 NO_PATH: Final = Trouble("unknown_path", "no such path", "cameras post to the port of --api")
+NO_PICTURE: Final = Trouble("unknown_path", "no such picture", "a picture is kept for minutes")
+
+PICTURES_PATH: Final = "/pictures/"
 
 
 class OfficeService(ApiService):
@@ -46,6 +51,7 @@ class OfficeService(ApiService):
         ended: Callable[[asyncio.Task[None]], None],
         keys: KeyPair,
         title: Callable[[], str],
+        pictures: Pictures | None = None,
     ) -> None:
         """``tls``: None makes certificates from ``keys``. ``title`` returns the name of the lot."""
         self._keys = keys
@@ -53,9 +59,11 @@ class OfficeService(ApiService):
         if tls is None:
             own = Certificates(keys)
             self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
-            super().__init__(calls, address, tokens, own.context, ended, {})
+            super().__init__(calls, address, tokens, own.context, ended, {}, pictures=pictures)
         else:
-            super().__init__(calls, address, tokens, lambda _host: tls, ended, {})
+            super().__init__(
+                calls, address, tokens, lambda _host: tls, ended, {}, pictures=pictures
+            )
         self.sessions = Sessions(
             self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
         )
@@ -71,7 +79,8 @@ class OfficeService(ApiService):
     def _methods(self, path: str) -> tuple[str, ...]:
         if (own := SESSION_PATHS.get(path)) is not None:
             return own.methods
-        return READ_METHODS if path in self._files else super()._methods(path)
+        is_file = path in self._files or path.startswith(PICTURES_PATH)
+        return READ_METHODS if is_file else super()._methods(path)
 
     def _route(self, request: Request) -> Route | Response:
         path = request.path
@@ -79,6 +88,11 @@ class OfficeService(ApiService):
             return to_https(request)
         if path in self._files:
             return self._wrong_method(request) or self._files[path]
+        if path.startswith(PICTURES_PATH):
+            # An image cannot send the page's header. `HEADERS` keep it from other origins.
+            if self.sessions.account(request) is None:
+                return self._answers.refusal(NO_SESSION._replace(hint="sign in"))
+            return self._wrong_method(request) or Route(self._capacity.others, self._picture, 0)
         if not path.startswith("/v1/") or camera_in(path) is not None:
             return self._answers.refusal(NO_PATH)
         if path not in SESSION_PATHS:
@@ -86,6 +100,17 @@ class OfficeService(ApiService):
         if (forged := forgery(request)) is not None:
             return self._answers.refusal(forged)
         return self._wrong_method(request) or self.sessions.route(request, SESSION_PATHS[path])
+
+    async def _picture(self, request: Request) -> Response:
+        if (found := self._pictures.file(request.path.removeprefix(PICTURES_PATH))) is None:
+            return self._answers.refusal(NO_PICTURE)
+        media_type, data = found
+
+        async def pieces() -> AsyncGenerator[bytes, None]:
+            for at in range(0, len(data), STEP_BYTES):
+                yield data[at : at + STEP_BYTES]
+
+        return Response(200, b"", media_type, stream=pieces, length=len(data))
 
     def _caller(self, request: Request) -> Grant | Trouble:
         """A proxy in front may add credentials of its own, so a valid session comes first."""

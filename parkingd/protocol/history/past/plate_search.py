@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -13,7 +14,11 @@ EXACT: Final = "exact"
 PART: Final = "part"
 SIMILAR: Final = "similar"
 MATCHES: Final = (EXACT, PART, SIMILAR)
-"""The best first."""
+"""How a plate can match, the best first."""
+HOLDER: Final = "holder"
+NOTE: Final = "note"
+_RANKS: Final = (EXACT, HOLDER, PART, NOTE, SIMILAR)
+_ACCENTS: Final = re.compile("[\u0300-\u036f]")
 
 SIMILAR_LENGTH_MIN: Final = 4
 """A shorter text is one edit away from too many plates."""
@@ -63,6 +68,34 @@ def _edits(form: str) -> list[str]:
     return [*changed, *(f"{form[:at]}.{form[at:]}" for at in places), f"{form}."]
 
 
+class TextSearch:
+    """Finds the words of ``text``, in any order. One or two Latin letters or digits alone are part
+    of too many names, so they must be a whole word."""
+
+    def __init__(self, text: str) -> None:
+        form = _searched_form(text).replace(",", " ").strip()
+        self._words = set(form.split())
+        self._is_short = form.isascii() and len(form) <= 2
+
+    def match(self, holder: str, note: str) -> str | None:
+        """How an entry of the list matches, if it does."""
+        if not (self._words and self._is_in(f"{holder} {note}")):
+            return None
+        return HOLDER if self._is_in(holder) else NOTE
+
+    def _is_in(self, text: str) -> bool:
+        form = _searched_form(text)
+        within = form.replace(",", " ").split() if self._is_short else form
+        return all(map(within.__contains__, self._words))
+
+
+def _searched_form(text: str) -> str:
+    """A name or a note without case and accents."""
+    if text.isascii():
+        return text.lower()
+    return _ACCENTS.sub("", unicodedata.normalize("NFKD", text)).upper().casefold()
+
+
 def ranked(found: Mapping[str, str], seen_ms: Mapping[str, int]) -> list[str]:
     """The keys by their match, and then the most recently seen first."""
-    return sorted(found, key=lambda key: (MATCHES.index(found[key]), -seen_ms.get(key, 0), key))
+    return sorted(found, key=lambda key: (_RANKS.index(found[key]), -seen_ms.get(key, 0), key))

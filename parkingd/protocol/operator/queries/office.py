@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Generator, Iterable, Mapping
 from itertools import islice
 from typing import Final, NamedTuple
 
+from parkingd.core.cars.plate_list import is_denied, is_over, phase_of, terms_of
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import Setting
-from parkingd.core.events.records import EXTRA_RAW
-from parkingd.core.lot.registers import gate_key
-from parkingd.core.plates.normalization import differs_from_key, is_unreadable, without_region
+from parkingd.core.events.records import DETAILS, EXTRA_RAW, PLATE, REASON, TIME
+from parkingd.core.lot.registers import OFF, PICTURES, gate_key
+from parkingd.core.plates.normalization import is_unreadable, misread_key, without_region
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity
@@ -19,7 +20,13 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import OFFICE_SLOT
 from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.overview import Overview
-from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch, ranked
+from parkingd.protocol.history.past.plate_search import (
+    MATCHES,
+    SIMILAR,
+    PlateSearch,
+    TextSearch,
+    ranked,
+)
 from parkingd.protocol.operator.known_plates import KnownPlates
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.reports import Reports
@@ -31,6 +38,11 @@ OFFICE: Final = "office"
 FOUND_MAX: Final = 1_000
 """The plates of one match that a search takes from memory, because lanes wait meanwhile. The
 journal contributes the most recent ones in any case."""
+
+ALIKE_MAX: Final = 4
+
+STEP_ENTRIES: Final = 250
+"""The entries whose texts are searched between two turns of the lanes."""
 
 
 class LaneFacts(NamedTuple):
@@ -61,8 +73,8 @@ class PlateFacts(NamedTuple):
     since_ms: int | None
     """When its latest stay began; None: it is not inside."""
     text: str | None
-    listed: PlateList
-    """Its entry, if it has one."""
+    passed_ms: int
+    """When it last came in or left, as far as the record has that; otherwise 0."""
     is_gone: bool
     """It has a stay, but none that counts."""
 
@@ -92,6 +104,13 @@ class OfficeQueries:
         """Whether a read of the journal may take seconds, or never end."""
         return self._shared.replica.is_stalling
 
+    def picture_stamp(self) -> object:
+        """None while pictures are off. Otherwise it changes with each erasure and each switch."""
+        state = self._shared.replica.state
+        if state.metadata.rule(PICTURES) == OFF:
+            return None
+        return state.stays.erasure_stamp, state.metadata.setting_event(PICTURES)
+
     def publish(self, url: str, now: Now) -> None:
         """Tell the members where this node serves the office."""
         self._exchange.put(OFFICE_SLOT, DeviceState(OFFICE, "", True, sender=url), now)
@@ -118,9 +137,27 @@ class OfficeQueries:
             by, since_ms = event.body.by or record.name_of(event.origin), physical_ms(event.time)
         return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
 
-    def search(self, text: str, seen_ms: Mapping[str, int]) -> list[tuple[str, str]]:
+    def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
+        """The listed plates whose holder and note have all words of ``text``, and how."""
+        match, found = TextSearch(text).match, dict[str, str]()
+        for count, entry in enumerate(
+            list(self._shared.replica.state.plate_list.entries.values()), 1
+        ):
+            if how := match(terms_of(entry).holder, entry[DETAILS][REASON]):
+                found[entry[PLATE]] = how
+            if len(found) == FOUND_MAX:
+                break
+            if count % STEP_ENTRIES == 0:
+                yield
+        return found
+
+    def search(
+        self, text: str, seen_ms: Mapping[str, int], named: Mapping[str, str]
+    ) -> list[tuple[str, str]]:
         """The plates that match ``text``, and how, the best first. ``seen_ms``: the plates that
-        the journal has found, and when each was last at a gate."""
+        the journal has found, and when each was last at a gate. ``named``: by `search_texts`."""
+        if not text:
+            return [(key, named[key]) for key in ranked(named, {})]
         state, search = self._shared.replica.state, PlateSearch(text)
         found = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
         times_ms = {it: stay_since_ms(stay) for it in found for stay in state.stays.seen(it)}
@@ -130,16 +167,45 @@ class OfficeQueries:
         for key in found:
             listed.pop(without_region(key), None)
         found |= listed
+        found |= {key: how for key, how in named.items() if found.get(key, SIMILAR) == SIMILAR}
         return [(key, found[key]) for key in ranked(found, times_ms)]
 
     def plate(self, key: str) -> PlateFacts:
         """What the record has about this plate key."""
         stays = self._shared.replica.state.stays.seen(key)
         texts = (extra[EXTRA_RAW] for *_, extra in stays if extra is not None)
-        text = next((it for it in texts if it and differs_from_key(it, key)), None)
+        text = next((it for it in texts if it and not misread_key(it, key)), None)
         since_ms = max(map(stay_since_ms, stays), default=None)
         is_gone = bool(stays) and not self._shared.replica.state.count.counted(key)
-        return PlateFacts(since_ms, text, self._known.entry(key), is_gone)
+        left = [physical_ms(it[TIME]) for it in self._shared.replica.state.stays.marks_of(key)]
+        passed_ms = max([since_ms or 0, *left])
+        return PlateFacts(since_ms, text, passed_ms, is_gone)
+
+    def entry(self, key: str, now: Now) -> tuple[PlateList, str] | None:
+        """The entry for a car with this key, and its `ListedPlate.state`."""
+        plates, now_ms = (
+            self._shared.replica.state.plate_list,
+            self._shared.clock.cluster_time_ms(now),
+        )
+        entry = plates.find(key, now_ms) or next(iter(plates.candidates(key, now_ms)), None)
+        if entry is None:
+            return None
+        if phase_of(entry, now_ms).applies:
+            state = "blocked" if is_denied(entry) else "valid"
+        elif is_over(entry, now_ms):
+            state = "expired"
+        else:
+            state = "not_begun" if now_ms < (terms_of(entry).from_ms or 0) else "outside_hours"
+        return self._known.entry(entry[PLATE], now_ms), state
+
+    def alike(self, key: str, now: Now) -> list[str]:
+        """A few listed plates that this one resembles: blocked ones, then the most similar."""
+        plates, now_ms = (
+            self._shared.replica.state.plate_list,
+            self._shared.clock.cluster_time_ms(now),
+        )
+        found = sorted(plates.similar_plates(key), key=lambda it: not plates.denies(it, now_ms))
+        return found[:ALIKE_MAX]
 
 
 def _matches(search: PlateSearch, keys: Iterable[str]) -> dict[str, str]:

@@ -1,12 +1,15 @@
 /** Events of the journal in plain words. */
 
 import { office, session } from "../api/queries.js";
-import { duration, moment } from "./format.js";
+import { clock, date, duration, moment } from "./format.js";
+import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 /** @typedef {import("../widgets/icons.js").Icon} Icon */
 /** @typedef {{icon: Icon, tone: string, title: string, detail: string, brief: string}} Passage */
+
+const SETTINGS = Object.keys(TEXTS).flatMap((key) => key.match(/^setting\.([\w-]+)$/)?.[1] ?? []);
 
 /** The name of the car park, unless it is the cluster's default name. */
 export function lotName() {
@@ -55,6 +58,7 @@ function decision(event) {
     case "entered": {
       const title = t(event.type === "admitted" ? "event.admitted" : "event.entered");
       const detail = [
+        event.listed?.holder && t("event.holder", { holder: event.listed.holder }),
         event.group && t("event.in_group", { group: event.group }),
         event.read_as && t("event.read_as", { plate: event.read_as }),
         event.missed_exit && t("event.missed_exit"),
@@ -70,7 +74,7 @@ function decision(event) {
     }
     case "exited": {
       const stay = event.stay_s === undefined ? undefined : duration(event.stay_s);
-      const detail = lookUp("event.stayed", { stay }) ?? "";
+      const detail = joined(event.listed?.holder, lookUp("event.stayed", { stay }));
       const title = t("event.exited");
       return {
         icon: "exit",
@@ -85,15 +89,70 @@ function decision(event) {
       return { icon: "exit", tone: "warn", title, detail, brief: t("event.no_entry.brief") };
     }
     case "denied": {
-      const title = t("event.denied");
       const since = event.inside_since && moment(event.inside_since);
-      const key = `denied.${event.reason}`;
-      const detail = lookUp(`${key}.since`, { since }) ?? lookUp(key) ?? event.reason ?? "";
-      return { icon: "cross", tone: "bad", title, detail, brief: lookUp(`${key}.brief`) ?? title };
+      const cause = causeOf(event);
+      const key = `denied.${cause}`;
+      const brief = lookUp(`${key}.brief`);
+      const { listed, alike = [] } = event;
+      const plates = alike.map((it) =>
+        it.state === "blocked" ? `${it.plate} (${t("plates.blocked")})` : it.plate,
+      );
+      const entry = listed ?? (alike.length === 1 ? alike[0] : undefined);
+      const detail = joined(
+        lookUp(`${key}.since`, { since }) ?? lookUp(key),
+        plates.length > 0 && t("denied.like", { plates: entry?.plate ?? plates.join(", ") }),
+        entry && entryText(entry),
+      );
+      const title = brief ? `${t("event.denied")}: ${brief}` : t("event.denied");
+      return { icon: "cross", tone: "bad", title, detail, brief: brief ?? title };
     }
     default:
       return undefined;
   }
+}
+
+/** @param {(string | false | undefined)[]} parts */
+function joined(...parts) {
+  return parts.filter(Boolean).join(" · ").replaceAll(". · ", ". ");
+}
+
+/**
+ * The reason of a denial, refined by the list. Only `office` and `search` add what the list has.
+ * @param {JournalEvent} event
+ */
+function causeOf({ reason, plate, listed, alike }) {
+  if (reason !== "unknown_plate") return reason;
+  if (isUnread(plate)) return "invalid_plate";
+  if (listed)
+    return listed.access === "allow" && listed.state !== "valid" ? listed.state : "earlier";
+  if (!alike) return reason;
+  return alike.length > 0 ? "misread" : "stranger";
+}
+
+/**
+ * Whether an entry applies now, whose it is, and its note.
+ * @param {import("../api/documents.js").ListedPlate} entry
+ */
+export function entryText(entry) {
+  const { state, until, valid_from: from, days, hours } = entry;
+  if (entry.access === "deny" && state !== "blocked") return entry.holder;
+  const values = {
+    until: until ? dayOrMoment(until, -1) : "",
+    from: from ? dayOrMoment(from, 0) : "",
+    times: `${days} ${hours}`.trim(),
+  };
+  const inside = entry.is_inside && t("entry.inside");
+  return joined(lookUp(`entry.${state}`, values), inside, entry.holder, entry.reason);
+}
+
+/**
+ * @param {string} time
+ * @param {number} shiftMs An end at midnight belongs to the day before.
+ */
+function dayOrMoment(time, shiftMs) {
+  return clock(time) === "00:00"
+    ? date(Date.parse(time) + shiftMs)
+    : `${date(time)}, ${clock(time)}`;
 }
 
 /**
@@ -110,6 +169,10 @@ export function actor(event) {
  */
 export function changeText(event) {
   if (event.type === "recounted" && event.inside === undefined) return t("change.estimate");
+  // The journal has `nearmatch` for the setting `near-match`, and `reread` for `reread-seconds`.
+  const setting = SETTINGS.find((it) =>
+    [it.replace("-", ""), it.split("-")[0]].includes(event.key),
+  );
   const values = {
     plate: plateText(event),
     gate: gateName(event.gate ?? Number(event.name?.match(/^gate (\d+)$/)?.[1])),
@@ -117,8 +180,8 @@ export function changeText(event) {
     like: event.like,
     name: event.name,
     inside: event.inside,
-    key: lookUp(`setting.${event.key}`) ?? event.key,
-    value: lookUp(`choice.${event.key}.${event.new}`) ?? event.new ?? "",
+    key: lookUp(`setting.${setting}`),
+    value: lookUp(`choice.${setting}.${event.new}`) ?? event.new ?? "",
   };
   const moded = event.key?.match(/^gate-?(\d+)$/);
   if (moded) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(moded[1])) });

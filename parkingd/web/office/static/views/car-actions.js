@@ -5,7 +5,7 @@ import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
-import { gateName } from "../text/events.js";
+import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { moment } from "../text/format.js";
 import { t } from "../text/translate.js";
 import {
@@ -17,7 +17,7 @@ import {
   select,
 } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { isWaiting, letIn } from "./gate-actions.js";
+import { isWaiting, letInButton, letInTyped } from "./gate-actions.js";
 import { openPlateDialog } from "./plate-form.js";
 
 /**
@@ -34,20 +34,18 @@ export function carActions(car) {
   const { plate, stays, listed, last, exits } = car;
   const isInside = stays.length > 0;
   const deniedAt = isWaiting(last) ? last?.gate : undefined;
+  const alike = (isWaiting(last) && last?.alike) || [];
+  const asRead = alike.length > 0 ? "car.let_in_as_read" : "car.let_in_at";
   return [
-    deniedAt === undefined
+    last && alike.map((it) => offer(`as ${it.plate}`, letInButton(last, it, ""), entryText(it))),
+    !last || deniedAt === undefined
       ? offer(
           "choose gate",
           button(t("car.let_in"), () => openLetInDialog(plate)),
         )
       : offer(
           "let in",
-          actionButton(
-            `let in ${deniedAt} ${plate}`,
-            t("car.let_in_at", { gate: gateName(deniedAt) }),
-            () => letIn(plate, deniedAt),
-            { class: "primary" },
-          ),
+          letInButton(last, undefined, t(asRead, { gate: gateName(deniedAt), plate })),
           t(isInside ? "car.let_in.hint_inside" : "car.let_in.hint"),
         ),
     exits.slice(0, 2).map((exit) => {
@@ -58,7 +56,7 @@ export function carActions(car) {
       return offer(
         id,
         control,
-        t("car.left_at.hint", { plate: exit.plate, gate: gateName(exit.gate) }),
+        t("car.left_at.hint", { plate: plateText(exit), gate: gateName(exit.gate) }),
       );
     }),
     (isInside || deniedAt !== undefined) &&
@@ -71,12 +69,13 @@ export function carActions(car) {
         "remove",
         button(t("car.remove"), () => openRemoveDialog(car)),
       ),
-    offer(
-      "list",
-      button(t(listed ? "car.edit_listing" : "car.add_listing"), () =>
-        openPlateDialog(listed ?? { plate }),
+    !isUnread(plate) &&
+      offer(
+        "list",
+        button(t(listed ? "car.edit_listing" : "car.add_listing"), () =>
+          openPlateDialog(listed ?? { plate }),
+        ),
       ),
-    ),
   ];
 }
 
@@ -91,14 +90,14 @@ function offer(key, control, hint) {
 
 /** @param {{plate: string, exit?: unknown, dot?: unknown, reason?: string | null}} args */
 async function remove(args) {
-  showDone(t("car.remove.done", { plate: args.plate }), await change("remove", args));
+  showDone(t("car.remove.done", { plate: plateText(args) }), await change("remove", args));
 }
 
 /** @param {string} plate */
 function openLetInDialog(plate) {
   const gates = (office().value?.gates ?? []).filter((gate) => gate.direction !== "out");
   openDialog({
-    title: t("car.let_in.title", { plate }),
+    title: t("car.let_in.title", { plate: plateText({ plate }) }),
     body: () => [
       select(
         t("inside.gate"),
@@ -108,7 +107,7 @@ function openLetInDialog(plate) {
       h("p.soft", {}, t("car.let_in.hint")),
     ],
     confirm: t("gate.let_in"),
-    submit: ({ gate }) => letIn(plate, Number(gate)),
+    submit: ({ gate }) => letInTyped(plate, Number(gate)),
   });
 }
 
@@ -126,7 +125,11 @@ function openCorrectDialog(old, isInside, deniedAt) {
   openDialog({
     title: t("car.correct"),
     body: () => [
-      plateField(t("car.correct.right_plate"), { value: old, class: "mono huge", autofocus: true }),
+      plateField(t("car.correct.right_plate"), {
+        value: isUnread(old) ? "" : old,
+        class: "mono huge",
+        autofocus: true,
+      }),
       isAtGate && !isInside && h("p", {}, effect),
       isAtGate &&
         isInside && [
@@ -140,12 +143,12 @@ function openCorrectDialog(old, isInside, deniedAt) {
     ],
     confirm: t(isAtGate && !isInside ? "car.correct.and_let_in" : "car.correct.confirm"),
     submit: async ({ plate = "", which }) => {
-      if (isAtGate && which !== "stay") await letIn(plate, deniedAt);
-      else
-        showDone(
-          t("car.correct.done", { old, plate }),
-          await change("correct", { old, new: plate }),
-        );
+      if (isAtGate && which !== "stay") return letInTyped(plate, deniedAt);
+
+      showDone(
+        t("car.correct.done", { old: plateText({ plate: old }), plate }),
+        await change("correct", { old, new: plate }),
+      );
       location.hash = href("car", plate);
     },
   });
@@ -162,7 +165,7 @@ function openRemoveDialog({ plate, stays }) {
     }),
   );
   openDialog({
-    title: t("car.remove.title", { plate }),
+    title: t("car.remove.title", { plate: plateText({ plate }) }),
     body: ({ what }) => [
       stays.length > 1
         ? staysToChoose
@@ -178,7 +181,10 @@ function openRemoveDialog({ plate, stays }) {
     submit: async ({ what, reason }) => {
       if (what !== "exit")
         return remove({ plate, dot: stays[Number(what)]?.dot, reason: reason || null });
-      showDone(t("car.remove.done", { plate }), await change("correct_to_exit", { plate }));
+      showDone(
+        t("car.remove.done", { plate: plateText({ plate }) }),
+        await change("correct_to_exit", { plate }),
+      );
     },
   });
 }

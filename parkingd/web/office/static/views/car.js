@@ -1,15 +1,16 @@
 /** One car: whether it is inside, what happened to it, and what an attendant can do. */
 
-import { query } from "../api/queries.js";
+import { office, query, refresh } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
-import { actor, changeText, gateName, passage } from "../text/events.js";
+import { actor, changeText, gateName, isUnread, passage, plateText } from "../text/events.js";
 import {
   clock,
   duration,
   formatted,
-  isoDay,
   isToday,
+  localDate,
+  localMs,
   moment,
   secondsSince,
 } from "../text/format.js";
@@ -18,6 +19,7 @@ import { mayChange, plateLink, spacedPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
+import { carPicture } from "./car-picture.js";
 import { listingText } from "./plate-form.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
@@ -26,19 +28,41 @@ export function backLink() {
   return h("a.button.quiet.wide", { href: href("gates") }, icon("back"), t("car.back"));
 }
 
+/** The journal is read again after a change, and this often for a change that `office` lacks. */
+const JOURNAL_MS = 120_000;
+let known = { plate: "", facts: "" };
+
+/**
+ * @param {string} plate
+ * @param {string} facts What the cheap answers say about this car.
+ */
+function refreshOnChange(plate, facts) {
+  if (known.plate === plate && known.facts !== facts) queueMicrotask(refresh);
+  known = { plate, facts };
+}
+
 /** @param {string} text The plate in any spelling. */
 export function carView(text) {
   const typed = text.replaceAll("*", ""); // `where` would take it for a pattern.
-  const past = query("past", { plate: typed }, 2000);
-  const found = query("search", { text: typed });
+  const past = query("past", { plate: typed }, JOURNAL_MS);
+  const found = query("search", { text: typed }, JOURNAL_MS);
   const unmatched = query("unmatched", {}, 30_000);
   const where = query("where", { plate: typed }, 2000);
-  if (!where.value) return [h("h1.unseen", {}, typed), loaded(where, () => null)];
+  if (!where.value)
+    return [h("h1.unseen", {}, plateText({ plate: typed })), loaded(where, () => null)];
   const { plate, items: stays } = where.value;
   const matches = found.value?.items ?? [];
   const own = matches.find((car) => car.plate === plate);
   const listed = own?.listed ?? null;
-  const last = past.value?.items.find(passage);
+  const { gates = [], changes = [] } = office().value ?? {};
+  const atGates = gates.flatMap(({ cars }) => cars).filter((car) => car.plate === plate);
+  refreshOnChange(plate, JSON.stringify([stays, atGates, changes[0]]));
+  const withFacts = (/** @type {JournalEvent} */ event) =>
+    [...atGates, own?.last].find(
+      (it) => it?.time === event.time && it.type === event.type && it.gate === event.gate,
+    ) ?? event;
+  const events = past.value?.items.map(withFacts) ?? [];
+  const last = events.find(passage);
   const exits = (unmatched.value?.items ?? []).filter(({ alike }) =>
     alike.some((stay) => stay.plate === plate),
   );
@@ -47,7 +71,7 @@ export function carView(text) {
   const standing = [
     stay && (stay.probably_gone ? t("car.not_counted") : duration(secondsSince(stay.since))),
     stays.length > 1 && t("car.conflict", { count: stays.length }),
-    found.value && (listed ? listingText(listed) : t("car.not_listed")),
+    found.value && !isUnread(plate) && (listed ? listingText(listed) : t("car.not_listed")),
   ];
   // The actions depend on these answers, and must not move once they are shown.
   const isSettled = [past, found, unmatched].every(({ value, error }) => value || error);
@@ -68,7 +92,9 @@ export function carView(text) {
               })
             : t("car.not_inside"),
         ),
+        listed?.holder && h("p", {}, t("car.holder"), " ", h("bdi", {}, listed.holder)),
         h("p.soft", {}, standing.filter(Boolean).join(" · ")),
+        listed?.reason && h("p", {}, h("q", {}, listed.reason)),
       ),
       backLink(),
     ),
@@ -78,7 +104,7 @@ export function carView(text) {
       card(
         t("car.story"),
         null,
-        loaded(past, ({ items, next }) => story(items, Boolean(next))),
+        loaded(past, ({ next }) => story(events, Boolean(next))),
       ),
       h(
         "div.stack",
@@ -111,12 +137,12 @@ export function carView(text) {
 function story(events, hasMore) {
   const shown = events.filter((event) => passage(event) ?? changeText(event));
   if (shown.length === 0) return empty("list", t("car.no_story"), t("car.no_story.hint"));
-  const days = [...new Set(shown.map((event) => isoDay(event.time)))].map((day) => {
-    const noon = `${day}T12:00`;
+  const days = [...new Set(shown.map((event) => localDate(event.time)))].map((day) => {
+    const noon = localMs(day, "12:00");
     const title = isToday(noon)
       ? t("time.today")
       : formatted(noon, { weekday: "long", day: "numeric", month: "long" });
-    const steps = shown.filter((event) => isoDay(event.time) === day).map(step);
+    const steps = shown.filter((event) => localDate(event.time) === day).map(step);
     return h("div.story", { key: day }, h("h3", {}, title), h("ol", {}, steps));
   });
   return [days, hasMore && h("p.soft.small", {}, t("car.older"))];
@@ -134,6 +160,6 @@ function step(event) {
     {},
     h("time.soft", { datetime: event.time }, clock(event.time)),
     icon(seen?.icon ?? "pen", seen?.tone ?? "soft"),
-    h("div", {}, text, detail && h("p.soft.small", {}, detail)),
+    h("div", {}, text, detail && h("p.soft.small", {}, detail), carPicture(event)),
   );
 }

@@ -1,15 +1,20 @@
 /** What an attendant can do at a gate. */
 
-import { change } from "../api/client.js";
+import { change, get } from "../api/client.js";
 import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
-import { gateName } from "../text/events.js";
+import { h } from "../app/dom.js";
+import { href, state } from "../app/state.js";
+import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { secondsSince } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { choice, reasonField } from "../widgets/controls.js";
+import { actionButton, choice, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
+import { banner } from "../widgets/panels.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
+/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 
 /** @type {Gate["mode"][]} */
 const MODES = ["auto", "open", "closed"];
@@ -17,9 +22,9 @@ const MODES = ["auto", "open", "closed"];
 /** After this time, a driver who was denied is assumed to have left the gate. */
 const WAITING_S_MAX = 600;
 
-/** @param {import("../api/documents.js").JournalEvent | undefined} last A car's last passage. */
+/** @param {JournalEvent | undefined} last A car's last passage. */
 export function isWaiting(last) {
-  return last?.type === "denied" && secondsSince(last.time) < WAITING_S_MAX;
+  return last?.type === "denied" && !last.has_passed && secondsSince(last.time) < WAITING_S_MAX;
 }
 
 /** The denials whose drivers still wait, by gate. `href("gates", gate)` leads to such a gate. */
@@ -27,19 +32,99 @@ export function waitingCars() {
   return (office().value?.gates ?? []).flatMap(({ cars }) => cars.slice(0, 1)).filter(isWaiting);
 }
 
+/**
+ * A warning for each block that opening a gate may pass: of the car that waits there, of a plate
+ * that it resembles, or among `more`.
+ * @param {number} gate
+ * @param {(ListedPlate | null | undefined)[]} [more]
+ */
+function blocksAt(gate, more = []) {
+  const car = waitingCars().find((each) => each.gate === gate);
+  const texts = [...more, car?.listed, ...(car?.alike ?? [])].flatMap((entry) =>
+    entry?.state === "blocked" ? `${entry.plate}: ${entryText(entry)}` : [],
+  );
+  if (texts.length === 0 && car?.reason === "plate_denied") texts.push(t("block.was"));
+  return [...new Set(texts)].map((text) => banner("bad", text));
+}
+
+/**
+ * Acts at once, or after a confirmation if there are blocks.
+ * @param {ReturnType<typeof blocksAt>} blocks
+ * @param {string} confirm
+ * @param {(reason: string | null) => Promise<void>} act
+ */
+async function passing(blocks, confirm, act) {
+  if (blocks.length === 0) return act(null);
+  openDialog({
+    title: t("block.title"),
+    style: "danger",
+    body: () => [blocks, h("p", { tabindex: -1, autofocus: true }, t("block.hint")), reasonField()],
+    confirm,
+    submit: ({ reason }) => act(reason || null),
+  });
+}
+
 /** @param {number} gate */
-export async function pulse(gate) {
-  const answer = await change("pulse_gate", { gate });
-  showDone(t("gate.opened", { gate: gateName(gate) }), answer);
+export function pulse(gate) {
+  return passing(blocksAt(gate), t("block.open"), async (reason) => {
+    const answer = await change("pulse_gate", { gate, reason });
+    showDone(t("gate.opened", { gate: gateName(gate) }), answer);
+  });
 }
 
 /**
  * @param {string} plate
  * @param {number} gate
+ * @param {Parameters<typeof blocksAt>[1]} entries Those that may be of this car.
  */
-export async function letIn(plate, gate) {
-  const answer = await change("let_in", { plate, gate });
-  showDone(t("gate.let_in.done", { plate, gate: gateName(gate) }), answer);
+function letIn(plate, gate, entries) {
+  return passing(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
+    const answer = await change("let_in", { plate, gate, reason });
+    const car = isUnread(plate) ? t("car.unread") : plate;
+    showDone(t("gate.let_in.done", { plate: car, gate: gateName(gate) }), answer);
+    if (state.route.view === "car") location.hash = href("car", plate);
+  });
+}
+
+/**
+ * @param {string} plate As a person has given it, so its entry is not known yet.
+ * @param {number} gate
+ */
+export async function letInTyped(plate, gate) {
+  const own = (await get("search", { text: plate })).items.filter((it) => it.match === "exact");
+  await letIn(
+    plate,
+    gate,
+    own.map((it) => it.listed),
+  );
+}
+
+/**
+ * The ticket that a denied car very likely has: the only similar entry, whose car is not inside.
+ * @param {JournalEvent} denial
+ */
+export function likelyTicket({ alike: [first, second] = [] }) {
+  return second || first?.is_inside || first?.state === "blocked" ? undefined : first;
+}
+
+/**
+ * Lets a denied car in. The button is blue only if there is no doubt and no block.
+ * @param {JournalEvent} denial
+ * @param {ListedPlate | undefined} ticket Without one, the plate stays as it was read.
+ * @param {string} label For the plate as it was read.
+ */
+export function letInButton(denial, ticket, label) {
+  const { gate = 0, listed, alike = [] } = denial;
+  const plate = ticket?.plate ?? (isUnread(denial.plate) ? `${denial.plate}` : plateText(denial));
+  const entries = [listed, ...alike];
+  const isBlocked = blocksAt(gate, entries).length > 0;
+  const isLikely = ticket ? ticket === likelyTicket(denial) : alike.length === 0;
+  return actionButton(
+    `let in ${gate} ${plate}`,
+    `${ticket ? t("gate.let_in_as", { plate }) : label}${isBlocked ? "…" : ""}`,
+    () => letIn(plate, gate, entries),
+    { class: isLikely && !isBlocked ? "primary grow" : "grow" },
+  );
 }
 
 /**
@@ -67,7 +152,7 @@ export function openModeDialog({ gate, mode: current }) {
   };
   openDialog({
     title: gateName(gate),
-    body: () => [MODES.map(radio), reasonField()],
+    body: ({ mode }) => [MODES.map(radio), mode === "open" && blocksAt(gate), reasonField()],
     submit: ({ mode, reason }) => setMode(gate, /** @type {Gate["mode"]} */ (mode), reason),
   });
 }

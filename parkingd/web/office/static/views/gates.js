@@ -1,17 +1,36 @@
 /** The first view: each gate with its last cars, then the count and the latest changes. */
 
-import { isLost, nowMs, office, query } from "../api/queries.js";
+import { isLost, office, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
+import { href, state } from "../app/state.js";
 import { deviceHealth, devicesOf, roleName } from "../setup/device-health.js";
 import { changeText, gateName, passage } from "../text/events.js";
-import { ago, clock, DAY_MS, formatted, HOUR_MS, isToday, moment, number } from "../text/format.js";
+import {
+  ago,
+  clock,
+  DAY_MS,
+  formatted,
+  HOUR_MS,
+  isToday,
+  moment,
+  nextHourMs,
+  number,
+} from "../text/format.js";
 import { t } from "../text/translate.js";
 import { occupancyChart } from "../widgets/chart.js";
 import { actionButton, button, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
+import { carPicture } from "./car-picture.js";
 import { countCard } from "./count.js";
-import { isWaiting, letIn, openModeDialog, pulse, setMode } from "./gate-actions.js";
+import {
+  isWaiting,
+  letInButton,
+  likelyTicket,
+  openModeDialog,
+  pulse,
+  setMode,
+} from "./gate-actions.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
@@ -34,12 +53,14 @@ export function gatesView() {
 function gateCard(gate) {
   const name = gateName(gate.gate);
   const [last, ...earlier] = gate.cars;
-  const waiting = isWaiting(last) ? last?.plate : undefined;
+  const waiting = isWaiting(last);
+  const style = [waiting && "is-waiting", state.route.argument === `${gate.gate}` && "is-chosen"];
+  const passages = { href: href("passages", `gate=${gate.gate}`), title: t("gate.passages") };
   const about = (/** @type {string} */ label) => ({ "aria-label": `${label}: ${name}` });
   return h(
     "section.card.gate",
-    { key: gate.gate, class: waiting && "is-waiting", "aria-label": name, tabindex: -1 },
-    h("header", {}, h("h2", {}, name), gateBadge(gate)),
+    { key: gate.gate, class: style.filter(Boolean).join(" "), "aria-label": name, tabindex: -1 },
+    h("header", {}, h("h2", {}, h("a", passages, name)), gateBadge(gate)),
     lastCar(last),
     h(
       "div.buttons",
@@ -51,24 +72,29 @@ function gateCard(gate) {
           () => pulse(gate.gate),
           about(t("gate.open")),
         ),
-      waiting &&
-        actionButton(
-          `let in ${gate.gate} ${waiting}`,
-          t("gate.let_in"),
-          () => letIn(waiting, gate.gate),
-          { class: "primary grow" },
-        ),
+      waiting && last && waitingButton(last),
       button(icon("more"), () => openModeDialog(gate), {
         ...about(t("gate.mode")),
         title: t("gate.mode"),
         class: "last",
       }),
     ),
+    office().value?.has_pictures &&
+      (carPicture(last) ?? h("p.picture.soft.small", {}, t("picture.none"))),
     gate.mode === "auto"
       ? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar))
       : modeNote(gate),
     h("footer.small", {}, gateDevices(gate)),
   );
+}
+
+/** @param {JournalEvent} denial If its plate is in doubt, the car's page has the choices. */
+function waitingButton(denial) {
+  const ticket = likelyTicket(denial);
+  if (!denial.plate) return null;
+  if (ticket || !denial.alike?.length) return letInButton(denial, ticket, t("gate.let_in"));
+  const choose = () => location.assign(href("car", denial.plate));
+  return button(t("gate.choose"), choose, { key: "choose", class: "primary grow" });
 }
 
 /** @param {Gate} gate */
@@ -90,7 +116,7 @@ function lastCar(event) {
   }
   return h(
     "div.last-car",
-    { class: `is-${seen.tone}` },
+    { class: !event.has_passed && `is-${seen.tone}` },
     h(
       "div.reading",
       {},
@@ -98,7 +124,7 @@ function lastCar(event) {
       h("small", {}, isLost() ? moment(event.time) : ago(event.time)),
     ),
     h("b", { class: seen.tone }, icon(seen.icon), ` ${seen.title}`),
-    h("p", {}, seen.detail),
+    h("p", { title: seen.detail }, event.has_passed ? t("denied.has_passed") : seen.detail),
   );
 }
 
@@ -155,10 +181,10 @@ function gateDevices(gate) {
 
 /** @param {number} spaces */
 function dayCard(spaces) {
-  const untilMs = new Date(nowMs()).setMinutes(60, 0, 0);
+  const untilMs = nextHourMs();
   const fromMs = untilMs - DAY_MS;
   const labels = Array.from({ length: 23 }, (_, hour) => fromMs + (hour + 1) * HOUR_MS)
-    .filter((ms) => new Date(ms).getHours() % 6 === 0)
+    .filter((ms) => Number.parseInt(clock(ms), 10) % 6 === 0)
     .map((ms) => /** @type {[number, string]} */ ([ms, clock(ms)]));
   const report = query("report", { by: "hour", since: new Date(fromMs).toISOString() }, 60_000);
   return card(
@@ -170,17 +196,20 @@ function dayCard(spaces) {
 
 /** @param {JournalEvent[]} changes */
 function changesCard(changes) {
-  const lines = changes.slice(0, 6).map((event) => {
-    const text = changeText(event) ?? event.verb ?? event.type;
-    const reason = event.reason && [": ", h("q", {}, event.reason)];
-    return h(
-      "li",
-      {},
-      shortTime(event.time),
-      h("span", {}, h("b", {}, event.by), ` ${text}`, reason),
-    );
-  });
+  const lines = changes
+    .filter(changeText)
+    .slice(0, 6)
+    .map((event) => {
+      const reason = event.reason && [": ", h("q", {}, event.reason)];
+      return h(
+        "li",
+        {},
+        shortTime(event.time),
+        h("span", {}, h("b", {}, event.by), ` ${changeText(event)}`, reason),
+      );
+    });
   const content =
     lines.length > 0 ? h("ul.changes.small", {}, lines) : empty("pen", t("changes.none"));
-  return card(t("changes.title"), null, content);
+  const all = h("a.small", { href: href("passages", "kind=hand") }, t("changes.openings"));
+  return card(t("changes.title"), all, content);
 }

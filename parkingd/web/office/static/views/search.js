@@ -73,7 +73,7 @@ export function searchBox() {
     run("search", openBest);
   };
   const texts = { "aria-label": t("search.label"), placeholder: t("search.placeholder") };
-  const typed = { type: "search", autocomplete: "off", spellcheck: "false", maxlength: 40 };
+  const typed = { type: "search", autocomplete: "off", spellcheck: "false", maxlength: 200 };
   return h(
     "form.search",
     { role: "search", onsubmit, onkeydown: onKey },
@@ -92,32 +92,34 @@ export function searchBox() {
 /** @param {string} text */
 function results(text) {
   return loaded(query("search", { text }), ({ items, more }) => {
-    if (items.length === 0) {
-      const anyway = h(
-        "a.button",
-        { href: href("car", text), onclick: clear },
-        t("search.anyway", { text }),
-      );
-      return [empty("search", t("search.none", { text }), t("search.none.hint")), anyway];
-    }
+    const named = items.filter(({ match }) => match === "holder" || match === "note");
+    const anyway = { href: href("car", text), onclick: clear };
     const group = (/** @type {string} */ title, /** @type {Found[]} */ cars) =>
       cars.length > 0 && [h("p.soft.small", {}, title), cars.map(result)];
     return [
+      items.length === 0 && empty("search", t("search.none", { text }), t("search.none.hint")),
       group(
         t("search.matching", { text }),
-        items.filter((car) => car.match !== "similar"),
+        items.filter((car) => car.match === "exact" || car.match === "part"),
       ),
+      group(t("search.named"), named),
       group(
         t("search.similar"),
         items.filter((car) => car.match === "similar"),
       ),
       more && h("p.soft.small", {}, t("search.more")),
+      items.length === 0 && mayBePlate(text) && h("a.button", anyway, t("search.anyway", { text })),
     ];
   });
 }
 
+/** @param {string} text A plate is short, has a digit, and has no word such as "Flat". */
+function mayBePlate(text) {
+  return text.length <= 20 && /\p{Nd}/u.test(text) && !/\p{Lu}\p{Ll}{3}|\p{Ll}{6}/u.test(text);
+}
+
 /** @param {Found} car */
-function result({ plate, text, last, listed, inside_since: since, probably_gone: isGone }) {
+function result({ plate, text, match, last, listed, inside_since: since, probably_gone: isGone }) {
   const seen = last && passage(last);
   const standing = since
     ? t(isGone ? "car.gone_since" : "car.inside_since", { since: moment(since) })
@@ -129,6 +131,8 @@ function result({ plate, text, last, listed, inside_since: since, probably_gone:
     h(
       "span.small",
       {},
+      listed?.holder && h("b", {}, listed.holder),
+      match === "note" && listed?.reason && h("q", {}, listed.reason),
       last && seen && h("span", {}, h("b", { class: seen.tone }, seen.title), ` ${ago(last.time)}`),
       standing && h("span", {}, standing),
     ),

@@ -1,0 +1,148 @@
+"""The latest pictures of the cameras that send to this node: only in memory, and for minutes.
+
+A body is only copied while it arrives. Its picture is extracted after the car's decision and pulse.
+Each is an anonymous memory map, which returns to the system when it is dropped. A picture is shown
+with the journal line that has the gate, the plate and the id of its own request.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import mmap
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from parkingd.control.steps import run_in_steps
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.plates.similarity import may_be_misreadings
+from parkingd.core.time.ids import REQUEST_ID_BYTES
+from parkingd.formats.cameras.pictures import extract
+from parkingd.formats.cameras.readings import Car, Reading
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.office import CARS_SHOWN
+from parkingd.system.clock import boot_ms
+
+KEPT_MS: Final = 600_000
+BODY_BYTES_MAX: Final = 2 * 1024 * 1024
+"""A picture must end within this part of its message."""
+TOTAL_BYTES_MAX: Final = 3 * 1024 * 1024
+"""Of all pictures, and of the bodies that are still arriving."""
+
+
+@dataclass(eq=False, slots=True)
+class Picture:
+    """The body of a message, and later its picture."""
+
+    began_ms: int
+    id: str = field(default_factory=lambda: os.urandom(16).hex())
+    media_type: str | None = None
+    size: int = 0
+    gate: int = 0
+    plate: str = ""
+    lines: frozenset[tuple[str, str]] = frozenset()
+    """The plates and request ids that a line about its car may have."""
+    is_denial: bool = False
+    is_repeat: bool = False
+    """It probably shows the car of the picture before, and then has no line."""
+
+
+class Pictures:
+    """Runs on the event loop. Any thread may call `permission`."""
+
+    def __init__(self, permission: Callable[[], object] = lambda: None) -> None:
+        """``permission``: None while pictures are off. When it changes, all are dropped."""
+        self.permission = permission
+        self._granted: object = None
+        self._held: dict[Picture, mmap.mmap] = {}
+        self._is_watching = False
+
+    def is_on(self) -> bool:
+        """Whether pictures are kept. Drops those that may no longer be."""
+        granted, self._granted = self._granted, self.permission()
+        for it in list(self._held):
+            if granted != self._granted or boot_ms() - it.began_ms >= KEPT_MS:
+                del self._held[it]
+        return self._granted is not None
+
+    def _watch(self) -> None:
+        self._is_watching = self.is_on() and bool(self._held)
+        if self._is_watching:
+            asyncio.get_running_loop().call_later(1, self._watch)
+
+    def feed(self, picture: Picture, piece: bytes) -> None:
+        """Take the next piece of a body."""
+        if piece and not picture.size and self.is_on():
+            self._held[picture] = mmap.mmap(-1, BODY_BYTES_MAX, mmap.MAP_PRIVATE)
+            if not self._is_watching:
+                self._watch()
+        piece = piece[: BODY_BYTES_MAX - picture.size]
+        picture.size += len(piece)
+        if picture in self._held:
+            while sum(it.size + mmap.PAGESIZE for it in self._held) > TOTAL_BYTES_MAX:
+                self._drop_one([it for it in self._held if it is not picture])
+            self._held[picture].write(piece)
+
+    def _drop_one(self, among: list[Picture]) -> None:
+        """Repeats go first, then earlier cars, and a driver who waits goes last."""
+        latest = {it.gate: it for it in among if not it.is_repeat}.values()
+        worst = min(among, key=lambda it: (not it.is_repeat, (it in latest) * (1 + it.is_denial)))
+        del self._held[worst]
+
+    def keep(
+        self,
+        picture: Picture,
+        content_type: str,
+        readings: Sequence[Reading],
+        replies: Sequence[object],
+    ) -> None:
+        """End a message, with the node's reply to each reading. Its picture is kept only if all
+        are of one car."""
+        cars = zip(readings, replies, strict=False)
+        known = [(it.args, to) for it, to in cars if isinstance(it, Car) and isinstance(to, dict)]
+        plates = [to["plate"] for it, to in known if "plate" in to and not it.get("is_beside")]
+        is_one_car = 0 < len(readings) == sum(may_be_misreadings(it, plates[0]) for it in plates)
+        if not (is_one_car and picture in self._held):
+            self._held.pop(picture, None)
+            return
+        ids = [it.get(name) for it, _ in known for name in ("request", "passage")]
+        picture.lines = frozenset((p, it.hex()) for p in plates for it in ids if type(it) is bytes)
+        picture.plate = "" if is_unreadable(plates[0]) else plates[0]
+        reply = known[0][1]
+
+        def finish(media_type: str | None) -> None:
+            if media_type is None:
+                del self._held[picture]
+                return
+            before = [it for it in self._held if it.gate == reply["gate"]]
+            picture.gate, picture.is_denial = reply["gate"], reply.get("decision") == "denied"
+            picture.is_repeat = bool(before) and may_be_misreadings(before[-1].plate, picture.plate)
+            picture.media_type, picture.size = media_type, len(self._held[picture])
+            if len(before) >= CARS_SHOWN:
+                self._drop_one(before)
+
+        run_in_steps(
+            extract(self._held[picture], content_type), finish, lambda: picture in self._held
+        )
+
+    def id_for(self, event: Document) -> str | None:
+        """The id of the picture of this event at a gate. Call `is_on` first."""
+        for it in self._held:
+            if it.gate == event["gate"] and (event.get("plate"), event.get("request")) in it.lines:
+                it.is_repeat = False
+                return it.id
+        return None
+
+    def file(self, id_: str) -> tuple[str, mmap.mmap] | None:
+        """The media type and the bytes of a picture."""
+        held = self._held.items() if self.is_on() else ()
+        return next(
+            ((it.media_type, to) for it, to in held if it.id == id_ and it.media_type), None
+        )
+
+
+def identified(car: Car) -> dict[str, object]:
+    """The arguments of a car, with a request id by which its picture finds its line."""
+    car.args.setdefault("request", os.urandom(REQUEST_ID_BYTES))
+    return car.args

@@ -1,0 +1,25 @@
+"""Long work on the event loop, in steps between which the lanes are served."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Generator
+from typing import TypeVar
+
+_T = TypeVar("_T")
+
+
+def run_in_steps(
+    steps: Generator[None, None, _T],
+    then: Callable[[_T], None],
+    is_wanted: Callable[[], bool] = lambda: True,
+) -> None:
+    """Run one step in each iteration of the loop, and pass the result to ``then``."""
+    if not is_wanted():
+        return
+    try:
+        next(steps)
+    except StopIteration as end:
+        then(end.value)
+    else:
+        asyncio.get_running_loop().call_soon(run_in_steps, steps, then, is_wanted)

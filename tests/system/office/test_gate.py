@@ -1,0 +1,169 @@
+"""The attendant sees why a driver waits, and his car, in a real browser."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from itertools import count
+
+import pytest
+
+from tests.support.http import fetch, json_headers
+from tests.support.office_client import Page, signed_in
+from tests.support.polling import until
+from tests.system.office.attended_lot import AttendedLot, attended_lot
+from tests.system.office.browser import PROGRAM
+from tests.system.office.desk import Desk
+
+pytestmark = [
+    pytest.mark.timeout(400),
+    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
+]
+NUMBERS = count()
+DRAW = """((plate) => {
+  const canvas = Object.assign(document.createElement("canvas"), {width: 960, height: 540});
+  const pen = canvas.getContext("2d");
+  for (const [colour, ...box] of [["#778", 0, 0, 960, 540], ["#247", 220, 90, 520, 380],
+      ["#bcd", 260, 120, 440, 130], ["#fff", 350, 370, 260, 60]]) {
+    pen.fillStyle = colour;
+    pen.fillRect(...box);
+  }
+  Object.assign(pen, {fillStyle: "#000", font: "40px monospace"}).fillText(plate, 360, 415);
+  return canvas.toDataURL("image/jpeg");
+})("%s")"""
+
+
+@pytest.fixture(scope="module")
+def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
+    with attended_lot(tmp_path_factory.mktemp("gate")) as running:
+        page, now = signed_in(running.daemons[0], "manager"), datetime.now(UTC)
+        for entry in (
+            {"plate": "QAEX100", "until": (now + timedelta(seconds=4)).isoformat()},
+            {"plate": "QZNZ7197", "reason": "Bay 12, pays by invoice"},
+            {"plate": "QABL200", "access": "deny", "reason": "Unpaid since May"},
+            {"plate": "QFL501", "valid_from": "2090-01-01T00:00:00Z"},
+            {"plate": "QFL502", "days": f"{now + timedelta(days=3):%a}".lower()},
+        ):
+            page.ask("/v1/list_add", entry | {"holder": "Example Ltd"}).checked()
+        running.daemons[0].read("set", "admit", "known")
+        running.daemons[0].read("set", "pictures", "on")
+        yield running
+
+
+@pytest.fixture
+def desk(lot: AttendedLot) -> Iterator[Desk]:
+    with Desk() as browser:
+        browser.look_like(1366, 768)
+        lot.sign_in(browser, f"desk-{next(NUMBERS)}", "attendant")
+        yield browser
+        assert browser.faults() == []
+
+
+def arrive(lot: AttendedLot, desk: Desk, plate: str, gate: int = 1) -> None:
+    message = {"plate": plate, "image": desk.evaluate(DRAW % plate)}
+    path = f"/v1/gates/{gate}/plates"
+    reply = fetch(lot.daemons[0].address("api"), path, message, json_headers(lot.token)).checked()
+    assert not any(it in reply.text for it in ("Example", "Unpaid"))
+
+
+def check(desk: Desk, name: str) -> None:
+    """On a desk, and on a dark phone in German."""
+    switch = "import('./static/app/state.js').then((it) => it.switchLanguage())"
+    for size in ((390, 844), (1366, 768)):
+        assert desk.flaws(name) == []
+        desk.do("Runtime.evaluate", expression=switch, awaitPromise=True)
+        desk.look_like(*size, dark=size[0] == 390)
+
+
+def test_a_misread_holder_is_let_in_under_his_ticket(lot: AttendedLot, desk: Desk) -> None:
+    arrive(lot, desk, "QZ-NZ 7I97")
+    arrive(lot, desk, "QA-BL 200", 3)
+    desk.sees("Resembles QZNZ7197 · Valid now · Example Ltd")
+    desk.sees("Not let in: blocked")
+    check(desk, "misread")
+    desk.click("Let in as QZNZ7197")
+    desk.sees("Holder: Example Ltd", ".gate")
+    assert "QZNZ7197" in lot.daemons[0].plates()
+    desk.press("/")
+    desk.type("search", "example")
+    desk.sees("QFL502", ".results")
+    check(desk, "search")
+    desk.type("search", " Flat 9")
+    desk.sees("Nothing found", ".results")
+    assert "Let in or add" not in desk.text()
+
+
+def test_each_cause_has_its_own_words(lot: AttendedLot, desk: Desk) -> None:
+    for plate, words in {
+        "QY-AK 6965": "not on the list",
+        "QFL501": "Begins",
+        "QFL502": "Valid only",
+        "unknown": "could not be read",
+    }.items():
+        arrive(lot, desk, plate)
+        desk.sees(words, ".last-car")
+    desk.click("Let this car in")
+    desk.sees("The car has been let in")
+    desk.click("No plate")
+    desk.sees("Inside since", ".car")
+    assert "NOPLATE" not in desk.text()
+    arrive(lot, desk, "QFL503")
+    arrive(lot, desk, "QAEX100", 3)
+    desk.go_to("gates=3")
+    desk.sees("Not let in: expired")
+    check(desk, "expired")
+    desk.click("Choose the plate")
+    desk.sees("Let in as read: QFL503")
+    check(desk, "choice")
+    desk.click("Let in as QFL502")
+    desk.sees("Inside since", ".car")
+
+
+def test_every_way_past_a_block_asks_first(lot: AttendedLot, desk: Desk) -> None:
+    pulses = lot.pulses_at(1)
+    for plate, view, label in (
+        ("QABL200", "gates", "Let this car in…"),
+        ("QABL200", "gates", "Open: North, in"),
+        ("QABL2O0", "car=QABL2O0", "Let in as read"),
+    ):
+        arrive(lot, desk, plate)
+        desk.sees(plate, ".last-car")
+        desk.go_to(view)
+        desk.click(label)
+        desk.sees("Unpaid since May", "dialog")
+        desk.click("Cancel")
+    arrive(lot, desk, "XY77")
+    desk.go_to("car=XY77")
+    desk.click("Correct the plate")
+    desk.type("plate", "qa-bl 200")
+    desk.click("Correct and let in")
+    desk.sees("Unpaid since May", "dialog")
+    check(desk, "block")
+    assert lot.pulses_at(1) == pulses
+    desk.click("Let in anyway")
+    desk.sees("Unpaid since May", ".car")
+    assert lot.pulses_at(1) == pulses + 1
+    check(desk, "car")
+
+
+def test_a_picture_needs_a_session_and_ends_with_an_erasure(lot: AttendedLot, desk: Desk) -> None:
+    def reads(verb: str) -> int:
+        sent = (it["params"].get("request", {}).get("url", "") for it in desk.events)
+        return sum(f"/v1/{verb}?" in it for it in sent)
+
+    desk.go_to("car=PIC1")
+    until(lambda: desk.text() and reads("where") >= 4, "the page has polled")
+    assert reads("past") <= 2
+    arrive(lot, desk, "PIC1")
+    desk.until("document.querySelector('.picture img')?.naturalWidth === 960", "it is loaded")
+    desk.evaluate("document.querySelector('.picture').click()")
+    check(desk, "picture")
+    path = desk.evaluate("new URL(document.querySelector('dialog img').src).pathname")
+    node = lot.daemons[0]
+    token = node.read("token", "add", "admin", "operator")["token"]
+    assert Page(node).ask(path, Authorization=f"Bearer {token}").status == 401
+    assert fetch(node.address("api"), path, None, json_headers(token)).status == 404
+    lot.last.read("forget", "PIC1")
+    desk.sees("No picture", "dialog")
+    assert signed_in(node, "late").ask(path).status == 404
