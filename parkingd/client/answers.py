@@ -948,6 +948,8 @@ class Office(Answer):
     changes: tuple[PastEvent, ...]
     members: tuple[OfficeMember, ...]
     has_journal: bool
+    shared_api_url: str | None = None
+    shared_office_url: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

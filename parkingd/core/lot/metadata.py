@@ -155,7 +155,6 @@ class LotMetadata:
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         """Within this time, another reading of a car at the same gate is a duplicate."""
         self.policy = str(self.rule(POLICY))
-        self.time_zone = "" if (zone := self.rule(TIME_ZONE)) == NO_ZONE else str(zone)
         """The kind of anti-passback."""
         self.thresholds = DEFAULT_THRESHOLDS
         self.bands: tuple[Band, Band] = DEFAULT_THRESHOLDS.bands(0)
@@ -273,6 +272,7 @@ class LotMetadata:
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         self.policy = str(self.rule(POLICY))
+        self.time_zone = "" if (zone := self.rule(TIME_ZONE)) == NO_ZONE else str(zone)
         self.is_likely = self.rule(COUNT) == LIKELY and ESTIMATING in registers
         counted, remaining, self.first_estimate = (
             HandCount.of(registers.get(key)) for key in HAND_COUNT_KEYS
