@@ -276,6 +276,8 @@ class ListedPlate:
     zone: str = ""
     permit: str = ""
     holder: str = ""
+    state: str | None = None
+    is_inside: bool | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -842,6 +844,10 @@ class GateEvent:
     count: int | None = None
     inside_since: datetime | None = None
     barrier: str | None = None
+    listed: ListedPlate | None = None
+    alike: tuple[ListedPlate, ...] | None = None
+    has_passed: bool | None = None
+    picture: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -950,6 +956,7 @@ class Office(Answer):
     has_journal: bool
     shared_api_url: str | None = None
     shared_office_url: str | None = None
+    has_pictures: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -292,6 +292,7 @@ class Daemon:
                 oldest_ms,
                 self._node.office,
                 self._services.site,
+                self._services.pictures,
             ),
             self._store,
             self._invite,

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from parkingd.config import Config
 from parkingd.config.urls import Port, Urls, urls_of
 from parkingd.control.calls import NodeCalls
+from parkingd.control.pictures import Pictures
 from parkingd.core.lot.devices import Devices
 from parkingd.core.lot.registers import ADDRESS, TITLE
 from parkingd.daemon.access_feed import AccessFeed
@@ -64,6 +65,8 @@ class Services:
         self._ended = shutdown.task_ended
         self._cleanup = cleanup
         self._mqtt: MqttService | None = None
+        has_office = config.office is not None
+        self.pictures = Pictures(driver.node.office.picture_stamp) if has_office else Pictures()
         self.ops: Address | None = None
         self.api: Address | None = None
         self.office: Address | None = None
@@ -99,6 +102,7 @@ class Services:
             self._cameras,
             driver.observe,
             driver.node,
+            self.pictures,
         )
         self.api = self._listen(api)
         values = {"address": str(self.api), "tls": tls is not None}
@@ -119,6 +123,7 @@ class Services:
             self._ended,
             keys,
             title=lambda: self.site().title,
+            pictures=self.pictures,
         )
         self.office = self._listen(office)
         link = office.sessions.link
@@ -141,7 +146,9 @@ class Services:
         if self._mqtt is None and devices.mqtt is not None:
             from parkingd.devices.mqtt.service import MqttService, NodeAccess
 
-            access = NodeAccess(self._config.cluster, self._calls, self._driver.observe)
+            access = NodeAccess(
+                self._config.cluster, self._calls, self._driver.observe, self.pictures
+            )
             self._mqtt = MqttService(access)
             self._cleanup.callback(self._mqtt.close)
         if self._mqtt is not None:

@@ -165,6 +165,11 @@ def _plate(value: object, where: str) -> str:
     return check_text(value, where)
 
 
+def _search_text(value: object, where: str) -> str:
+    """No note is longer than the part that is kept."""
+    return value[:TEXT_LENGTH_MAX] if isinstance(value, str) else check_text(value, where)
+
+
 def _normalised_plate(value: object, where: str) -> str:
     plate = normalise_plate(check_text(value, where))
     if plate is None:
@@ -300,6 +305,7 @@ GATE: Final = Number(1, GATE_NUMBER_MAX)
 WALL_MS: Final = Number(0, WALL_MS_MAX)
 ACCESS: Final = Choice(("allow", "deny"))
 PLATE: Final = Text(1, None, _plate)
+SEARCH_TEXT: Final = Text(0, None, _search_text)
 NORMALISED_PLATE: Final = Text(1, None, _normalised_plate)
 PAST_CURSOR: Final = Encoded("cursor", _past_key)
 PASSAGE: Final = Encoded("passage", _passage)

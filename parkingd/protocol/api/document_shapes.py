@@ -104,6 +104,11 @@ class ListedPlate:
     """A permit of several plates, of which one may be inside."""
     holder: str = ""
     later: tuple[LaterPeriod, ...] = ()
+    state: Omitted[str] = None
+    """In `office` and `search`: ``valid``, ``blocked``, ``expired``, ``not_begun`` or
+    ``outside_hours``."""
+    is_inside: Omitted[bool] = None
+    """In ``alike``: whether the car of this entry is inside."""
 
 
 ITEMS: Final[dict[type, type]] = {
@@ -409,6 +414,14 @@ class GateEvent(PastEvent):
     """For the denial ``already_inside``: when the recorded stay began."""
     barrier: Omitted[str]
     """``failed`` if the barrier has not opened."""
+    listed: Omitted[ListedPlate]
+    """The entry of its plate, as it is now."""
+    alike: Omitted[tuple[ListedPlate, ...]]
+    """For the denial of a plate without an entry: up to four similar entries, blocks first."""
+    has_passed: Omitted[bool]
+    """For a denial: true if the car has since come in, perhaps under a similar plate."""
+    picture: Omitted[str]
+    """The office's port of this node serves the camera's picture at ``/pictures/`` and this id."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -478,6 +491,8 @@ class Office:
     """The URL of `--api` at the shared address; None: there is none, or the port is not on it."""
     shared_office_url: str | None = None
     """The same for `--office`."""
+    has_pictures: bool = False
+    """Whether this node keeps the pictures of cameras."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -486,9 +501,9 @@ class FoundPlate:
 
     plate: str
     text: str | None
-    """The plate as it was typed, if its letters differ from those of ``plate``."""
+    """The plate as it was typed, if that is known and differs from ``plate``."""
     match: str
-    """``exact``, ``part`` or ``similar``."""
+    """``exact``, ``holder``, ``part``, ``note`` or ``similar``."""
     inside_since: WallMs | None
     listed: ListedPlate | None
     last: GateEvent | None

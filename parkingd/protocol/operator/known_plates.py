@@ -145,7 +145,7 @@ class KnownPlates:
         for start in range(0, max(1, len(entries)), PAGE_ROWS):
             yield self._page(entries[start : start + PAGE_ROWS], now_ms)
 
-    def entry(self, key: str, now_ms: int = 0) -> PlateList:
+    def entry(self, key: str, now_ms: int) -> PlateList:
         """The entry for a car with this key, if there is one. It need not be in effect."""
         return self._page(self._shared.replica.state.plate_list.candidates(key, now_ms)[:1], now_ms)
 

@@ -243,7 +243,7 @@ def test_a_silent_node_turns_the_buttons_off_and_links_the_others(
 ) -> None:
     first, second, _ = lot.daemons
     with frozen(first):
-        desk.sees("No connection to lane-1")
+        desk.sees("No connection since")
         assert desk.evaluate("document.querySelector('main button:not([aria-disabled])')") is None
         assert desk.evaluate("document.querySelector('.status a').href").startswith(
             office_url(second)

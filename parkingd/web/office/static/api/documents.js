@@ -28,6 +28,10 @@
  * @property {string} [access]
  * @property {string} [group]
  * @property {string} [barrier]
+ * @property {ListedPlate} [listed]
+ * @property {ListedPlate[]} [alike]
+ * @property {boolean} [has_passed]
+ * @property {string} [picture]
  * @property {string} [inside_since]
  * @property {boolean} [missed_exit]
  * @property {number} [stay_s]
@@ -66,7 +70,7 @@
  * @typedef {{node: string, at: string, api_url: string | null, lot: Lot | null, gates: Gate[],
  *   shared_api_url?: string | null, shared_office_url?: string | null,
  *   devices: Device[], warnings: Warning[], changes: JournalEvent[], has_journal: boolean,
- *   members: {name: string, state: string, office: string | null}[]}} Office
+ *   has_pictures: boolean, members: {name: string, state: string, office: string | null}[]}} Office
  */
 
 /**
@@ -76,7 +80,8 @@
  * @typedef {{access: string, group: string, reason: string, until: string | null,
  *   valid_from: string | null, days: string, hours: string, zone: string,
  *   permit: string, holder: string}} Ticket
- * @typedef {Ticket & {plate: string, later: Ticket[]}} ListedPlate
+ * @typedef {Ticket & {plate: string, later: Ticket[], state?: string,
+ *   is_inside?: boolean}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number, reason: string}} FailedRow
