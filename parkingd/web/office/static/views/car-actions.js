@@ -17,6 +17,7 @@ import {
   select,
 } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
+import { carImage } from "./car-picture.js";
 import { isWaiting, letInButton, letInTyped } from "./gate-actions.js";
 import { openPlateDialog } from "./plate-form.js";
 
@@ -62,7 +63,7 @@ export function carActions(car) {
     (isInside || deniedAt !== undefined) &&
       offer(
         "correct",
-        button(t("car.correct"), () => openCorrectDialog(plate, isInside, deniedAt)),
+        button(t("car.correct"), () => openCorrectDialog(plate, isInside, deniedAt, last)),
       ),
     isInside &&
       offer(
@@ -117,14 +118,16 @@ function openLetInDialog(plate) {
  * @param {string} old
  * @param {boolean} isInside
  * @param {number | undefined} deniedAt
+ * @param {Car["last"]} last
  */
-function openCorrectDialog(old, isInside, deniedAt) {
+function openCorrectDialog(old, isInside, deniedAt, last) {
   const isAtGate = deniedAt !== undefined;
   const radio = { type: "radio", name: "which" };
   const effect = t("car.correct.lets_in", { gate: gateName(deniedAt) });
   openDialog({
     title: t("car.correct"),
     body: () => [
+      carImage(last),
       plateField(t("car.correct.right_plate"), {
         value: isUnread(old) ? "" : old,
         class: "mono huge",

@@ -80,7 +80,7 @@ export function pulse(gate) {
 function letIn(plate, gate, entries) {
   return passing(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
     const answer = await change("let_in", { plate, gate, reason });
-    const car = isUnread(plate) ? t("car.unread") : plate;
+    const car = isUnread(plate) ? t("car.unread") : plateText({ plate });
     showDone(t("gate.let_in.done", { plate: car, gate: gateName(gate) }), answer);
     if (state.route.view === "car") location.hash = href("car", plate);
   });

@@ -136,7 +136,12 @@ function earlierCar(event) {
     { key: `${event.time} ${event.plate}` },
     shortTime(event.time),
     plateLink(event, "mono"),
-    h("span", { class: seen?.tone === "bad" ? "bad" : "soft" }, seen?.brief),
+    h(
+      "span",
+      { class: seen?.tone === "bad" ? "bad" : "soft" },
+      seen?.tone === "bad" && [icon("cross"), " "],
+      seen?.brief,
+    ),
   );
 }
 
