@@ -1,7 +1,6 @@
 """``list``: shows and edits the list of known plates, one plate at a time or from a file.
 
-Importing is idempotent: a plate whose entry is unchanged is skipped. Plates that are not in the
-file stay on the list.
+Importing is idempotent: a plate whose entry is unchanged is skipped.
 """
 
 from __future__ import annotations
@@ -9,24 +8,27 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable
-from functools import cache
 from typing import Any
 
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.error_text import message
+from parkingd.cli.text.list_changes import change_lines
 from parkingd.cli.text.times import local_time, parse_end, parse_start
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.export import export_list
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import rfc3339
-from parkingd.formats.lists.import_rows import SentRow, in_batches, listed_row, texts_of
-from parkingd.formats.lists.known_conflicts import denied_keys, resolve
-from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.lists.choices import JOINED, KNOWN_PLATES, column_flag
+from parkingd.formats.lists.import_rows import ROW_BYTES, SentRow, in_batches, listed_row, texts_of
+from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.known_names import likely_holder
+from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate, periods_of
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
-from parkingd.protocol.api.list_arguments import LIFTS_DENIAL
+from parkingd.protocol.api.list_arguments import LIFTS_DENIAL, TAKES_AWAY
+from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.time_zones import stored_zone
 
 
@@ -34,15 +36,16 @@ def run_list(session: Session) -> int:
     """Run the command and return the exit status."""
     given = session.args
     if given.zone:  # Dates are in that zone too.
-        os.environ["TZ"] = _stored_zone(given.zone).rpartition(" ")[2]
+        os.environ["TZ"] = stored_zone(given.zone, os.environ).rpartition(" ")[2]
         time.tzset()
     match given.action:
         case "add":
-            access = "deny" if given.deny else "allow"
-            args = {"plate": session.plate, "access": access, **_entry_fields(session)}
-            return session.emit(session.call("list_add", args))
+            return session.emit(session.call("list_add", _entry_fields(session)))
         case "remove":
-            return session.emit(session.call("list_remove", {"plate": session.plate}))
+            args: dict[str, Any] = {"plate": session.plate}
+            if (start_ms := _flag_terms(session).from_ms) is not None:
+                args["period_ms"] = start_ms
+            return session.emit(session.call("list_remove", args))
         case "import":
             return _import(session)
         case "export":
@@ -51,17 +54,38 @@ def run_list(session: Session) -> int:
             )
             return session.fail(done) if isinstance(done, Trouble) else EXIT_DONE
         case _:
-            args = {"group": given.group} if given.group else {}
-            return session.emit(session.call("list", args))
+            return _show(session)
+
+
+def _show(session: Session) -> int:
+    given, now_ms = session.args, time.time_ns() // 1_000_000
+    limit_ms = None if given.ending is None else parse_end("--ending", given.ending, now_ms)
+    found = session.call("list", {"group": given.group} if given.group else {})
+    if limit_ms is not None and not isinstance(found, Trouble):
+        ending = (it for it in found["items"] if now_ms < _ticket_end_ms(it) <= limit_ms)
+        found["items"] = sorted(ending, key=_ticket_end_ms)
+        if not found["items"] and session.output == "table":
+            session.write(["(none: no ticket ends by then)"])
+            return EXIT_DONE
+    return session.emit(found)
+
+
+def _ticket_end_ms(entry: Document) -> int:
+    return next((it.end for it in reversed(periods_of(entry)) if not it.is_denied), 0)
 
 
 def _entry_fields(session: Session) -> dict[str, Any]:
-    """The fields of the list entry that were given as flags."""
-    given = session.args
-    entry = {"group": given.group, "reason": given.reason, "until_ms": _until_ms(session)}
-    terms = _with_zone(_flag_terms(session))._asdict()
-    entry["valid_from_ms"] = terms.pop("from_ms")
-    entry |= {name: text or None for name, text in terms.items()}
+    """The arguments of `list_add`. The zone has its rule, as the daemon may have no zone files."""
+    given, terms = session.args, _flag_terms(session)
+    entry: dict[str, Any] = {"plate": session.plate, "access": "deny" if given.deny else None}
+    entry |= {"until_ms": _until_ms(session), "valid_from_ms": terms.from_ms}
+    for name in ("group", "reason", "days", "hours", "permit", "holder"):
+        entry[name] = getattr(given, name)
+    if given.zone if given.merge else terms.is_weekly:
+        entry["zone"] = stored_zone(terms.zone, os.environ)
+    if given.merge:
+        cleared = ["until"] * (given.until == "") + ["valid_from"] * (getattr(given, "from") == "")
+        entry |= {"merge": True, "clear": ",".join(cleared) or None}
     return {name: value for name, value in entry.items() if value is not None}
 
 
@@ -70,11 +94,14 @@ def _flag_terms(session: Session) -> Terms:
     given = session.args
     start, now_ms = getattr(given, "from"), time.time_ns() // 1_000_000
     return Terms(
-        None if start is None else parse_start("--from", start, now_ms),
+        None
+        if start is None or (given.merge and not start)
+        else parse_start("--from", start, now_ms),
         _parsed("--days", parse_days, given.days),
         _parsed("--hours", parse_hours, given.hours),
         given.zone or "",
         given.permit or "",
+        given.holder or "",
     )
 
 
@@ -85,19 +112,11 @@ def _parsed(flag: str, parse: Callable[[str], str], text: str | None) -> str:
         raise UsageError(f"{flag}: {error}") from None
 
 
-def _with_zone(terms: Terms) -> Terms:
-    """The terms with the rule of their zone, because the daemon may have no zone files."""
-    return terms._replace(zone=_stored_zone(terms.zone) if terms.is_weekly else "")
-
-
-@cache
-def _stored_zone(zone: str) -> str:
-    return stored_zone(zone, os.environ)
-
-
 def _until_ms(session: Session) -> int | None:
     text = session.args.until
-    return None if text is None else parse_end("--until", text, time.time_ns() // 1_000_000)
+    if text is None or (session.args.merge and not text):
+        return None
+    return parse_end("--until", text, time.time_ns() // 1_000_000)
 
 
 # --- files ---------------------------------------------------------------------------------------
@@ -110,29 +129,39 @@ def _import(session: Session) -> int:
         0, "", None, _until_ms(session), given.group, given.reason, _flag_terms(session)
     )
     now_ms = time.time_ns() // 1_000_000
-    options = ReadOptions(given.file, given.encoding, given.dates, given.choices, given.deny, flags)
+    flagged = frozenset(it for it in KNOWN_PLATES.fields if vars(given).get(it) is not None)
+    options = ReadOptions(
+        given.file, given.encoding, given.dates, given.choices, given.deny, flags, flagged
+    )
     with open_file(given.file) as source:
         size_of(source)
         known = KnownList(source, options, now_ms)
-    rows = [_with_stored_zone(row) if isinstance(row, PlateRow) else row for row in known.rows]
     present = session.call_batch("list", {})
     trouble = present if isinstance(present, Trouble) else None
-    denied = [] if isinstance(present, Trouble) else denied_keys(present["items"], now_ms)
-    rows, warnings = resolve(rows, denied, now_ms)
-    warnings = [*known.warnings, *warnings]
+    entries = [] if isinstance(present, Trouble) else present["items"]
+    plan = ImportPlan(known, entries, now_ms, given.group if given.replace else None)
+    warnings, summary = plan.warnings, {} if trouble else plan.summary()
     if trouble is not None and given.dry_run:
         warnings.append(f"the file was not compared with the present list: {trouble.reason}")
         trouble = None
     if not session.wants_json:
-        _print_format(session, known, rows)
-        session.warn(warnings)
+        _print_format(session, known)
+        session.warn(warnings, _column_hints(known))
+        for line in change_lines(summary) if summary else ():
+            print(message(line), file=session.err)
     tally = Tally()
+    for row in plan.left_out:
+        if isinstance(row, BadRow):
+            tally.fail(row)
+        else:
+            tally.skip(*row)
     if given.dry_run:
-        tally.readable = sum(1 for _ in tally.good_rows(rows))
+        tally.readable = sum(len(it.lines) for it in plan.writes)
     elif trouble is None:
-        trouble = _send_all(session, rows, tally)
+        trouble = _remove_all(session, plan) or _send_all(session, plan, tally)
     body = tally.body()
     if session.wants_json:
+        body |= summary
         body["warnings"] = [*warnings, *body["warnings"]]
         body["understood"] = {
             "form": known.form,
@@ -143,15 +172,22 @@ def _import(session: Session) -> int:
     return summarise(session, tally, body, trouble, phrases)
 
 
-def _with_stored_zone(row: PlateRow) -> PlateRow | BadRow:
-    try:
-        return row._replace(terms=_with_zone(row.terms))
-    except UsageError as error:
-        return BadRow(row.line, str(error))
+def _column_hints(known: KnownList) -> list[str]:
+    """The remedy of the first warning, which names the unused columns."""
+    names = likely_holder(list(known.offered)) * ("holder" not in known.columns)
+    others = [it for it in known.offered if it not in names]
+    flags = {"holder": names or others[:1], "reason": others[-1:]}
+    hints = [
+        " ".join(column_flag(field, it) for it in flags[field])
+        for field in JOINED
+        if flags[field] and field not in known.columns
+    ]
+    return [f"to keep a name or a note, add {' or '.join(hints)}"] if hints else []
 
 
-def _print_format(session: Session, known: KnownList, rows: list[FileRow]) -> None:
+def _print_format(session: Session, known: KnownList) -> None:
     """Print the detected format and the first row."""
+    rows = known.rows
     count = "1 row" if len(rows) == 1 else f"{len(rows)} rows"
     if denied := sum(isinstance(row, PlateRow) and bool(row.is_denied) for row in rows):
         count += f" ({denied} denied)"
@@ -174,20 +210,43 @@ def _print_format(session: Session, known: KnownList, rows: list[FileRow]) -> No
     print("\n  ".join(map(message, lines)), file=session.err, flush=True)
 
 
-def _send_all(session: Session, rows: list[FileRow], tally: Tally) -> Trouble | None:
-    """Send all rows. Returns the error that stopped the import, if any."""
-    for batch in in_batches(map(_wire_row, tally.good_rows(rows)), texts_of):
-        answer = session.call_batch("list_rows", {"rows": batch})
-        if isinstance(answer, Trouble):
+def _remove_all(session: Session, plan: ImportPlan) -> Trouble | None:
+    for plate, period_ms in plan.removals:
+        period = {} if period_ms is None else {"period_ms": period_ms}
+        answer = session.call_batch("list_remove", {"plate": plate, **period})
+        if isinstance(answer, Trouble) and answer.code != ErrorCode.NOT_LISTED:
             return answer
-        tally.node = answer["node"]
-        # `resolve` has named those plates, with their lines.
-        warnings = [it for it in answer.get("warnings", ()) if not it.startswith(LIFTS_DENIAL)]
-        tally.add(answer | {"warnings": warnings})
     return None
 
 
-def _wire_row(row: PlateRow) -> SentRow:
-    """The row in the layout of the control protocol."""
-    line, plate, is_denied, until_ms, group, reason, terms = row
-    return listed_row(line, plate, bool(is_denied), until_ms, group or "", reason or "", terms)
+def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
+    """Send each plate within one request. Returns the error that stopped the import, if any."""
+    plates = ((it, _wire_rows(plan, it)) for it in plan.writes)
+    for batch in in_batches(plates, lambda it: (" " * ROW_BYTES).join(map(texts_of, it[1]))):
+        answer = session.call_batch("list_rows", {"rows": [it for _, own in batch for it in own]})
+        if isinstance(answer, Trouble):
+            return answer
+        tally.node = answer["node"]
+        for warning in answer.get("warnings", ()):
+            if not warning.startswith((LIFTS_DENIAL, TAKES_AWAY)):  # The plan has named those.
+                tally.warn(warning)
+        failed = {it["line"]: it["reason"] for it in answer["failed"]}
+        for planned, _ in batch:
+            for line in planned.lines:
+                if reason := failed.get(planned.lines[0]):
+                    tally.fail(BadRow(line, reason))
+                elif planned.before == planned.after:
+                    tally.skip(line, "the entry is unchanged")
+                else:
+                    tally.accepted += 1
+    return None
+
+
+def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:
+    """Several periods get the long form, which 0.3.0 refuses: it would keep only the last."""
+    line, plate = planned.lines[0], planned.plate
+    periods = [it._replace(zone=it.zone and plan.stored_zone(it.zone)) for it in planned.after]
+    return [
+        (line, plate, *it) if periods[1:] else listed_row(line, plate, *it[:4], it.terms)
+        for it in periods
+    ]

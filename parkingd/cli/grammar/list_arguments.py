@@ -24,7 +24,8 @@ _TERM_FLAGS: Final = {
     "--from": (
         "TIME",
         "when the entry begins: 2027-01-01 (at the start of that day), 2027-01-01T08:00 or 7d (from"
-        " now); default: at once",
+        " now); until then the present period applies; with remove: only the period with this"
+        " start; default: at once",
     ),
     "--days": ("DAYS", "the weekdays on which it applies: mon-fri or sat,sun; default: every day"),
     "--hours": (
@@ -41,14 +42,24 @@ _TERM_FLAGS: Final = {
         "NAME",
         "a permit that several plates share, of which one may be inside; default: none",
     ),
+    "--holder": ("NAME", "whose ticket it is; default: none"),
+}
+_SWITCHES: Final = {
+    "--merge": "with add: change only what the flags name; an empty value clears a field; default:"
+    " replace the entry",
+    "--replace": "with import and --group: remove the plates of that group that the file lacks,"
+    " except denied ones; default: they stay",
+    "--dry-run": "with import: show the format, the changes and the invalid rows, but change"
+    " nothing",
 }
 _ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason", *_TERM_FLAGS})
 _LIST_FLAGS: Final = {
-    None: frozenset({"--group"}),
+    None: frozenset({"--group", "--ending"}),
     "export": frozenset({"--group"}),
-    "add": _ENTRY_FLAGS | {"--region"},
-    "remove": frozenset({"--region"}),
-    "import": _ENTRY_FLAGS | {"--dry-run", "--dates", "--encoding", "--column", "--word"},
+    "add": _ENTRY_FLAGS | {"--region", "--merge"},
+    "remove": frozenset({"--region", "--from"}),
+    "import": _ENTRY_FLAGS
+    | {"--replace", "--dry-run", "--dates", "--encoding", "--column", "--word"},
 }
 """The flags that each subcommand of `list` accepts."""
 
@@ -59,8 +70,8 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         "action",
         metavar="|".join(LIST_ACTIONS),
         nargs="?",
-        help="add: add a plate to the list, or update its entry; remove: delete its entry; import:"
-        " add the plates in a file; export: write the list as CSV that import reads;"
+        help="add: add a plate to the list, or replace its entry; remove: delete its entry; import:"
+        " add or update the plates in a file; export: write the list as CSV that import reads;"
         " default: show the list",
     )
     parser.add_argument(
@@ -96,10 +107,13 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         help="a note that list shows, and that enter returns when it denies the car; default: none",
     )
     parser.add_argument(
-        "--dry-run",
-        action="store_true",
-        help="with import: show the detected format and the invalid rows, but change nothing",
+        "--ending",
+        metavar="TIME",
+        help="show only the tickets that end by then and are not renewed, the earliest first: 30d"
+        " or 2026-12-31; default: all entries",
     )
+    for flag, about in _SWITCHES.items():
+        parser.add_argument(flag, action="store_true", help=about)
     add_file_format_flags(parser, KNOWN_PLATES)
 
 
@@ -118,22 +132,11 @@ def check_list(_: str, given: argparse.Namespace) -> None:
         what = "FILE" if given.action == "import" else "PLATE"
         example = "season.csv" if given.action == "import" else "ABC123"
         raise UsageError(f"{what} is missing", f"{PROGRAM} list {given.action} {example}")
-    flags = {
-        "--region": given.region is not None,
-        "--group": given.group is not None,
-        "--until": given.until is not None,
-        **{flag: getattr(given, flag[2:]) is not None for flag in _TERM_FLAGS},
-        "--deny": given.deny,
-        "--reason": given.reason is not None,
-        "--dry-run": given.dry_run,
-        "--dates": given.dates is not None,
-        "--encoding": given.encoding is not None,
-        "--column": given.column is not None,
-        "--word": given.word is not None,
-    }
-    taken = _LIST_FLAGS[given.action]
-    wrong = [flag for flag, is_given in flags.items() if is_given and flag not in taken]
+    others = sorted(frozenset[str]().union(*_LIST_FLAGS.values()) - _LIST_FLAGS[given.action])
+    wrong = [it for it in others if getattr(given, it[2:].replace("-", "_")) not in (None, False)]
     if wrong:
         command = " ".join(filter(None, ("list", given.action)))
         raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")
+    if given.replace and not given.group:
+        raise UsageError("--replace needs --group", "name the group that becomes equal to the file")
     check_file_format(given, KNOWN_PLATES)

@@ -6,6 +6,8 @@ Vehicles are written as ``plate,gate,time``, which ``import`` reads.
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
+from datetime import datetime, time, timedelta
 from typing import Final
 
 from parkingd.client.control.client import Trouble
@@ -28,16 +30,34 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document 
     return ask("log" if is_log else "vehicles", {}, take)
 
 
-def export_list(ask: Ask, write: Callable[[str], None], group: str | None) -> Document | Trouble:
-    """Write the known plates, or those of one group, as CSV that ``list import`` reads."""
-    lines = [csv_line(LIST_COLUMNS)]
+def export_list(
+    ask: Ask, write: Callable[[str], None], group: str | None, spreadsheet: str | None = None
+) -> Document | Trouble:
+    """Write the periods of the known plates, or of one group, as CSV that ``list import`` reads.
+    ``spreadsheet``: the separator's name, for a file with local times and a byte order mark."""
+    separator = ";" if spreadsheet == "semicolon" else ","
+    lines = ["\ufeff" * bool(spreadsheet) + csv_line(LIST_COLUMNS, separator)]
+
+    def cell(key: str, text: str) -> str:
+        is_local = spreadsheet and text and key in ("valid_from", "until")
+        return _local_limit(text, is_end=key == "until") if is_local else printable(text)
 
     def take(items: list[Document]) -> None:
-        lines.extend(csv_line(printable(it[key] or "") for key in LIST_COLUMNS) for it in items)
+        periods = (item | period for item in items for period in (item, *item["later"]))
+        rows = ([cell(key, it[key] or "") for key in LIST_COLUMNS] for it in periods)
+        lines.extend(csv_line(row, separator) for row in rows)
         write("".join(f"{line}\n" for line in lines))
         lines.clear()
 
     return ask("list", {"group": group} if group else {}, take)
+
+
+def _local_limit(text: str, *, is_end: bool) -> str:
+    """A UTC time as local time; midnight as the first or the last valid day."""
+    with suppress(OverflowError, ValueError):  # The end of the year 9999.
+        at = datetime.fromisoformat(text).astimezone().replace(tzinfo=None)
+        return str(at.date() - timedelta(days=is_end) if at.time() == time() else at)
+    return text
 
 
 def csv_header(*, is_log: bool) -> str:

@@ -15,6 +15,7 @@ from typing import Final
 
 LIST_COLUMNS: Final = (
     "plate", "access", "group", "permit", "valid_from", "until", "days", "hours", "zone", "reason",
+    "holder",
 )  # fmt: skip
 """The header of an exported list of known plates, by which an import recognises the guard."""
 
@@ -36,8 +37,8 @@ def unescape_formula(cell: str) -> str:
     return re.sub(f"{_START}'{_FORMULA}", "", cell) if "'" in cell else cell
 
 
-def csv_line(cells: Iterable[str]) -> str:
+def csv_line(cells: Iterable[str], separator: str = ",") -> str:
     """One line of CSV, without the line terminator."""
     line = io.StringIO()
-    csv.writer(line, lineterminator="").writerow(map(escape_formula, cells))
+    csv.writer(line, delimiter=separator, lineterminator="").writerow(map(escape_formula, cells))
     return line.getvalue()

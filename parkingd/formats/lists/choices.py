@@ -15,6 +15,8 @@ from parkingd.errors import UsageError
 
 IGNORE: Final = "ignore"
 """As a field: the column is not read. As the meaning of a word: rows with it are skipped."""
+JOINED: Final = {"holder": " ", "reason": ", "}
+"""The fields that may have several columns, and what joins their cells."""
 WORDS_SHOWN_MAX: Final = 6
 
 _NEEDS_NO_ESCAPE: Final = re.compile(r'[^"$`\\!]*')
@@ -34,7 +36,7 @@ CARS: Final = Vocabulary(
 KNOWN_PLATES: Final = Vocabulary(
     (
         *("plate", "region", "access", "group", "reason"),
-        *("from", "until", "days", "hours", "zone", "permit"),
+        *("from", "until", "days", "hours", "zone", "permit", "holder"),
     ),
     ("allow", "deny"),
 )
@@ -62,7 +64,8 @@ class Choices(NamedTuple):
                     f" as in {column_flag('plate', 'Plate No.')}",
                 )
             for other, name in chosen:
-                if (other == field != IGNORE) != (folded(name) == folded(column)):
+                is_joined = other == field and field in JOINED
+                if not is_joined and (other == field != IGNORE) != (folded(name) == folded(column)):
                     raise UsageError(
                         f"{column_flag(field, column)} contradicts {column_flag(other, name)}",
                         "give each field one column, and each column one field",

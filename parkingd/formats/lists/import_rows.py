@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import accumulate, compress, islice
 from operator import ge, itemgetter
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, TypeVar
 
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
@@ -214,15 +214,26 @@ def listed_row(
     terms: Terms,
 ) -> SentRow:
     """A row of the list of known plates. Without terms, a daemon of version 0.2.0 accepts it."""
-    return line, plate, is_denied, until_ms, group, reason, *(() if terms == NO_TERMS else terms)
+    return (
+        line,
+        plate,
+        is_denied,
+        until_ms,
+        group,
+        reason,
+        *(() if terms == NO_TERMS else terms.packed),
+    )
+
+
+RowT = TypeVar("RowT", bound=SentRow)
 
 
 def in_batches(
-    rows: Iterable[SentRow], text_of: Callable[[SentRow], Any] = _plate_of
-) -> Iterator[list[SentRow]]:
+    rows: Iterable[RowT], text_of: Callable[[RowT], Any] = _plate_of
+) -> Iterator[list[RowT]]:
     """Split rows into batches that fit one request. ``text_of`` concatenates a row's strings."""
     rows = iter(rows)
-    batch: list[SentRow] = []
+    batch: list[RowT] = []
     while batch := batch + list(islice(rows, IMPORT_ROWS_MAX - len(batch))):
         texts = list(map(text_of, batch))
         count = len(batch)

@@ -13,10 +13,10 @@ from typing import Final
 
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS
 from parkingd.formats.lists.access_words import NO, YES, Access, access_of, codes_of, denial_in
-from parkingd.formats.lists.choices import IGNORE, Choices, unclear_column, unclear_header
+from parkingd.formats.lists.choices import IGNORE, JOINED, Choices, unclear_column, unclear_header
 from parkingd.formats.lists.column_names import Name, name_of, names_of, plain
 from parkingd.formats.lists.column_values import is_empty
-from parkingd.formats.lists.known_names import field_of, split_name, suggested_field
+from parkingd.formats.lists.known_names import field_of, likely_holder, split_name, suggested_field
 from parkingd.formats.lists.moments import DAY_FIRST, wall_ms
 from parkingd.formats.lists.plate_cells import looks_like_plate
 
@@ -82,6 +82,22 @@ class Layout:
         self.unused = [column for column in others if column not in self.access]
         for column in self.unused:
             self._refuse_if_decisive(column, now_ms)
+        self.joined = {
+            field: [columns[index] for index, it in self._chosen.items() if it == field]
+            or [column for it, column in self.fields.items() if it == field]
+            for field in JOINED
+        }
+        """The columns of the fields that may have several."""
+        self._take_holder([it for it in others if plain(it.name) == "holder"][:1])
+
+    def guess_holder(self) -> None:
+        """Read the holder from unused columns with a likely name, unless it has a column."""
+        named = {it.name: it for it in self.unused if it.words}
+        self._take_holder([named[it] for it in likely_holder(list(named))])
+
+    def _take_holder(self, columns: list[Column]) -> None:
+        self.joined["holder"] = self.joined["holder"] or columns
+        self.unused = [it for it in self.unused if it not in self.joined["holder"]]
 
     def _plate_columns(self, free: list[Column], *, has_header: bool) -> list[Column]:
         likely = max(free, key=lambda column: column.plate_count, default=None)
@@ -107,7 +123,7 @@ class Layout:
     def _field_of(self, column: Column, columns: Sequence[Column]) -> str | None:
         field, words = field_of(column.name), column.words
         if self.is_export and column.name in LIST_COLUMNS:
-            return field
+            return "holder" if column.name == "holder" else field
         if name_of(column.name) is Name.REGION:
             return "region"
         if plain(column.name) == "state" and words and all(map(_is_state_code, words)):

@@ -1,77 +1,43 @@
-"""Compares the rows of a list of known plates with each other, and with the list of the lot.
-
-Invariant: a denial that is in force is lifted only by a row that explicitly allows the plate, and a
-warning then names the plate.
-"""
+"""Compares the rows that a list of known plates has for one plate with each other."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
-from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
-from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.formats.lists.known_list import FileRow, PlateRow
-from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
-
-
-def denied_keys(entries: Iterable[Document], now_ms: int) -> list[str]:
-    """The keys that these items of the answer to `list` deny, and that have not expired."""
-    now = rfc3339(now_ms)
-    denials = (entry for entry in entries if entry["access"] == "deny")
-    return [it["plate"] for it in denials if it["until"] is None or it["until"] > now]
+from parkingd.core.cars.tickets import replaces
+from parkingd.formats.lists.known_list import PlateRow
+from parkingd.formats.lists.records import BadRow, SkippedRow
+from parkingd.protocol.values.limits import PERIODS_MAX
 
 
 def resolve(
-    rows: Iterable[FileRow], denied: Iterable[str], now_ms: int
-) -> tuple[list[FileRow], list[str]]:
-    """The rows, with at most one valid row for each plate, and warnings. ``denied``: the keys that
-    the lot denies at present."""
-    resolved: list[FileRow] = []
-    by_key: dict[str, list[PlateRow]] = {}
-    for row in rows:
-        if not isinstance(row, PlateRow):
-            resolved.append(row)
-        else:
-            by_key.setdefault(normalise_plate(row.plate) or row.plate, []).append(row)
-
-    def is_expired(row: PlateRow) -> bool:
-        return row.until_ms is not None and row.until_ms <= now_ms
+    key: str, rows: Sequence[PlateRow], now_ms: int
+) -> tuple[list[PlateRow], list[BadRow | SkippedRow]]:
+    """One row for each period of this plate, ordered by start, and the rows that are left out."""
 
     def rank(row: PlateRow) -> tuple[bool, bool, bool, int]:
-        has_begun = (row.terms.from_ms or 0) <= now_ms
-        return not is_expired(row), bool(row.is_denied), has_begun, row.line
+        return row.ticket.end > now_ms, bool(row.is_denied), row.ticket.start <= now_ms, row.line
 
-    best = {key: max(same, key=rank) for key, same in by_key.items()}
-    denying = {key for key, row in best.items() if row.is_denied and rank(row)[::2] == (True, True)}
-    denials: dict[str, list[str]] = {}
-    for key in (*denied, *denying):
-        denials.setdefault(without_region(key), []).append(key)
-    lifted, expired = [], []
-    for key, row in best.items():
-        for other in by_key[key]:
-            if other is not row and _facts(other) == _facts(row):
-                resolved.append(SkippedRow(other.line, f"{key} is also in line {row.line}"))
-            elif other is not row:
-                why = "denies it" if row.is_denied and not other.is_denied else "is used"
-                reason = f"{key} is also in line {row.line} with other facts; that line {why}"
-                resolved.append(BadRow(other.line, reason))
-        named = f"{key} (line {row.line})"
-        same_car = (it for it in denials.get(without_region(key), ()) if may_be_same_car(it, key))
-        denial = None if key in denying else next(same_car, None)
-        if denial is not None and row.is_denied is None:
-            reason = (
-                f"{denial} stays denied: only a row that says allow, or `list remove`, ends that"
-            )
-            resolved.append(BadRow(row.line, reason))
-            continue
-        resolved.append(row)
-        lifted += [named] * (denial is not None)
-        expired += [named] * is_expired(row)
-    warnings = [f"the file lifts the denial of {', '.join(lifted)}"] if lifted else []
-    if expired:
-        warnings.append(f"already expired, and without effect: {shortened(expired)}")
-    return sorted(resolved, key=lambda row: row.line), warnings
+    used: list[PlateRow] = []
+    left_out: list[BadRow | SkippedRow] = []
+    for row in sorted(rows, key=rank, reverse=True):
+        rival = next((it for it in used if _compete(it, row, now_ms)), None)
+        if rival is None and len(used) < PERIODS_MAX:
+            used.append(row)
+        elif rival is None:
+            left_out.append(BadRow(row.line, f"too many periods: {PERIODS_MAX} for a plate"))
+        elif rival.ticket == row.ticket or row.ticket.end <= rival.ticket.start:
+            left_out.append(SkippedRow(row.line, f"{key} is also in line {rival.line}"))
+        else:
+            why = "denies it" if rival.is_denied and not row.is_denied else "is used"
+            reason = f"{key} is also in line {rival.line} with other facts; that line {why}"
+            left_out.append(BadRow(row.line, reason))
+    return sorted(used, key=lambda row: row.ticket.start), left_out
 
 
-def _facts(row: PlateRow) -> PlateRow:
-    return row._replace(line=0, plate="", is_denied=bool(row.is_denied))
+def _compete(one: PlateRow, other: PlateRow, now_ms: int) -> bool:
+    """Whether the later row would replace the earlier, or end its denial without saying so."""
+    first, second = sorted((one, other), key=lambda row: row.ticket.start)
+    if first.is_denied and second.is_denied is None and second.ticket.start < first.ticket.end:
+        return True
+    return first.ticket.end <= now_ms or replaces(second.ticket, first.ticket, now_ms)

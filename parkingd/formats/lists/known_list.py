@@ -15,13 +15,23 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, repeat, zip_longest
 from typing import IO, Final, NamedTuple
 
-from parkingd.core.events.terms import NO_TERMS, PERMIT_LENGTH_MAX, Terms, parse_days, parse_hours
+from parkingd.core.cars.tickets import Ticket
+from parkingd.core.events.terms import (
+    HOLDER_LENGTH_MAX,
+    NO_TERMS,
+    PERMIT_LENGTH_MAX,
+    Terms,
+    parse_days,
+    parse_hours,
+)
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import unescape_formula
 from parkingd.formats.lists.access_words import Access, denial_in
 from parkingd.formats.lists.choices import (
+    IGNORE,
+    JOINED,
     KNOWN_PLATES,
     NO_CHOICES,
     Answer,
@@ -59,11 +69,13 @@ _NO_LIMIT: Final = names_of(
 _DATE_FORMATS: Final = {DAY_FIRST: r"\bdd\Wmm\Wyy", MONTH_FIRST: r"\bmm\Wdd\Wyy"}
 _NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
 _PLATE_AND_NAME: Final = re.compile(r"(?:\S*\d.*|[A-Z][a-z]+) [A-Z][a-z]{2}")
+_PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*\s[a-z]{3}")
 _DIGIT: Final = re.compile(r"\d")
 _LENGTHS_MAX: Final = {
     "group": GROUP_LENGTH_MAX,
     "reason": TEXT_LENGTH_MAX,
     "permit": PERMIT_LENGTH_MAX,
+    "holder": HOLDER_LENGTH_MAX,
 }
 
 
@@ -77,6 +89,12 @@ class PlateRow(NamedTuple):
     group: str | None
     reason: str | None
     terms: Terms = NO_TERMS
+
+    @property
+    def ticket(self) -> Ticket:
+        """The period that the row describes."""
+        group, reason = self.group or "", self.reason or ""
+        return Ticket(bool(self.is_denied), self.until_ms, group, reason, *self.terms)
 
 
 FileRow = PlateRow | BadRow | SkippedRow
@@ -93,6 +111,10 @@ class ReadOptions(NamedTuple):
     """``--deny``: every plate is denied."""
     defaults: PlateRow = PlateRow(0, "", None, None, None, None)
     """The values for empty cells."""
+    flagged: frozenset[str] = frozenset()
+    """The fields for which a flag gives such a value."""
+    guesses_holder: bool = False
+    """For a caller that shows the guess before anything changes."""
 
 
 class KnownList:
@@ -106,6 +128,10 @@ class KnownList:
         self.columns: dict[str, str] = {}
         """The column names for each field that is read."""
         self.unused: dict[str, None] = {}
+        self.offered: dict[str, str] = {}
+        """The columns that have no certain meaning, each with ``holder`` or `IGNORE`."""
+        self.unmentioned: dict[int, tuple[str, ...]] = {}
+        """By line, the fields of `Ticket` that have neither a column nor a flag."""
         self.rows: list[FileRow] = []
         self.remarks: dict[int, str] = {}
         """The comments, headings and totals, by line."""
@@ -173,9 +199,13 @@ class KnownList:
                 self.rows += [BadRow(it.line, "no plate: it has no such key") for it in records]
                 continue
             layout = Layout(columns[names], choices, self._now_ms)
+            spare = [it for it in layout.unused if it.words]
+            if self._options.guesses_holder:
+                layout.guess_holder()
+            self.offered |= {it.label: IGNORE if it in layout.unused else "holder" for it in spare}
             layouts.append((records, layout))
             read = {field: [column] for field, column in layout.fields.items()}
-            read |= {"plate": layout.plates, "access": list(layout.access)}
+            read |= {"plate": layout.plates, "access": list(layout.access), **layout.joined}
             for field in filter(read.get, KNOWN_PLATES.fields):
                 self.columns[field] = ", ".join(column.label for column in read[field])
             self.unused |= dict.fromkeys(column.label for column in layout.unused)
@@ -208,7 +238,13 @@ class KnownList:
         """Add the rows of one table. Raises UsageError if the access of any is unclear."""
         unclear: dict[str, dict[str, int]] = {}
         self._matched.update(folded(word) for words in layout.access.values() for word in words)
+        stated = {"is_denied", *layout.fields, *filter(layout.joined.get, JOINED)}
+        stated |= self._options.flagged
+        unmentioned = tuple(
+            name for name in Ticket._fields if name.removesuffix("_ms") not in stated
+        )
         for record in records:
+            self.unmentioned[record.line] = unmentioned
             said = {column: words[_cell(record, column)] for column, words in layout.access.items()}
             meanings = set(said.values())
             if Access.IGNORE in meanings:
@@ -236,10 +272,14 @@ class KnownList:
     ) -> PlateRow | BadRow:
         texts = dict.fromkeys(KNOWN_PLATES.fields, "")
         texts |= {field: unescape_formula(_cell(record, it)) for field, it in layout.fields.items()}
+        for field, columns in layout.joined.items():
+            cells = (unescape_formula(_cell(record, it)) for it in columns)
+            texts[field] = JOINED[field].join(filter(None, cells))
+        holder = "".join(filter(str.isprintable, texts["holder"])).strip()
         group, reason = texts["group"], texts["reason"]
         permit = texts["permit"] if layout.is_export else _value(texts["permit"])
         try:
-            plate = self._plate(cell, texts["region"], group + reason + permit)
+            plate = self._plate(cell, texts["region"], group + reason + permit + holder)
             for field, length_max in _LENGTHS_MAX.items():
                 if len(texts[field]) > length_max:
                     raise ValueError(f"the {field} has more than {length_max} characters")
@@ -257,6 +297,7 @@ class KnownList:
             flags.terms.hours if is_empty(texts["hours"]) else hours,
             texts["zone"] or flags.terms.zone,
             permit or flags.terms.permit,
+            holder or flags.terms.holder,
         )
         until_ms = flags.until_ms if is_empty(texts["until"]) else until_ms
         return PlateRow(
@@ -274,7 +315,7 @@ class KnownList:
         plate = read_plate(cell, region, others, self._text)
         if isinstance(plate, BadPlate):
             raise ValueError(plate.reason)
-        if _NOT_ONE_PLATE.search(cell) or _has_text(cell):
+        if _NOT_ONE_PLATE.search(cell) or _PLATE_AND_REMARK.search(cell) or _has_text(cell):
             raise ValueError(f"{cell!r} is not one plate: give each plate in full, in its own cell")
         if normalise_plate(cell) in UNREAD_WORDS:
             raise ValueError(f"{cell!r} is a placeholder, not a plate")

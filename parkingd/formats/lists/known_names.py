@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import Final
 
 from parkingd.formats.lists.column_names import names_of, plain
@@ -56,6 +57,13 @@ _PERMITS: Final = names_of(
     "permit permit_id permit_no permit_number shared_permit Ausweisnummer Parkausweis",
     "numéro_de_permis número_de_permiso numero_permesso vergunningsnummer",
 )
+_FIRST_NAMES: Final = names_of("first_name given_name forename Vorname prénom nombre nome voornaam")
+_HOLDERS: Final = names_of(
+    "last_name surname family_name Nachname Familienname apellido apellidos cognome achternaam",
+    "holder_name full_name name nom naam owner owner_name customer_name customer tenant driver",
+    "employee Inhaber Halter Kunde Mieter Fahrer Mitarbeiter titulaire titular company Firma",
+)
+"""The likeliest first."""
 _FIELDS: Final = {
     **dict.fromkeys(_UNTIL, "until"),
     **dict.fromkeys(_FROM, "from"),
@@ -92,6 +100,13 @@ def split_name(name: str) -> tuple[str, str]:
 def field_of(name: str) -> str | None:
     """The field that a column with this name holds; None if the name is unknown."""
     return _FIELDS.get(plain(split_name(name)[0]))
+
+
+def likely_holder(names: Sequence[str]) -> list[str]:
+    """Which of these columns seem to name the holder: one, or a first name and a last name."""
+    found = {plain(name): name for name in names}
+    kinds = ([found[it] for it in known if it in found] for known in (_FIRST_NAMES, _HOLDERS))
+    return [columns[0] for columns in kinds if columns]
 
 
 def suggested_field(name: str) -> str | None:

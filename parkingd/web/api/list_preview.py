@@ -1,4 +1,4 @@
-"""`list_preview`: what `list import` would read from a file, as rows for `list_rows`."""
+"""`list_preview`: what `list import` would do, and the requests that do it."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from base64 import b64decode
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document, envelope, rfc3339
+from parkingd.formats.documents.document_values import Document, envelope, period_item, rfc3339
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices, UnclearList
-from parkingd.formats.lists.known_conflicts import denied_keys, resolve
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.known_plan import ImportPlan
 from parkingd.system.clock import wall_ms
 
 
@@ -24,6 +24,7 @@ def list_preview(
     columns: str | None,
     words: str | None,
     deny: bool,
+    replace: bool,
 ) -> Document | Trouble:
     """``file`` is in base64. Raises UsageError if the file as a whole is unreadable."""
     try:
@@ -32,38 +33,31 @@ def list_preview(
         raise UsageError("file is not valid base64", "encode the content of the file") from None
     now_ms = wall_ms()
     choices = Choices.parse((columns or "").splitlines(), (words or "").splitlines(), KNOWN_PLATES)
-    options = ReadOptions(
-        name, None, dates, choices, deny, PlateRow(0, "", None, None, group, None)
-    )
+    if replace and not group:
+        raise UsageError("replace needs a group", "name the group that becomes equal to the file")
+    defaults, flagged = PlateRow(0, "", None, None, group, None), frozenset(["group"] * bool(group))
+    options = ReadOptions(name, None, dates, choices, deny, defaults, flagged, guesses_holder=True)
     if isinstance(present := ask("list", {}), Trouble):
         return present
     body: Document = {"items": [], "left_out": [], "columns": {}, "unused": [], "warnings": []}
+    body |= {"offered": {}, "removals": [], "changes": [], "unchanged": 0}
     try:
         known = KnownList(io.BytesIO(content), options, now_ms)
     except UnclearList as unclear:
         answers = [answer._asdict() for answer in unclear.answers]
         body["question"] = {"reason": str(unclear), "answers": answers}
     else:
-        rows, warnings = resolve(known.rows, denied_keys(present["items"], now_ms), now_ms)
-        body = {
-            "items": [_entry(row) for row in rows if isinstance(row, PlateRow)],
-            "left_out": [row._asdict() for row in rows if not isinstance(row, PlateRow)],
+        plan = ImportPlan(known, present["items"], now_ms, group if replace else None)
+        body = plan.summary() | {
+            "items": [
+                {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after
+            ],
+            "removals": [{"plate": key, "period": ms and rfc3339(ms)} for key, ms in plan.removals],
+            "left_out": [row._asdict() for row in plan.left_out],
+            "offered": known.offered,
             "columns": known.columns,
             "unused": list(known.unused),
-            "warnings": [*known.warnings, *warnings],
+            "warnings": plan.warnings,
             "question": None,
         }
     return envelope("ListPreview", present["node"], now_ms, body)
-
-
-def _entry(row: PlateRow) -> Document:
-    terms = row.terms._asdict()
-    times = {"until": row.until_ms, "valid_from": terms.pop("from_ms")}
-    return {
-        "plate": row.plate,
-        "access": "deny" if row.is_denied else "allow",
-        "group": row.group or "",
-        "reason": row.reason or "",
-        **{name: None if ms is None else rfc3339(ms) for name, ms in times.items()},
-        **terms,
-    }

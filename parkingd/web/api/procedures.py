@@ -99,7 +99,7 @@ def perform(  # noqa: C901 - one arm per procedure
         case "export":
             found = export(ask, body.add_text, is_log=args["log"])
         case "list_export":
-            found = export_list(ask, body.add_text, args["group"])
+            found = export_list(ask, body.add_text, args["group"], args["spreadsheet"])
         case _:
             found = ask(verb, given, body.add_items)
     if isinstance(found, Trouble):

@@ -12,9 +12,9 @@ from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
-from parkingd.formats.lists.known_conflicts import resolve
+from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
-from parkingd.formats.lists.records import BadRow, SkippedRow
+from parkingd.formats.lists.records import BadRow
 from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
 
 
@@ -53,8 +53,8 @@ def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
 
 
 def test_unused_columns_are_reported() -> None:
-    found = known("plate,holder,state,zone\nA1,Anna,OK,B\nA2,Bob,CA,C\n")
-    assert found.warnings == ["unused columns: holder, state, zone"]
+    found = known("plate,owner,state,zone\nA1,Anna,OK,B\nA2,Bob,CA,C\n")
+    assert found.warnings == ["unused columns: owner, state, zone"]
     assert found.columns == {"plate": "plate"}
 
 
@@ -76,6 +76,7 @@ def test_unused_columns_are_reported() -> None:
         ("车牌号,名单类型\nA1,黑名单\nA2,白名单", [True, False]),
         ("plate,group\nA1,staff,blocked\nA2,staff", [True, None]),
         ("plate,access,note\nA1,deny,stolen in May", [True]),
+        ("plate,holder\nA1,blocked\nA2,Flat 12", [True, None]),
         ("plate,paint\nA1,black\nA2,red", [None, None]),
     ],
 )
@@ -172,22 +173,24 @@ def test_a_header_can_give_the_order_of_day_and_month() -> None:
     assert row.until_ms == local_ms("2027-01-03")
 
 
-def test_a_denial_wins_over_another_row_of_the_plate() -> None:
-    text = "plate,access,until\nQZ 1,deny,\nqz-1,allow,\nQZ2,,2037-01-01\nQZ2,,2020-01-01\nA3\nA-3"
-    found, _ = resolve(rows(text), (), NOW_MS)
-    assert [row.line for row in found if isinstance(row, PlateRow)] == [2, 4, 7]
-    assert BadRow(3, "QZ1 is also in line 2 with other facts; that line denies it") in found
-    assert SkippedRow(6, "A3 is also in line 7") in found
-
-
-def test_only_an_explicit_row_lifts_a_denial_and_it_is_named() -> None:
-    text = "plate,region,status\nA1,,active\nA2,D,\nA3,,allow\nA4,,deny\n"
-    found, warnings = resolve(rows(text), ("A1", "A2", "A3", "A4"), NOW_MS)
-    assert [row.reason[:15] for row in found if isinstance(row, BadRow)] == [
-        "A1 stays denied",
-        "A2 stays denied",
-    ]
-    assert warnings == ["the file lifts the denial of A3 (line 4)"]
+@pytest.mark.parametrize(
+    ("header", "columns", "taken", "guessed"),
+    [
+        ("Holder,Name", (), "Example", "Example"),
+        ("Firma,Name", (), "", "Ltd"),
+        ("Nachname,Vorname", (), "", "Ltd Example"),
+        ("Name,Colour", ("ignore=Name",), "", ""),
+        ("a,Name", ("holder=a", "holder=Name"), "Example Ltd", "Example Ltd"),
+    ],
+)
+def test_a_holder_is_guessed_only_on_request(
+    header: str, columns: tuple[str, ...], taken: str, guessed: str
+) -> None:
+    text = f"plate,{header}\nA1,Example,Ltd\n"
+    assert plates(text, *columns)[0].terms.holder == taken
+    options = ReadOptions(choices=Choices.parse(columns, (), KNOWN_PLATES), guesses_holder=True)
+    (row,) = KnownList(io.BytesIO(text.encode()), options, NOW_MS).rows
+    assert row[-1] == Terms(holder=guessed)
 
 
 @pytest.mark.parametrize(
@@ -199,6 +202,8 @@ def test_only_an_explicit_row_lifts_a_denial_and_it_is_named() -> None:
         ("A1,season,soon,", "the time 'soon' is not a time"),
         ("QZ1 / QZ2,,,", "'QZ1 / QZ2' is not one plate"),
         ("QZ1 blocked,,,", "'QZ1 blocked' is not one plate"),
+        ("HD-EF 56 (neu),,,", "'HD-EF 56 (neu)' is not one plate"),
+        ("HD-EF 56 neu,,,", "'HD-EF 56 neu' is not one plate"),
         ("unknown,,,", "'unknown' is a placeholder"),
         (f"A1,{'x' * 41},,", "the group has more than 40 characters"),
     ],
@@ -294,8 +299,8 @@ def test_flags_fill_only_the_cells_that_are_empty() -> None:
 @pytest.mark.parametrize("text", ["+49 171", "'=1", "a; -b", "'quoted", "open", "none"])
 @pytest.mark.parametrize("zone", ["US/Eastern", "Japan"])
 def test_an_export_is_read_back_unchanged(text: str, zone: str) -> None:
-    cells = dict.fromkeys(("group", "permit", "reason"), text)
+    cells = dict.fromkeys(("group", "permit", "reason", "holder"), text)
     cells |= {"plate": "A1", "access": "allow", "days": "sat", "zone": zone}
     export = f"{csv_line(LIST_COLUMNS)}\n{csv_line(cells.get(it, '') for it in LIST_COLUMNS)}\n"
-    terms = Terms(None, "sat", "", zone, text)
+    terms = Terms(None, "sat", "", zone, text, text)
     assert rows(export) == [PlateRow(2, "A1", False, None, text, text, terms)]

@@ -1,15 +1,20 @@
 /** One entry of the list of known plates: in words, and as a form. */
 
-import { change } from "../api/client.js";
+import { change, get } from "../api/client.js";
 import { nowMs, office, query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
-import { date, isoDay, midnight } from "../text/format.js";
+import { addDays, date, localDate, localMs, zoneName } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { button, choice, field, plateField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
+import { banner } from "../widgets/panels.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
+/** @typedef {Omit<ListedPlate, "plate" | "later">} Period */
+/** @typedef {import("../app/state.js").Values} Values */
+
+const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /**
  * An entry that ends at midnight is valid through the day before.
@@ -19,117 +24,222 @@ function lastValidMs(until) {
   return Date.parse(until) - 1;
 }
 
-/** @param {ListedPlate} entry */
+/** @param {Period} entry */
 export function hasExpired({ until }) {
   return until !== null && Date.parse(until) <= nowMs();
 }
 
-/** @param {ListedPlate} entry */
+/** Translates the node's weekdays into the page's language, or back. */
+function translatedDays(days = "", isBack = false) {
+  const own = t("plates.weekdays").split(" ");
+  const [from, to] = isBack ? [own.map((day) => day.toLowerCase()), WEEKDAYS] : [WEEKDAYS, own];
+  return days.replace(/\w+/g, (day) => to[from.indexOf(day.toLowerCase())] ?? day);
+}
+
+/** @param {Period} entry */
 export function validityText(entry) {
-  const { until, valid_from: from, days, hours } = entry;
+  const { until, valid_from: from, days, hours, zone } = entry;
   const end = until
     ? t(hasExpired(entry) ? "plates.ended" : "plates.until", { date: date(lastValidMs(until)) })
     : t("plates.no_end");
   const start = from && Date.parse(from) > nowMs() && t("plates.from", { date: date(from) });
-  return [start, end, days, hours].filter(Boolean).join(", ");
+  return [start, end, translatedDays(days), hours, zone !== zoneName() && zone]
+    .filter(Boolean)
+    .join(", ");
 }
 
-/** @param {ListedPlate} entry */
+/** @param {Period} entry */
 export function listingText(entry) {
   const kind = entry.access === "deny" ? t("plates.blocked") : entry.group || t("plates.known");
   return `${kind}, ${validityText(entry)}`;
 }
 
-/** @param {Partial<ListedPlate>} entry With `access`, it is on the list already. */
-export function openPlateDialog(entry) {
-  const isNew = entry.access === undefined;
-  const until = entry.until ? isoDay(lastValidMs(entry.until)) : "";
-  const from = entry.valid_from ? isoDay(entry.valid_from) : "";
-  const hasTerms = Boolean(from || entry.days || entry.hours || entry.permit);
-  openDialog({
-    title: t(isNew ? "plates.add" : "car.edit_listing"),
-    body: () => [
-      plateField(t("plates.plate"), {
-        value: entry.plate,
-        readonly: !isNew,
-        autofocus: !entry.plate,
-      }),
+/**
+ * The fields of the form for a period.
+ * @param {Partial<Period>} period
+ * @returns {Values}
+ */
+function valuesOf({ access = "allow", until, valid_from: from, days, ...texts }) {
+  const { holder = "", group = "", reason = "", hours = "", permit = "" } = texts;
+  return {
+    ...{ access, holder, group, reason, hours, permit, days: translatedDays(days) },
+    until: until ? localDate(lastValidMs(until)) : "",
+    valid_from: from ? localDate(from) : "",
+  };
+}
+
+/**
+ * @param {Values} initial
+ * @param {Values} typed
+ * @param {string} [zone]
+ */
+function periodFields(initial, typed, zone, needsStart = false) {
+  const input = (/** @type {string} */ name, more = {}) => ({
+    name,
+    value: initial[name],
+    ...more,
+  });
+  const day = { type: "date", max: "9999-12-30" };
+  const start = needsStart && { required: true, min: addDays(localDate(nowMs()), 1) };
+  const group = { list: "groups", placeholder: t("plates.group.example") };
+  const zoneHint = t("plates.zone", { zone: zone || zoneName() });
+  const isLimited = typed.access && (typed.until || typed.days || typed.hours);
+  const groups = groupNames().map((value) => h("option", { value }));
+  return [
+    field(t("plates.holder"), input("holder", { maxlength: 100 })),
+    h(
+      "div.pair",
+      {},
+      field(t("plates.group"), input("group", { ...group, autofocus: Boolean(initial.plate) })),
+      field(t("plates.note"), input("reason", { maxlength: 200 })),
+      field(t("plates.first_day"), input("valid_from", { ...day, ...start })),
+      field(
+        t("plates.last_day"),
+        input("until", { ...day, autofocus: needsStart, required: needsStart }),
+      ),
+    ),
+    h("datalist", { id: "groups" }, groups),
+    choice(t("plates.block"), {
+      name: "access",
+      value: "deny",
+      checked: initial.access === "deny",
+    }),
+    isLimited && banner("warn", t("plates.block.limited")),
+    h(
+      "details",
+      { open: Boolean(initial.days || initial.hours || initial.permit) },
+      h("summary", {}, t("plates.terms")),
       h(
         "div.pair",
         {},
-        field(t("plates.group"), {
-          name: "group",
-          value: entry.group,
-          list: "groups",
-          placeholder: t("plates.group.example"),
-          autofocus: Boolean(entry.plate),
-        }),
-        field(t("plates.last_day"), {
-          name: "until",
-          type: "date",
-          value: until,
-          max: "9999-12-30",
-        }),
+        field(t("plates.days"), input("days", { placeholder: translatedDays("mon-fri") })),
+        field(t("plates.hours"), input("hours", { placeholder: "08:00-18:00" }), zoneHint),
+        field(t("plates.permit"), input("permit")),
       ),
-      h(
-        "datalist",
-        { id: "groups" },
-        groupNames().map((value) => h("option", { value })),
-      ),
-      field(t("plates.note"), { name: "reason", value: entry.reason, maxlength: 200 }),
-      choice(t("plates.block"), { name: "deny", checked: entry.access === "deny" }),
-      h(
-        "details",
-        { open: hasTerms },
-        h("summary", {}, t("plates.terms")),
-        h(
-          "div.pair",
-          {},
-          field(t("plates.first_day"), {
-            name: "from",
-            type: "date",
-            value: from,
-            max: "9999-12-30",
-          }),
-          field(t("plates.permit"), { name: "permit", value: entry.permit }),
-          field(t("plates.days"), { name: "days", value: entry.days, placeholder: "mon-fri" }),
-          field(t("plates.hours"), {
-            name: "hours",
-            value: entry.hours,
-            placeholder: "08:00-18:00",
-          }),
-        ),
-      ),
-      !isNew &&
-        button(t("plates.remove"), () => openRemoveDialog(entry.plate ?? ""), {
-          class: "link bad",
-        }),
+    ),
+  ];
+}
+
+/**
+ * The fields that were edited. Only those are sent, so that two people do not undo each other.
+ * @param {Values} initial
+ * @param {Values} typed
+ */
+function edits(initial, typed) {
+  const fields = Object.entries({ access: "allow", ...typed });
+  return Object.fromEntries(fields.filter(([name, value]) => value !== initial[name]));
+}
+
+/**
+ * @param {string} plate
+ * @param {Values} edited
+ * @param {string} [zone]
+ */
+function merge(plate, edited, zone) {
+  const { until, valid_from: from, days, hours } = edited;
+  const parts = {
+    until: until ? new Date(localMs(addDays(until, 1))) : null,
+    valid_from: from ? new Date(localMs(from)) : null,
+    clear: ["until", "valid_from"].filter((name) => edited[name] === "").join() || null,
+    days: days && translatedDays(days, true),
+    zone: (days || hours) && !zone ? zoneName() : null,
+  };
+  return change("list_add", { ...edited, ...parts, plate, merge: true });
+}
+
+/** @param {Period} period The value of the argument `period` that selects it. */
+function startOf(period) {
+  return period.valid_from ?? new Date(0).toISOString();
+}
+
+/** @param {ListedPlate | {plate?: string}} entry */
+export function openPlateDialog(entry) {
+  if ("access" in entry) return openPeriodDialog(entry, entry);
+  const initial = { ...valuesOf({}), plate: entry.plate ?? "" };
+  openDialog({
+    title: t("plates.add"),
+    body: (typed) => [
+      plateField(t("plates.plate"), { value: entry.plate, autofocus: !entry.plate }),
+      periodFields(initial, typed),
     ],
-    submit: async (values) => {
-      const { plate = "", group, reason, days, hours, permit } = values;
-      const zone =
-        days || hours ? entry.zone || Intl.DateTimeFormat().resolvedOptions().timeZone : "";
-      const args = {
-        ...{ plate, group, reason, days, hours, permit, zone },
-        access: values.deny ? "deny" : "allow",
-        // A date that was not edited keeps its time of day.
-        until:
-          values.until === until
-            ? entry.until
-            : values.until && midnight(values.until, 1).toISOString(),
-        valid_from:
-          values.from === from
-            ? entry.valid_from
-            : values.from && midnight(values.from).toISOString(),
-      };
-      showDone(t("plates.saved", { plate }), await change("list_add", withoutEmpty(args)));
+    submit: async ({ plate = "", ...typed }) => {
+      const { items } = await get("search", { text: plate });
+      const listed = items.find((found) => found.match === "exact" && found.listed)?.listed;
+      const edited = { access: "allow", ...edits(initial, typed) };
+      // The end of a block or of another period does not apply to the new one.
+      const isFresh = typed.valid_from || !listed || hasExpired(listed) || listed.access === "deny";
+      const fields = isFresh ? { until: "", ...edited } : edited;
+      const save = async () => showDone(t("plates.saved", { plate }), await merge(plate, fields));
+      if (!listed) return save();
+      const lifts = listed.access === "deny" && !typed.access && !hasExpired(listed);
+      const known = [listed.holder, listingText(listed), listed.reason].filter(Boolean).join(" · ");
+      openDialog({
+        title: t("plates.exists", { plate: listed.plate }),
+        body: () => [banner("warn", known), h("p", {}, t("plates.exists.hint"))],
+        confirm: t(lifts ? "plates.unblock" : "form.change"),
+        ...(lifts && { style: "danger" }),
+        submit: save,
+      });
     },
   });
 }
 
-/** @param {object} args */
-export function withoutEmpty(args) {
-  return Object.fromEntries(Object.entries(args).filter(([, value]) => value));
+/**
+ * @param {ListedPlate} entry
+ * @param {Period} period The entry itself, or one of its later periods.
+ */
+function openPeriodDialog(entry, period) {
+  const [plate, isFirst] = [entry.plate, period === entry];
+  const [initial, later] = [{ ...valuesOf(period), plate }, isFirst ? entry.later : []];
+  const link = { class: "link" };
+  const laterRow = (/** @type {Period} */ next) =>
+    h(
+      "p.small",
+      {},
+      t("plates.then", { period: listingText(next) }),
+      button(t("form.change"), () => openPeriodDialog(entry, next), link),
+    );
+  const remove = () => openRemoveDialog(plate, isFirst ? undefined : period);
+  openDialog({
+    title: `${t(isFirst ? "car.edit_listing" : "plates.later")}: ${plate}`,
+    body: (typed) => [
+      periodFields(initial, typed, period.zone),
+      later.map(laterRow),
+      h(
+        "div.row",
+        {},
+        button(t(isFirst ? "plates.remove" : "plates.later.remove"), remove, { class: "link bad" }),
+        !hasExpired(entry) && button(t("plates.renew"), () => openRenewalDialog(entry), link),
+      ),
+    ],
+    submit: async (typed) => {
+      const edited = edits(initial, typed);
+      const answer = await merge(plate, { ...edited, period: startOf(period) }, period.zone);
+      // A renewal must not end a block, or bring back a name that was corrected.
+      for (const name of /** @type {const} */ (["access", "holder"])) {
+        for (const next of later.filter((each) => name in edited && each[name] === period[name]))
+          await merge(plate, { [name]: edited[name] ?? "", period: startOf(next) });
+      }
+      showDone(t("plates.saved", { plate }), answer);
+    },
+  });
+}
+
+/** @param {ListedPlate} entry */
+function openRenewalDialog(entry) {
+  const [plate, last] = [entry.plate, entry.later.at(-1) ?? entry];
+  const initial = valuesOf({ ...last, valid_from: last.until, until: null });
+  openDialog({
+    title: `${t("plates.later")}: ${plate}`,
+    body: (typed) => [
+      h("p", {}, t("plates.renew.hint", { period: listingText(last) })),
+      periodFields(initial, typed, last.zone, true),
+    ],
+    submit: async ({ valid_from = "", until = "", ...typed }) => {
+      const answer = await merge(plate, { ...edits(initial, typed), valid_from, until }, last.zone);
+      showDone(t("plates.saved", { plate }), answer);
+    },
+  });
 }
 
 function groupNames() {
@@ -140,14 +250,19 @@ function groupNames() {
   return [...new Set(used.map((each) => each.group))].filter(Boolean).sort();
 }
 
-/** @param {string} plate */
-function openRemoveDialog(plate) {
+/**
+ * @param {string} plate
+ * @param {Period} [period] Remove only this one.
+ */
+function openRemoveDialog(plate, period) {
   openDialog({
-    title: t("plates.remove"),
-    body: () => h("p", {}, t("plates.remove.question", { plate })),
+    title: t(period ? "plates.later.remove" : "plates.remove"),
+    body: () => h("p", {}, period ? listingText(period) : t("plates.remove.question", { plate })),
     confirm: t("form.remove"),
     style: "danger",
-    submit: async () =>
-      showDone(t("plates.removed", { plate }), await change("list_remove", { plate })),
+    submit: async () => {
+      const answer = await change("list_remove", { plate, period: period?.valid_from });
+      showDone(t(period ? "plates.saved" : "plates.removed", { plate }), answer);
+    },
   });
 }

@@ -1,39 +1,24 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
-import { post, RequestError } from "../api/client.js";
-import { showDone } from "../app/actions.js";
+import { change, post, RequestError } from "../api/client.js";
+import { run, showDone, showError } from "../app/actions.js";
 import { h } from "../app/dom.js";
-import { sentence } from "../text/problems.js";
+import { state, update } from "../app/state.js";
+import { remarks, technical } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { choice, field, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { banner, empty, table } from "../widgets/panels.js";
-import { hasExpired, validityText, withoutEmpty } from "./plate-form.js";
+import { banner } from "../widgets/panels.js";
+import { changesView, leftOutView } from "./plate-changes.js";
 
-/** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
-/** @typedef {{name: string, columns?: string, words?: string}} Reading Arguments of the preview. */
+/** @typedef {{name: string, replace: boolean, columns?: string, words?: string}} Reading */
 
 const FILE_BYTES_MAX = 1024 * 1024;
-const PREVIEW_ROWS = 8;
-/** This many of the longest rows fit into one request. */
-const BATCH_ROWS = 50;
-
-/** @returns {import("../widgets/panels.js").Column<ListedPlate>[]} */
-export function entryColumns() {
-  return [
-    {
-      title: t("plates.group"),
-      cell: (entry) =>
-        entry.access === "deny" ? h("b.bad", {}, t("plates.blocked")) : entry.group,
-    },
-    {
-      title: t("plates.validity"),
-      cell: (entry) => h("span", { class: hasExpired(entry) && "badge" }, validityText(entry)),
-    },
-    { title: t("plates.note"), cell: (entry) => entry.reason, style: "wide soft" },
-  ];
-}
+/** This many of the longest rows, and all periods of one more plate, fit into one request. */
+const BATCH_ROWS = 30;
+/** The preview has shown these warnings in its own way. */
+const SHOWN = /^(unused columns|the request (takes|lifts)|days and hours are in)/;
 
 export function openImportDialog() {
   /** @type {File | undefined} */
@@ -43,13 +28,18 @@ export function openImportDialog() {
   };
   openDialog({
     title: t("import.title"),
-    body: () => [
+    body: ({ replace }) => [
       field(
         t("import.file"),
         { type: "file", required: true, autofocus: true, onchange },
         t("import.file.hint"),
       ),
-      field(t("import.group"), { name: "group", placeholder: t("plates.group.example") }),
+      field(t("import.group"), {
+        name: "group",
+        placeholder: t("plates.group.example"),
+        required: Boolean(replace),
+      }),
+      choice(t("import.replace"), { name: "replace" }, t("import.replace.hint")),
       select(t("import.dates"), "dates", [
         ["", t("import.dates.detect")],
         ["day-first", t("import.dates.dmy")],
@@ -58,20 +48,22 @@ export function openImportDialog() {
       choice(t("import.deny"), { name: "deny" }),
     ],
     confirm: t("import.preview"),
-    submit: async ({ deny, ...values }) => {
+    submit: async ({ deny, replace, group, dates }) => {
       if (!file) return;
       if (file.size > FILE_BYTES_MAX) throw new RequestError(413, { code: "too_large" });
-      const args = { ...withoutEmpty(values), deny: Boolean(deny), file: await base64(file) };
-      await preview({ ...args, name: file.name });
+      const args = { group, dates: dates || null, deny: Boolean(deny), file: await base64(file) };
+      await preview({ ...args, name: file.name, replace: Boolean(replace) });
     },
   });
 }
 
 /** @param {Reading} args */
 async function preview(args) {
+  const { dialog } = state;
   const found = await post("list_preview", args);
+  if (state.dialog !== dialog) return;
   if (found.question) openQuestion(args, found.question);
-  else openPreview(args.name, found);
+  else openPreview(args, found);
 }
 
 /**
@@ -87,11 +79,7 @@ function openQuestion(args, { reason, answers }) {
   });
   openDialog({
     title: args.name,
-    body: () => [
-      h("p", {}, t("import.question")),
-      options,
-      h("p.soft.small", { lang: "en" }, sentence(reason)),
-    ],
+    body: () => [h("p", {}, t("import.question")), options, technical(reason)],
     confirm: t("import.preview"),
     submit: ({ answer }) => {
       const { column, word, meaning } = answers[Number(answer)] ?? {};
@@ -114,69 +102,103 @@ async function base64(file) {
 }
 
 /**
- * @param {string} title
- * @param {ListPreview} preview
+ * @param {Reading} args
+ * @param {ListPreview} found
  */
-function openPreview(title, { items, columns, unused, left_out: failed, warnings }) {
-  const read = Object.entries(columns).map(([what, name]) => `${name} → ${meaningText(what)}`);
-  const blocked = items.filter((entry) => entry.access === "deny").length;
-  const failures = failed
-    .slice(0, PREVIEW_ROWS)
-    .map((row) => h("p.small", {}, t("import.line", row)));
-  const body = () => [
-    h(
-      "p",
-      {},
-      h("b", {}, t("import.found", { count: items.length })),
-      blocked > 0 && ` ${t("import.blocked", { count: blocked })}`,
-      ` ${t("import.kept")}`,
-    ),
-    read.length > 0 &&
+function openPreview(args, found) {
+  const offered = Object.entries(found.offered);
+  let [reading, progress] = [args, ""];
+  const reread = async () => {
+    const sent = reading;
+    const answer = await post("list_preview", sent);
+    if (sent === reading) found = answer;
+  };
+  const onchange = () => {
+    const chosen = offered.map(([name], index) => `${dialog?.values[index]}=${name}\n`);
+    reading = { ...args, columns: (args.columns ?? "") + chosen.join("") };
+    run(crypto.randomUUID(), reread);
+  };
+  /** @type {[string, string][]} */
+  const uses = ["ignore", "holder", "reason"].map((use) => [use, meaningText(use)]);
+  const choices = offered.map(([name, use], index) => select(name, String(index), uses, use));
+  const body = () => {
+    if (progress) return h("p", { role: "status" }, progress);
+    const { items, columns } = found;
+    const read = Object.entries(columns).map(([what, name]) => `${name} → ${meaningText(what)}`);
+    const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
+    const blocked = plates(items.filter((entry) => entry.access === "deny"));
+    const warnings = found.warnings.filter((warning) => !SHOWN.test(warning));
+    return [
       h(
-        "p.soft.small",
+        "p",
         {},
-        t("import.columns", { columns: read.join(", ") }),
-        unused.length > 0 && ` ${t("import.unused", { columns: unused.join(", ") })}`,
-      ),
-    items.length === 0
-      ? empty("list", t("import.nothing"))
-      : table(
-          [
-            { title: t("plates.plate"), cell: (entry) => h("bdi.plate", {}, entry.plate) },
-            ...entryColumns(),
-          ],
-          items.slice(0, PREVIEW_ROWS),
-          (entry) => entry.plate,
+        h(
+          "b",
+          {},
+          t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) }),
         ),
-    items.length > PREVIEW_ROWS &&
-      h("p.soft.small", {}, t("import.further", { count: items.length - PREVIEW_ROWS })),
-    failed.length > 0 &&
-      banner("warn", [h("b", {}, t("import.failed", { count: failed.length })), failures]),
-    warnings.map((warning) => banner("warn", h("p.small", { lang: "en" }, warning))),
-  ];
-  const confirm = t("import.confirm", { count: items.length });
-  openDialog({
-    title,
-    body,
-    style: "large",
-    ...(items.length > 0 && { confirm, submit: () => send(items) }),
-  });
+        blocked > 0 && ` ${t("import.blocked", { count: blocked })}`,
+        !args.replace && ` ${t("import.kept")}`,
+      ),
+      read.length > 0 && h("p.soft.small", {}, t("import.columns", { columns: read.join(", ") })),
+      choices.length > 0 && [h("b", {}, t("import.unused")), h("div.pair", { onchange }, choices)],
+      warnings.length > 0 && banner("warn", remarks(warnings)),
+      leftOutView(found.left_out),
+      changesView(found),
+    ];
+  };
+  const goesOn = (/** @type {number} */ done) => {
+    progress = t("import.progress", { done, total: found.changes.length });
+    update();
+    return state.dialog === dialog;
+  };
+  const submit = async () => {
+    // The rows hold whole periods, so an old preview would undo what was changed since.
+    const shown = JSON.stringify(found.changes);
+    await reread();
+    if (JSON.stringify(found.changes) !== shown)
+      throw new RequestError(0, { code: "usage", reason: t("import.outdated") });
+    await send(found, goesOn).finally(() => {
+      progress = "";
+    });
+  };
+  const isUsable = found.items.length + offered.length > 0;
+  const confirm = t(args.replace ? "import.confirm.replace" : "plates.import");
+  openDialog({ title: args.name, body, style: "large", ...(isUsable && { confirm, submit }) });
+  const { dialog } = state;
 }
 
 /**
  * After a failure the whole import can be repeated: unchanged entries are skipped.
- * @param {ListedPlate[]} entries
+ * @param {ListPreview} preview
+ * @param {(done: number) => boolean} goesOn Asked before each request.
  */
-async function send(entries) {
-  const total = { accepted: 0, skipped: 0 };
-  const warnings = [];
-  for (let first = 0; first < entries.length; first += BATCH_ROWS) {
-    const answer = await post("list_rows", {
-      rows: entries.slice(first, first + BATCH_ROWS).map(withoutEmpty),
+async function send({ items, changes, removals, unchanged }, goesOn) {
+  const inFile = new Set(items.map((item) => item.plate));
+  const waiting = changes.filter(({ plate }) => inFile.has(plate));
+  const dropped = new Set(changes.map((it) => it.plate).filter((plate) => !inFile.has(plate)));
+  const [total, warnings] = [{ accepted: 0, removed: 0, unchanged }, new Set()];
+  const requests = removals.map((removal) => async () => {
+    await change("list_remove", removal);
+    total.removed += Number(dropped.delete(removal.plate));
+  });
+  while (waiting.length > 0) {
+    /** @type {typeof items} */
+    const rows = [];
+    while (waiting.length > 0 && rows.length < BATCH_ROWS) {
+      for (const { plate, after } of waiting.splice(0, 1))
+        rows.push(...after.map((period) => ({ plate, ...period })));
+    }
+    requests.push(async () => {
+      const answer = await post("list_rows", { rows });
+      const saved = new Set(rows.map((row) => row.plate));
+      for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
+      total.accepted += saved.size;
+      for (const said of [...answer.failed.map((row) => row.reason), ...answer.warnings])
+        if (!SHOWN.test(said)) warnings.add(said);
     });
-    total.accepted += answer.accepted;
-    total.skipped += answer.skipped;
-    warnings.push(...answer.warnings, ...answer.failed.map((row) => row.reason));
   }
-  showDone(t("import.done", total), { warnings: [...new Set(warnings)].slice(0, PREVIEW_ROWS) });
+  while (requests.length > 0 && goesOn(total.accepted + total.removed)) await requests.shift()?.();
+  if (requests.length > 0) showError(t("import.stopped", total));
+  else showDone(t("import.done", total), { warnings: [...warnings].slice(0, 8) });
 }

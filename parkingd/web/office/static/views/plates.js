@@ -1,27 +1,31 @@
 /** The list of known plates. */
 
 import { get } from "../api/client.js";
-import { query } from "../api/queries.js";
+import { nowMs, query } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
-import { number } from "../text/format.js";
+import { DAY_MS, number } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { button, download, pills, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, heading, loaded, table } from "../widgets/panels.js";
-import { openPlateDialog } from "./plate-form.js";
-import { entryColumns, openImportDialog } from "./plate-import.js";
+import { hasExpired, listingText, openPlateDialog, validityText } from "./plate-form.js";
+import { openImportDialog } from "./plate-import.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 
 const PAGE_ROWS = 100;
 /** Selects the denied plates. No group can have this name. */
 const BLOCKED = "!";
+/** Selects the tickets that end soon and are not renewed. */
+const ENDING = "!ending";
+const ENDING_DAYS = 30;
 
 /** @param {string} group */
 export function platesView(group) {
-  const save = async () => download("known-plates.csv", await get("list_export"));
+  const spreadsheet = number(0.5).includes(",") ? "semicolon" : "comma";
+  const save = async () => download("known-plates.csv", await get("list_export", { spreadsheet }));
   return [
     heading(
       t("tab.plates"),
@@ -47,8 +51,37 @@ export function platesView(group) {
 }
 
 /** @param {ListedPlate} entry */
-function groupOf(entry) {
-  return entry.access === "deny" ? BLOCKED : entry.group;
+function ticketEndMs(entry) {
+  const allowed = [entry, ...entry.later].filter((period) => period.access !== "deny");
+  return Date.parse(allowed.at(-1)?.until ?? "");
+}
+
+/** @param {ListedPlate} entry */
+function groupsOf(entry) {
+  const groups = [entry, ...entry.later].map((it) => (it.access === "deny" ? BLOCKED : it.group));
+  const days = (ticketEndMs(entry) - nowMs()) / DAY_MS;
+  return [...new Set(groups), days > 0 && days <= ENDING_DAYS ? ENDING : ""].filter(Boolean);
+}
+
+/** @returns {import("../widgets/panels.js").Column<ListedPlate>[]} */
+function entryColumns() {
+  return [
+    { title: t("plates.plate"), cell: (it) => [plateLink(it), h("small", {}, it.holder)] },
+    {
+      title: t("plates.group"),
+      cell: (it) => (it.access === "deny" ? h("b.bad", {}, t("plates.blocked")) : it.group),
+    },
+    {
+      title: t("plates.validity"),
+      cell: (it) => [
+        h("span", { class: hasExpired(it) && "badge" }, validityText(it)),
+        it.later.map((next) =>
+          h("p.soft.small", {}, t("plates.then", { period: listingText(next) })),
+        ),
+      ],
+    },
+    { title: t("plates.note"), cell: (it) => it.reason, style: "wide soft" },
+  ];
 }
 
 /**
@@ -56,11 +89,11 @@ function groupOf(entry) {
  * @param {string} current
  */
 function filters(entries, current) {
-  const counts = new Map([["", entries.length]]);
-  for (const group of entries.map(groupOf).filter(Boolean))
-    counts.set(group, (counts.get(group) ?? 0) + 1);
+  const counts = new Map([["", entries.length]]).set(ENDING, 0);
+  for (const group of entries.flatMap(groupsOf)) counts.set(group, (counts.get(group) ?? 0) + 1);
   const names = new Map([
     ["", t("plates.all")],
+    [ENDING, t("plates.ending", { days: ENDING_DAYS })],
     [BLOCKED, t("plates.blocked")],
   ]);
   const links = [...counts].map(([group, count]) => ({
@@ -91,12 +124,12 @@ function folded(text) {
 function list(entries, group) {
   const { filter, pages } = state.plates;
   const wanted = folded(filter);
+  const texts = (/** @type {ListedPlate} */ entry) =>
+    [entry.plate, [entry, ...entry.later].map((it) => [it.holder, it.reason, it.permit])].join();
   const matching = entries
-    .filter((entry) => !group || groupOf(entry) === group)
-    .filter(
-      (entry) =>
-        !wanted || folded(`${entry.plate}/${entry.reason}/${entry.permit}`).includes(wanted),
-    );
+    .filter((entry) => !group || groupsOf(entry).includes(group))
+    .filter((entry) => !wanted || folded(texts(entry)).includes(wanted));
+  if (group === ENDING) matching.sort((one, other) => ticketEndMs(one) - ticketEndMs(other));
   if (matching.length === 0) return empty("search", t("plates.no_match"));
   const shown = matching.slice(0, (pages + 1) * PAGE_ROWS);
   const edit = (/** @type {ListedPlate} */ entry) =>
@@ -107,11 +140,7 @@ function list(entries, group) {
   const more = { type: "button", onclick: () => update({ plates: { filter, pages: pages + 1 } }) };
   return [
     table(
-      [
-        { title: t("plates.plate"), cell: (entry) => plateLink(entry) },
-        ...entryColumns(),
-        { title: t("form.change"), cell: edit, style: "actions" },
-      ],
+      [...entryColumns(), { title: t("form.change"), cell: edit, style: "actions" }],
       shown,
       (entry) => entry.plate,
     ),

@@ -9,16 +9,17 @@ import { formValues } from "./controls.js";
 import { icon } from "./icons.js";
 import { banner } from "./panels.js";
 
+/** @typedef {import("../app/dom.js").Child} Child */
 /** @typedef {import("../app/state.js").Values} Values */
 /**
  * @typedef {object} Dialog
  * @property {string} title
- * @property {(values: Values) => import("../app/dom.js").Child} body Gets what was typed so far.
+ * @property {(values: Values) => Child} body Gets what was typed so far.
  * @property {string} [confirm] The label of the button that submits.
  * @property {(values: Values) => Promise<unknown>} [submit] It may open the next dialog.
  * @property {"danger" | "large"} [style]
  */
-/** @typedef {Dialog & {id: string, values: Values, error: string}} OpenDialog */
+/** @typedef {Dialog & {id: string, values: Values, error: Child}} OpenDialog */
 
 /** @param {Dialog} dialog */
 export function openDialog(dialog) {
@@ -34,7 +35,7 @@ export function dialogView(dialog) {
     dialog.values = formValues(event);
     update();
   };
-  const onError = (/** @type {string} */ text) => {
+  const onError = (/** @type {Child} */ text) => {
     dialog.error = text;
     if (state.dialog !== dialog) showError(text);
   };

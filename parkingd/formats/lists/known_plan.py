@@ -1,0 +1,194 @@
+"""What a file does to the list of known plates: the one computation behind previews and imports.
+
+The rows are merged with the present list by the node's own rules. An import then sends the
+removals, and after them the complete periods of each plate, which older daemons understand too.
+
+Invariant: a denial is lifted only by a row that states the access, and a warning names the plate.
+"""
+
+from __future__ import annotations
+
+import os
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from datetime import datetime
+from functools import cache, partial, reduce
+from typing import NamedTuple
+
+from parkingd.core.cars.tickets import Ticket, losses, written
+from parkingd.core.lot.groups import is_same_group
+from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
+from parkingd.core.time.zones import zone_name
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document, ms_of, period_item
+from parkingd.formats.lists.known_conflicts import resolve
+from parkingd.formats.lists.known_list import KnownList, PlateRow
+from parkingd.formats.lists.records import BadRow, shortened
+from parkingd.protocol.operator.list_writes import LIST_FULL
+from parkingd.protocol.values.limits import LISTED_MAX
+from parkingd.system.time_zones import stored_zone
+
+
+class PlannedPlate(NamedTuple):
+    """The periods of one plate before and after the import."""
+
+    plate: str
+    before: Sequence[Ticket]
+    after: Sequence[Ticket] = ()
+    lines: Sequence[int] = ()
+    """Its lines in the file."""
+
+
+def periods_of(entry: Document) -> list[Ticket]:
+    """The periods in an item of the answer to `list`."""
+
+    def period(it: Document) -> Ticket:
+        start, end = (
+            at and ms_of(datetime.fromisoformat(at)) for at in (it["valid_from"], it["until"])
+        )
+        texts = {name: it[name] for name in Ticket._fields if name in it}
+        return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
+
+    return [period(it) for it in (entry, *entry["later"])]
+
+
+class ImportPlan:
+    """The effect of one file on the list."""
+
+    def __init__(
+        self, file: KnownList, entries: Iterable[Document], now_ms: int, replaced: str | None = None
+    ) -> None:
+        """``replaced``: the group that becomes equal to the file. Raises UsageError."""
+        self._file, self._now_ms, self._replaced = file, now_ms, replaced
+        self._listed = {it["plate"]: periods_of(it) for it in entries}
+        self.stored_zone = cache(partial(stored_zone, environ=os.environ))
+        self.writes: list[PlannedPlate] = []
+        """The plates of the file, including the unchanged ones."""
+        self.dropped: dict[str, PlannedPlate] = {}
+        """The other plates that lose periods."""
+        self.removals: list[tuple[str, int | None]] = []
+        """The plate and the period of each `list_remove`."""
+        self.left_out = [it for it in file.rows if not isinstance(it, PlateRow)]
+        self.warnings = list(file.warnings)
+        self._named: defaultdict[str, list[str]] = defaultdict(list)
+        """The start of a warning -> the plates that follow it."""
+        self._rows: dict[str, list[PlateRow]] = {}
+        for row in file.rows:
+            if isinstance(row, PlateRow):
+                self._rows.setdefault(normalise_plate(row.plate) or row.plate, []).append(row)
+        self._keys_by_text: defaultdict[str, list[str]] = defaultdict(list)
+        for key in {**self._listed, **self._rows}:
+            self._keys_by_text[without_region(key)].append(key)
+        if replaced:
+            self._remove_missing()
+        self._write_all()
+        self._make_room()
+        self.left_out.sort()
+        self.warnings += [start + shortened(plates) for start, plates in self._named.items()]
+
+    def summary(self) -> Document:
+        """``changes``, of which those that take something away come first, and ``unchanged``."""
+        changes = [
+            {
+                "plate": plate,
+                "change": "changed" if before and after else "added" if after else "removed",
+                "takes_away": not after or any(losses(before, after, self._now_ms)),
+                "before": list(map(period_item, before)),
+                "after": list(map(period_item, after)),
+            }
+            for plate, before, after, _ in (*self.dropped.values(), *self.writes)
+            if before != after
+        ]
+        changes.sort(key=lambda it: not it["takes_away"])
+        return {"changes": changes, "unchanged": sum(it.before == it.after for it in self.writes)}
+
+    def _same_car(self, key: str) -> list[str]:
+        return [it for it in self._keys_by_text[without_region(key)] if may_be_same_car(it, key)]
+
+    def _is_replaced(self, period: Ticket) -> bool:
+        group = self._replaced
+        return group is not None and not period.is_denied and is_same_group(period.group, group)
+
+    def _remove_missing(self) -> None:
+        if any(isinstance(it, BadRow) for it in self.left_out):
+            self.warnings.append("nothing is removed, because some rows cannot be read")
+            self._replaced = None
+        elif not any(self._is_replaced(it.ticket) for rows in self._rows.values() for it in rows):
+            reason = f"the file allows no plate of the group {self._replaced}"
+            raise UsageError(reason, "nothing was removed; check the file and the group")
+        for key, before in self._listed.items():
+            gone = list(filter(self._is_replaced, before))
+            if key in self._rows or not gone:
+                continue
+            if sum(it in self._listed for it in self._same_car(key)) > 1:  # Both would be removed.
+                self._named["kept, because listed with and without a region: "].append(key)
+                continue
+            rest = [it for it in before if it not in gone]
+            self.dropped[key] = PlannedPlate(key, before, rest)
+            starts = [max(it.start, self._now_ms) for it in reversed(gone)]
+            self.removals += [(key, it) for it in starts] if rest else [(key, None)]
+
+    def _write_all(self) -> None:
+        for key, same in self._rows.items():
+            rows, left_out = resolve(key, same, self._now_ms)
+            self.left_out += left_out
+            try:
+                self._write(key, rows)
+            except (ValueError, UsageError) as error:
+                self.left_out += [BadRow(it.line, str(error)) for it in rows]
+
+    def _write(self, key: str, rows: list[PlateRow]) -> None:
+        now_ms, before = self._now_ms, self._listed.get(key, [])
+        after = self._merged(before, rows)
+        lifts = losses(before, after, now_ms).denial_ms > 0
+        denial = next(filter(self._is_denied, self._same_car(key)), key if lifts else None)
+        is_stated = not lifts and any(it.is_denied for it in rows)
+        if denial and not is_stated and any(it.is_denied is None for it in rows):
+            raise ValueError(
+                f"{denial} stays denied: only a row that says allow, or `list remove`, ends that"
+            )
+        named = f"{key} (line {rows[0].line})"
+        if lifts or (denial not in (None, key) and not after[0].is_denied and before != after):
+            self._named["the file lifts the denial of "].append(named)
+        if after[-1].end <= now_ms:
+            self._named["already expired, and without effect: "].append(named)
+        self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))
+        # A write can leave a later period in place that the merge has ended.
+        later = [it for it in before if it.start > now_ms and it not in after]
+        if later and reduce(lambda old, it: written(old, it, (), now_ms), after, before) != after:
+            self.removals += [(key, it.start) for it in later]
+
+    def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
+        """Raises ValueError, or UsageError for an unknown zone."""
+        if "from_ms" not in self._file.unmentioned[rows[0].line]:
+            starts = {it.ticket.start for it in rows}
+            kept = (it for it in periods[1:] if it.start in starts or not self._is_replaced(it))
+            periods = [*periods[:1], *kept]
+        for row in rows:
+            keeps = self._file.unmentioned[row.line] + ("zone",) * (not row.terms.zone)
+            periods = written(periods, self._with_zone(row.ticket), keeps, self._now_ms)
+        return list(map(self._with_zone, periods))
+
+    def _with_zone(self, period: Ticket) -> Ticket:
+        if not period.terms.is_weekly:
+            return period
+        return period._replace(zone=zone_name(self.stored_zone(period.zone)))
+
+    def _is_denied(self, key: str) -> bool:
+        """Whether the list or the file denies this key, now or later."""
+        periods = (*self._listed.get(key, ())[:1], *(it.ticket for it in self._rows.get(key, ())))
+        return any(it.is_denied and it.end > self._now_ms for it in periods)
+
+    def _make_room(self) -> None:
+        """As in the node, expired entries give way, the earliest first."""
+        room = LISTED_MAX - len(self._listed) + sum(not it.after for it in self.dropped.values())
+        surplus = [it for it in self.writes if not it.before][max(0, room) :]
+        others = self._listed.keys() - self._rows.keys() - self.dropped.keys()
+        ends = sorted((self._listed[key][-1].end, key) for key in others)
+        expired = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
+        for key in expired:
+            self.dropped[key] = PlannedPlate(key, self._listed[key])
+            self._named["the list is full, so these expired entries are removed: "].append(key)
+        unfit = {it.plate: it.lines for it in surplus[len(expired) :]}
+        self.left_out += [BadRow(line, LIST_FULL) for lines in unfit.values() for line in lines]
+        self.writes = [it for it in self.writes if it.plate not in unfit]

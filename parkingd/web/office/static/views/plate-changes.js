@@ -1,0 +1,72 @@
+/** What an import would add, change, remove and leave out. */
+
+import { h } from "../app/dom.js";
+import { number } from "../text/format.js";
+import { remarks } from "../text/problems.js";
+import { t } from "../text/translate.js";
+import { banner, table } from "../widgets/panels.js";
+import { validityText } from "./plate-form.js";
+
+/** @typedef {import("../api/documents.js").ListPreview} ListPreview */
+/** @typedef {ListPreview["changes"][number]} Change */
+
+const ROWS_SHOWN = 8;
+/** Changes that take something away are shown up to this number. */
+const LOSSES_SHOWN = 500;
+
+/** @type {[import("../text/translate.js").Key, (period: Change["after"][number]) => string][]} */
+const FACTS = [
+  ["plates.holder", (it) => it.holder],
+  ["plates.access", (it) => (it.access === "deny" ? t("plates.blocked") : "")],
+  ["plates.group", (it) => it.group],
+  ["plates.validity", validityText],
+  ["plates.permit", (it) => it.permit],
+  ["plates.note", (it) => it.reason],
+];
+
+/** @param {Change} change */
+function difference({ change, before, after, takes_away: takesAway }) {
+  const lines = FACTS.map(([label, fact]) => {
+    const [old, now] = [before, after].map((periods) =>
+      [...new Set(periods.map((it) => fact(it) || "–"))].join(t("import.then")),
+    );
+    if (change !== "changed") return (old || now) !== "–" && (old || now);
+    const value = h("b", { class: takesAway && "bad" }, now);
+    return old !== now && h("p", {}, `${t(label)}: ${old} → `, value);
+  }).filter(Boolean);
+  if (change !== "changed") return lines.join(" · ");
+  return lines.length > 0 ? lines : t("import.times");
+}
+
+/** @param {number} count */
+function further(count) {
+  return count > 0 && h("p.soft.small", {}, t("import.further", { count }));
+}
+
+/** @param {ListPreview} preview */
+export function changesView({ changes, unchanged }) {
+  /** @type {import("../widgets/panels.js").Column<Change>[]} */
+  const columns = [
+    { title: t("plates.plate"), cell: (it) => h("bdi.plate", {}, it.plate) },
+    { title: t("import.entry"), cell: difference, style: "small" },
+  ];
+  const sections = /** @type {const} */ (["removed", "changed", "added"]).map((kind) => {
+    const own = changes.filter((it) => it.change === kind);
+    const shown = own.filter((it, index) => index < (it.takes_away ? LOSSES_SHOWN : ROWS_SHOWN));
+    const title = h("b", {}, `${t(`import.${kind}`)}: ${number(own.length)}`);
+    const rows = [table(columns, shown, (it) => it.plate), further(own.length - shown.length)];
+    return own.length > 0 && h("details", { key: kind, open: true }, h("summary", {}, title), rows);
+  });
+  return [sections, unchanged > 0 && h("b", {}, t("import.unchanged", { unchanged }))];
+}
+
+/** @param {ListPreview["left_out"]} rows */
+export function leftOutView(rows) {
+  const lines = rows
+    .slice(0, ROWS_SHOWN)
+    .map(({ line, reason }) =>
+      h("div.buttons.small", {}, t("import.line", { line }), remarks([reason])),
+    );
+  const title = h("b", {}, t("import.failed", { count: rows.length }));
+  return rows.length > 0 && banner("warn", [title, lines, further(rows.length - lines.length)]);
+}

@@ -1,0 +1,37 @@
+"""Renewing, exporting and replacing tickets with `parkingd-ctl list`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.support.harness import Cluster
+
+
+@pytest.mark.slow
+def test_tickets_are_renewed_exported_and_replaced(cluster: Cluster, tmp_path: Path) -> None:
+    gary, file = cluster.start("gary"), tmp_path / "season.csv"
+    importing = ("list", "import", str(file), "--group", "season")
+    file.write_text(
+        "plate,holder,from,until\nA1,Flat 1,2091-02-01,2091-12-31\n"
+        "B2,Flat 2,,2090-12-31\nA1,Flat 1,,2090-12-31\n"
+    )
+    assert gary.read(*importing)["accepted"] == 3
+    assert gary.read(*importing)["skipped"] == 3
+    assert [it["plate"] for it in gary.read("list", "--ending", "2090-12-31")["items"]] == ["B2"]
+
+    gary.read("list", "add", "B2", "--merge", "--until", "", "--reason", "bay 12")
+    exported = gary.ctl("list", "export").out
+    assert "B2,allow,season,,,,,,,bay 12,Flat 2" in exported
+    gary.read("list", "remove", "A1", "--from", "2091-02-01")
+    assert [it["later"] for it in gary.read("list")["items"]] == [[], []]
+
+    file.write_text("B2\n")
+    (change,) = gary.read(*importing, "--replace", "--dry-run")["changes"]
+    assert (change["plate"], change["change"]) == ("A1", "removed")
+    assert gary.read(*importing, "--replace")["changes"] == [change]
+    assert [it["plate"] for it in gary.read("list")["items"]] == ["B2"]
+    file.write_text(exported)
+    gary.read(*importing)
+    assert gary.ctl("list", "export").out == exported

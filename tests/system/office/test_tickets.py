@@ -1,0 +1,162 @@
+"""An attendant imports, renews and edits season tickets in a real browser."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.support.polling import until
+from tests.system.office.attended_lot import AttendedLot, attended_lot
+from tests.system.office.browser import PROGRAM
+from tests.system.office.desk import Desk
+
+pytestmark = [
+    pytest.mark.timeout(300),
+    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
+]
+TODAY = datetime.now().astimezone().date()
+SOON, NEXT, END = (TODAY + timedelta(days=it) for it in (20, 21, 385))
+
+
+@pytest.fixture(scope="module")
+def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
+    with attended_lot(tmp_path_factory.mktemp("office")) as running:
+        yield running
+
+
+@pytest.fixture
+def desk(lot: AttendedLot) -> Iterator[Desk]:
+    with Desk() as browser:
+        browser.look_like(1366, 768)
+        lot.sign_in(browser, f"desk-{len(lot.daemons[0].read('users')['items'])}", "attendant")
+        yield browser
+        assert browser.faults() == []
+
+
+def listed(lot: AttendedLot, group: str) -> dict[str, Any]:
+    return {it["plate"]: it for it in lot.daemons[0].read("list", "--group", group)["items"]}
+
+
+def preview(desk: Desk, file: Path, group: str, *, replace: bool = False) -> None:
+    desk.go_to("plates")
+    desk.click("Import")
+    desk.choose_file(file)
+    desk.fill("[name=group]", group)
+    if replace:
+        desk.click("Replace this group")
+    desk.click("Preview")
+    desk.sees("The file has")
+
+
+def check(desk: Desk, name: str) -> None:
+    """The view has no flaw on a desk, nor in German on a phone."""
+    switch = "import('./static/app/state.js').then((it) => it.switchLanguage())"
+    for width, height in ((390, 844), (1366, 768)):
+        desk.do("Runtime.evaluate", expression=switch, awaitPromise=True)
+        desk.look_like(width, height, dark=width < height)
+        assert desk.flaws(name) == []
+
+
+def set_date(desk: Desk, name: str, day: object) -> None:
+    desk.until(f"document.querySelector('[name={name}]').value = '{day}'", "the date is set")
+
+
+def test_a_file_with_names_is_renewed_and_replaced(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    file = tmp_path / "Dauerparker.csv"
+    rows = [f"QY-AK {it}0;Bäckerei {it};Platz {it};{SOON}" for it in (11, 12, 13)]
+    lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
+    file.write_text("\n".join(lines), "cp1252")
+    preview(desk, file, "season")
+    desk.evaluate("document.querySelectorAll('select')[1].focus()")
+    desk.press("ArrowDown")
+    desk.press("ArrowDown")
+    desk.sees("Stellplatz → note")
+    check(desk, "preview")
+    desk.click("Import")
+    desk.sees("Imported: 3.")
+
+    file.write_text(f"plate,from,until,days\nQYAK110,{NEXT},{END},tue-thu\nQYAK120,,{SOON},")
+    preview(desk, file, "season", replace=True)
+    desk.sees("Removed: 1")
+    check(desk, "replace")
+    lot.daemons[0].read("list", "add", "QYAK110", "--merge", "--permit", "P17")
+    desk.click("Replace the group")
+    desk.sees("The list has changed meanwhile")
+    desk.click("Replace the group")
+    desk.sees("Imported: 1. Removed: 1. Unchanged: 1.")
+    renewed, _ = listed(lot, "season").values()
+    facts = [(it["holder"], it["reason"], it["permit"]) for it in (renewed, *renewed["later"])]
+    assert facts == [("Bäckerei 11", "Platz 11", "P17")] * 2
+    desk.sees("Then: season")
+    check(desk, "list")
+
+    desk.do("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
+    desk.click("Download")
+    until((saved := tmp_path / "known-plates.csv").exists, "the list is saved")
+    assert re.match(f"(?s)\ufeffplate.*,{NEXT},{END},", saved.read_text())
+    assert lot.daemons[0].read("list", "import", str(saved))["changes"] == []
+    desk.click("Ending within")
+    desk.fill("input.filter", "bäckerei")
+    desk.sees("Bäckerei 12")
+    assert "Bäckerei 11" not in desk.text()
+
+
+def test_the_form_changes_only_what_was_edited(lot: AttendedLot, desk: Desk) -> None:
+    add = ("list", "add", "QF1", "--group", "staff", "--holder", "Example Ltd", "--until")
+    lot.daemons[0].read(*add, "2090-06-30")
+    desk.go_to("plates")
+    desk.click("Change: QF1")
+    lot.daemons[0].read(*add, "2090-12-31")
+    desk.fill("[name=reason]", "bay 12")
+    desk.click("Save")
+    desk.sees("bay 12", "table")
+    desk.sees("Dec 31, 2090", "table")
+
+    desk.click("Change: QF1")
+    desk.click("Add a later period")
+    check(desk, "renewal")
+    desk.fill("[name=hours]", "8-18")
+    set_date(desk, "until", "2091-12-31")
+    desk.click("Save")
+    desk.sees("Then: staff, from Jan 1, 2091, until Dec 31, 2091, 08:00-18:00")
+    desk.click("Change: QF1")
+    check(desk, "form")
+    desk.click("Block this plate")
+    desk.sees("The block applies only to the dates")
+    desk.click("Save")
+    desk.sees("Then: blocked")
+    for label in ("Change: QF1", "Change", "Remove this period", "Remove"):
+        desk.click(label)
+    until(lambda: not listed(lot, "staff")["QF1"]["later"], "the period is removed")
+
+    desk.click("Add a plate")
+    desk.type("plate", "qf-1")
+    desk.click("Save")
+    desk.sees("QF1 is already listed")
+    check(desk, "exists")
+    assert listed(lot, "staff")["QF1"]["access"] == "deny"
+    desk.click("Lift the block")
+    desk.sees("No longer blocked")
+    assert listed(lot, "staff")["QF1"]["holder"] == "Example Ltd"
+
+
+def test_cancel_stops_an_import(lot: AttendedLot, desk: Desk, tmp_path: Path) -> None:
+    file = tmp_path / "guests.csv"
+    file.write_text("\n".join(f"QZ{it}" for it in range(600)))
+    preview(desk, file, "guests")
+    desk.do("Fetch.enable", patterns=[{"urlPattern": "*/list_rows"}])
+    desk.click("Import")
+    desk.sees("0 of 600 done")
+    desk.press("Escape")
+    desk.until("!document.querySelector('dialog')", "the dialog is closed")
+    desk.do("Fetch.disable")
+    desk.sees("Cancelled. Already imported: 30,")
+    assert len(listed(lot, "guests")) == 30

@@ -1,0 +1,110 @@
+"""What a file does to the list of known plates."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.cli.text.list_changes import change_lines
+from parkingd.core.cars.tickets import Ticket
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import period_item
+from parkingd.formats.lists import known_plan
+from parkingd.formats.lists.known_plan import ImportPlan
+from parkingd.formats.lists.records import BadRow, SkippedRow
+from tests.unit.formats.lists.reading import NOW_MS, known, local_ms
+
+END_MS, NEXT_END_MS = local_ms("2027-01-01"), local_ms("2028-01-01")
+SEASON = Ticket(False, END_MS, "season", "bay 12", None, "sat", "", "Japan", "P17", "Flat 12")
+RENEWAL = SEASON._replace(from_ms=END_MS, until_ms=NEXT_END_MS, reason="bay 13")
+BLOCK = Ticket(True, group="season")
+
+
+def planned(text: str, replaced: str | None = None, **listed: list[Ticket]) -> ImportPlan:
+    entries = [
+        {"plate": plate, **period_item(first), "later": list(map(period_item, later))}
+        for plate, (first, *later) in listed.items()
+    ]
+    return ImportPlan(known(text), entries, NOW_MS, replaced)
+
+
+@pytest.mark.parametrize(
+    ("text", "after"),
+    [
+        ("A1", [SEASON]),
+        ("plate,until\nA1,2027-12-31", [SEASON._replace(until_ms=NEXT_END_MS)]),
+        ("plate,days\nA1,sun", [SEASON._replace(days="sun")]),
+        ("plate,from,until,note\nA1,2027-01-01,2027-12-31,bay 13", [SEASON, RENEWAL]),
+        (
+            "plate,from,until,note\nA1,2027-01-01,2027-12-31,bay 13\nA1,,2025-12-31,old",
+            [SEASON, RENEWAL],
+        ),
+    ],
+)
+def test_a_file_changes_only_what_it_mentions_and_only_once(text: str, after: list[Ticket]) -> None:
+    assert planned(text, A1=[SEASON]).writes[0].after == after
+    assert planned(text, A1=after).summary() == {"changes": [], "unchanged": 1}
+
+
+def test_an_empty_cell_clears_and_the_loss_is_named_first() -> None:
+    text = "plate,note\n" + "".join(f"B{it},\n" for it in range(30)) + "A1,\n"
+    first, *_, last = change_lines(planned(text, A1=[SEASON]).summary())
+    assert first == "changed A1: reason bay 12 -> none"
+    assert last == "30 added, 1 changed, 0 removed, 0 unchanged"
+
+
+def test_an_entry_that_stays_expired_is_named() -> None:
+    plan = planned("A1", A1=[Ticket(until_ms=NOW_MS)])
+    assert plan.warnings == ["already expired, and without effect: A1 (line 1)"]
+
+
+def test_a_denial_wins_over_another_row_of_the_plate() -> None:
+    text = "plate,access,until\nQZ 1,deny,\nqz-1,allow,\nQZ2,,2037-01-01\nQZ2,,2020-01-01\nA3\nA-3"
+    plan = planned(text)
+    assert [it.lines for it in plan.writes] == [[2], [4], [7]]
+    assert BadRow(3, "QZ1 is also in line 2 with other facts; that line denies it") in plan.left_out
+    assert SkippedRow(6, "A3 is also in line 7") in plan.left_out
+
+
+def test_only_an_explicit_row_lifts_a_denial_and_it_is_named() -> None:
+    text = "plate,region,status\nA1,,active\nA2,D,\nA3,,allow\nA4,,deny\nA5,,\n"
+    later = [SEASON, BLOCK._replace(from_ms=END_MS)]
+    plan = planned(text, A1=[BLOCK], A2=[BLOCK], A3=[BLOCK], A4=[BLOCK], A5=later)
+    assert [it.reason[:15] for it in plan.left_out] == [f"A{n} stays denied" for n in (1, 2, 5)]
+    assert plan.warnings == ["the file lifts the denial of A3 (line 4)"]
+
+
+def test_several_periods_with_a_region_do_not_pass_a_denial() -> None:
+    plan = planned("plate,region,from,until\nA1,D,,2026-12-31\nA1,D,2027-02-01,", A1=[BLOCK])
+    assert plan.writes == []
+
+
+def test_replacing_removes_only_the_tickets_of_the_group() -> None:
+    listed = {
+        "A1": [SEASON, RENEWAL],
+        "A2": [SEASON, RENEWAL],
+        "A3": [BLOCK],
+        "A4": [Ticket(group="staff"), RENEWAL],
+        "A5": [SEASON],
+        f"A5{REGION_MARK}D": [BLOCK],
+    }
+    plan = planned("plate,group,from\nA1,season,", "Season", **listed)
+    assert plan.removals == [("A2", None), ("A4", END_MS), ("A1", END_MS)]
+    assert plan.warnings == ["kept, because listed with and without a region: A5"]
+
+
+def test_an_unreadable_row_prevents_every_removal() -> None:
+    plan = planned("plate,group\nA1,season\nA2 (new),season", "season", A2=[SEASON])
+    assert (plan.removals, len(plan.writes)) == ([], 1)
+
+
+@pytest.mark.parametrize("text", ["", "plate\n", "plate,group\nA1,staff"])
+def test_a_file_without_the_group_does_not_empty_it(text: str) -> None:
+    with pytest.raises(UsageError, match="allows no plate of the group"):
+        planned(text, "season", A2=[SEASON])
+
+
+def test_expired_entries_give_way_and_further_rows_fail(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_plan, "LISTED_MAX", 3)
+    plan = planned("B1\nB2\nB3\nA1", A1=[SEASON], A2=[Ticket(until_ms=NOW_MS)])
+    assert ([it.line for it in plan.left_out], list(plan.dropped)) == ([3], ["A2"])
