@@ -260,6 +260,22 @@ class UnmatchedList(ListAnswer[UnmatchedExit]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LaterPeriod:
+    """A future period of a known plate. At its start it takes the place of the one before."""
+
+    access: str
+    until: datetime | None
+    group: str
+    reason: str
+    valid_from: datetime | None
+    days: str
+    hours: str
+    zone: str
+    permit: str
+    holder: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ListedPlate:
     """An entry of the list of known plates: its present period, or else the next or the last."""
 
@@ -276,6 +292,7 @@ class ListedPlate:
     zone: str = ""
     permit: str = ""
     holder: str = ""
+    later: tuple[LaterPeriod, ...] = ()
     state: str | None = None
     is_inside: bool | None = None
 

@@ -22,6 +22,15 @@ RANGES_MAX: Final = 4
 DAY_MINUTES: Final = 24 * 60
 
 _DAYS: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
+_GERMAN_DAYS: Final = (
+    "montag",
+    "dienstag",
+    "mittwoch",
+    "donnerstag",
+    "freitag",
+    "samstag",
+    "sonntag",
+)
 _DAY_SETS: Final = {
     "weekdays": "mon-fri",
     "weekend": "sat-sun",
@@ -148,8 +157,9 @@ def _items(text: str) -> list[str]:
 
 
 def _weekday(word: str) -> int:
-    """-1 unless the word is at least two letters of a day's name."""
-    named = (day for day, name in enumerate(_DAYS) if len(word) > 1 and name.startswith(word))
+    """-1 unless the word is at least two letters of a day's English or German name."""
+    names = enumerate(_DAYS + _GERMAN_DAYS)
+    named = (day % 7 for day, name in names if len(word) > 1 and name.startswith(word))
     return next(named, -1)
 
 

@@ -214,7 +214,7 @@ SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "gone": lambda: {"probably_gone": True},
     "terms": _term_fields,
     "holders": lambda holder: {"holder": holder},
-    "later": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
+    "periods": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
 }
 """Keys of a page that hold a row index with values, and the fields that the item gets for them."""
 

@@ -211,7 +211,7 @@ class PlateList:
     terms: Annotated[tuple[TermsRow, ...], Form.ROWS, Key("terms", omit_empty=True)] = ()
     """One for each row that has terms."""
     holders: Annotated[tuple[tuple[int, str], ...], Form.ROWS, Key("", omit_empty=True)] = ()
-    later: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
+    periods: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
     """The index of a row, and the fields of each `Ticket` that follows it."""
 
 

@@ -179,7 +179,7 @@ def test_a_file_is_imported_after_its_preview(lot: AttendedLot, desk: Desk, tmp_
     desk.sees("1 line is left out")
     assert desk.violations() == []
     assert "QI100" not in str(lot.daemons[0].read("list"))
-    desk.click("Import 120 plates")
+    desk.click("Import")
     desk.sees("Imported: 120.")
     desk.sees("until Dec 31, 2099", "table")
 
