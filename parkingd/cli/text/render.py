@@ -33,7 +33,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "Office": "gate name mode mode_by entries_today exits_today time type plate reason",
     "UnmatchedList": "time plate gate node dot alike since settle",
     "GateList": "gate owner epoch state claims target mode mode_reason name",
-    "PlateList": "plate access group until reason by time valid_from days hours zone permit",
+    "PlateList": "plate access group until reason by time valid_from days hours zone permit holder",
     "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
     "CameraList": "name state nodes last_heard heard_by sender last_car plate heartbeat_s "
     "clock_offset_s refused_at refused_by refused_sender cause cars exits unreadable_share "
@@ -62,14 +62,16 @@ _TABLE_COLUMNS: Final[Mapping[str, str]] = {
     **_COLUMNS,
     **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle", "SearchResult")},
     "GateList": "gate owner epoch state note",
-    "PlateList": "plate access group permit valid_from until days hours zone reason by time",
+    "PlateList": "plate holder access group permit valid_from until days hours zone reason by time",
     "CameraList": "camera state node heard car plate clock",
     "ConflictList": "plate since gate entered_at_node settle",
     "UnmatchedList": "time plate gate node alike since settle",
 }
 """The columns of tables, which differ from those of TSV for a few kinds."""
 
-_RARE_COLUMNS: Final = frozenset({"permit", "valid_from", "days", "hours", "zone", "probably_gone"})
+_RARE_COLUMNS: Final = frozenset(
+    {"holder", "permit", "valid_from", "days", "hours", "zone", "probably_gone"}
+)
 """A table has these columns only if some row has a value."""
 
 _LINE_KINDS: Final[Mapping[str, str]] = {
@@ -210,6 +212,8 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
         yield from _object_table(document, colour)
         return
     items = list(_items(document))
+    if kind == "PlateList":
+        items = [{"plate": it["plate"]} | period for it in items for period in (it, *it["later"])]
     unused = {
         it for it in _RARE_COLUMNS.intersection(columns) if not any(row.get(it) for row in items)
     }
