@@ -107,7 +107,7 @@ def written(
             bases = [bases[governing(bases, row.end - 1 if "from_ms" in keeps else row.start)]]
         for base in bases:
             found = _with(found, _merged(base, row, keeps), now_ms)
-    return _joined(found[outdated(found, now_ms) :])
+    return found[outdated(found, now_ms) :]
 
 
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
@@ -127,8 +127,9 @@ def _with(
     return sorted([*(it for it in rest if it is not edited), new], key=lambda it: it.start)
 
 
-def _joined(periods: list[Ticket]) -> list[Ticket]:
-    """A period extends the one before it, if they touch and differ in nothing else."""
+def joined(periods: list[Ticket]) -> list[Ticket]:
+    """One period for those that touch and differ in nothing else, for nodes that know only one.
+    Otherwise they stay apart, so that this year's file cannot cut off next year's period."""
     found = periods[:1]
     for period in periods[1:]:
         last = found[-1]

@@ -89,7 +89,8 @@ class ListWrite:
             last = new
         if not lines:
             return
-        if refusal := self._make_room(len(before), len(after)):
+        after = tickets.joined(after) if self._is_mixed else after
+        if refusal := self._make_room(len(self._plates.of(key)), len(after)):
             self.failed += [(line, refusal) for line in lines + repeats]
             return
         self.periods = after
@@ -104,12 +105,12 @@ class ListWrite:
                 self._lost[key] = lost
 
     def _make_room(self, before: int, after: int) -> str | None:
-        """Make room for a plate to go from one number of periods to another, or say why not."""
-        if after > max(1, before):
-            if self._is_mixed:
-                return OLD_MEMBER
-            if after > PERIODS_MAX or len(self._plates.entries) >= 2 * LISTED_MAX:
-                return PERIODS_FULL
+        """Make room for a plate to go from one number of entries to another, or say why not."""
+        if after > 1 and self._is_mixed:
+            return OLD_MEMBER
+        is_crowded = len(self._plates.entries) >= 2 * LISTED_MAX
+        if after > (max(1, before) if is_crowded else PERIODS_MAX):
+            return PERIODS_FULL
         if not before:
             self._room -= 1
             if self._room < 0:

@@ -28,6 +28,7 @@ def ms(text: str) -> int:
         (parse_days, "weekend; Wed", "wed,sat-sun"),
         (parse_days, "daily", ""),
         (parse_hours, "16.30-19, 6 to 9", "06:00-09:00,16:30-19:00"),
+        (parse_days, "Di-Do, Sonntag", "tue-thu,sun"),
         (parse_hours, "22-6", "22:00-06:00"),
         (parse_hours, "18-0", "18:00-24:00"),
         (parse_hours, "0-24", ""),

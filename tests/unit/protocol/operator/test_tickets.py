@@ -55,22 +55,24 @@ def groups_on(box, *days):
 
 
 @pytest.mark.parametrize(
-    ("first", "group", "later", "expected"),
+    ("first", "group", "expected"),
     [
-        (20, "a", 0, ["a", "a", "a", None]),
-        (10, "a", 0, ["a", "a", "a", None]),
-        (30, "a", 1, ["a", None, "a", None]),
-        (20, "b", 1, ["a", "b", "b", None]),
+        (20, "a", ["a", "a", "a", None]),
+        (10, "a", ["a", "a", "a", None]),
+        (30, "a", ["a", None, "a", None]),
+        (20, "b", ["a", "b", "b", None]),
     ],
 )
-def test_a_later_period_leaves_the_present_one_in_effect(first, group, later, expected):
+def test_a_later_period_leaves_the_present_one_in_effect(first, group, expected):
     a, b = lot_with("a", "b", admit="known")
     add(a, -300, 20, group="a")
     assert "present period stays" in add(a, first, 385, group=group).what
     a.stage.pass_ms(500)
     assert enter(b, PLATE).reason == "ok"
     assert groups_on(b, 1, 25, 384, 385) == expected
-    assert [len(it["later"]) for it in items(b)] == [later]
+    assert [len(it["later"]) for it in items(b)] == [1]
+    assert add(a, -300, 20, group="a", reason="the same period again").warnings == ()
+    assert groups_on(a, 1, 25, 384, 385) == expected
 
 
 @pytest.mark.parametrize("group", "ab")
