@@ -30,10 +30,10 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.flag_parser import cut_at_dashes
 from parkingd.cli.text.streams import replace_closed_streams
-from parkingd.client.control.client import Trouble
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.errors import LocalError
 from parkingd.system.text_files import trimmed
-from parkingd.system.time_zones import unknown_zone
+from parkingd.system.time_zones import unknown_zone, use_zone, used_zone
 
 COLLECTOR_THRESHOLD: Final = 50_000
 """An import allocates many short-lived objects without cycles. With the default threshold of 700,
@@ -42,7 +42,8 @@ garbage collection takes an eighth of its time.
 
 LOCAL_TIME_COMMANDS: Final = ("import", "list", "report", "top")
 """These use local time in every output format."""
-TIME_ARGUMENTS: Final = ("since", "from", "until", "time", "older_than")
+PERIOD_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period")
+TIME_ARGUMENTS: Final = (*PERIOD_ARGUMENTS, "time")
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -80,15 +81,33 @@ def _run(argv: Sequence[str]) -> int:
         print(f"{PROGRAM} {__version__}")
         return EXIT_DONE
     session = Session(command, args, trimmed(os.environ))
-    if "TZ" in os.environ:
-        _check_time_zone(command, session)
     try:
+        _follow_time_zone(command, session)
+        if "TZ" in os.environ and not used_zone():
+            _check_time_zone(command, session)
         return run(command, session)
     except KeyboardInterrupt:
         session.fail(_interrupted(session))
         return EXIT_INTERRUPTED
     finally:
         session.close()
+        ControlClient.on_zone = None
+        use_zone("")
+
+
+def _follow_time_zone(command: str, session: Session) -> None:
+    """Use the car park's zone from the first reply on, and ask for a reply if the command reads
+    local times before that. `import` and ``--time`` read the clocks of devices, so they keep the
+    machine's zone."""
+    given = vars(session.args)
+    if command == "import" or given.get("zone"):
+        return
+    ControlClient.on_zone = use_zone
+    has_period = any(isinstance(given.get(name), str) for name in PERIOD_ARGUMENTS)
+    if has_period or (
+        command == "list" and (given["action"] == "import" or given["days"] or given["hours"])
+    ):
+        session.greet()
 
 
 def _check_time_zone(command: str, session: Session) -> None:

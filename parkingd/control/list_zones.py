@@ -1,4 +1,4 @@
-"""Adds the rule of its time zone to each new entry of the list, because a node reads no files."""
+"""Adds its rule to each time zone that a command names, because a node reads no files."""
 
 from __future__ import annotations
 
@@ -6,19 +6,29 @@ import os
 from dataclasses import replace
 from functools import cache, partial
 
-from parkingd.protocol.api.commands import ListPlate, ListPlates
+from parkingd.core.lot.registers import TIME_ZONE
+from parkingd.core.time.zones import NO_ZONE, NamedZones
+from parkingd.errors import UsageError
+from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.system.time_zones import stored_zone
 
 
-def with_zone_rules(command: ListPlate | ListPlates) -> ListPlate | ListPlates:
+def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | ListPlates | SetRule:
     """The command with stored zones. Raises UsageError."""
     stored = cache(partial(stored_zone, environ=os.environ))
 
     def completed(row: ListRow) -> ListRow:
-        zone = stored(row.terms.zone) if row.terms.is_weekly else ""
+        zone = stored(row.terms.zone) if row.terms.is_weekly or row.terms.zone else ""
         return row if zone == row.terms.zone else row._replace(terms=row.terms._replace(zone=zone))
 
+    if isinstance(command, SetRule):
+        if command.key != TIME_ZONE or command.value == NO_ZONE:
+            return command
+        if (zone := command.value and stored(str(command.value))) not in NamedZones():
+            hint = f"give a name such as Europe/Berlin, or {NO_ZONE}"
+            raise UsageError(f"{command.value!r} is not the name of a time zone", hint)
+        return replace(command, value=zone)
     if isinstance(command, ListPlate):
         return replace(command, row=completed(command.row))
     return replace(command, rows=tuple(map(completed, command.rows)))

@@ -44,10 +44,18 @@ from parkingd.formats.control.control_wire import (
 )
 from parkingd.formats.documents.documents import to_wire
 from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import Command, Direct, ImportRows, ListPlate, ListPlates
+from parkingd.protocol.api.commands import (
+    Command,
+    Direct,
+    ImportRows,
+    ListPlate,
+    ListPlates,
+    SetRule,
+)
 from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, ImportResult, Outcome
 from parkingd.system.clock import boot_ms, wall_ms
 from parkingd.system.request_errors import fail_request
+from parkingd.system.time_zones import used_zone
 
 ENTRANCE: Final = "control socket"
 
@@ -343,7 +351,7 @@ class ControlServer:
             until_ms = now_ms  # A `track` is recorded either way.
         try:
             command = parse_command(verb, args, asked_ms)
-            if isinstance(command, (ListPlate, ListPlates)):
+            if isinstance(command, (ListPlate, ListPlates, SetRule)):
                 command = with_zone_rules(command)
             if not isinstance(command, Direct):
                 # A late reading is recorded, and its client may still read the reply.
@@ -381,10 +389,10 @@ class ControlServer:
         self, id_: int, kind: str, body: dict[str, Any], at_ms: int, last: bool = True
     ) -> bytes:
         try:
-            return encode_reply((id_, last, kind, self.node, at_ms, body))
+            return encode_reply((id_, last, kind, self.node, at_ms, body, used_zone()))
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             kind, body = to_wire(fail_request(ENTRANCE, error))
-            return encode_reply((id_, True, kind, self.node, at_ms, body))
+            return encode_reply((id_, True, kind, self.node, at_ms, body, used_zone()))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message; False if the client's send buffer is full. A client

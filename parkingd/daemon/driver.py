@@ -23,6 +23,7 @@ from parkingd.protocol.wire.messages import Delta, Message, Sender
 from parkingd.storage.current_store import BATCH_DELAY_S, CurrentStore
 from parkingd.system.clock import read_now
 from parkingd.system.sdnotify import ServiceManager
+from parkingd.system.time_zones import use_zone
 from parkingd.web.ops.tally import Tally
 
 
@@ -60,6 +61,7 @@ class NodeDriver:
         self._access = access
         self._devices = devices
         self._tally = tally
+        use_zone(self.node.state.metadata.time_zone)
         self._shutdown.is_serving = True
         self.schedule_pump()
 
@@ -107,6 +109,7 @@ class NodeDriver:
         if self._shutdown.is_requested or not self._shutdown.is_serving:
             return  # Even a failed start accepts clients until its sockets are closed.
         self._access.update(self.node.access)
+        use_zone(self.node.state.metadata.time_zone)
         self._devices.poll(self.node.state.metadata)
         effects = self.node.take_effects()
         end = effects.end

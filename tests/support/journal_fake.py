@@ -39,6 +39,9 @@ class JournalDaemon(StandIn):
         self._waiting: list[tuple[bytes, Request, float]] = []
 
     def asked_for(self, link: bytes, request: Request) -> None:
+        if request.verb == "version":
+            self.send(link, Reply(request.id, True, "Version", "gary", NOON_MS, {}))
+            return
         if request.verb == "past":
             self.send(link, self._past(request))
             return

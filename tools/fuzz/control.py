@@ -82,7 +82,7 @@ def _frame_seeds() -> Iterator[bytes]:
         yield control_wire.encode_request(Request(1, name, args, 1_000, 2, 1))
     lines = GOLDEN.read_text().splitlines()
     yield from (bytes.fromhex(line[2:]) for line in lines if line.startswith("> "))
-    yield control_wire.encode_reply((1, True, "Note", "gary", 1, {"code": "a"}))
+    yield control_wire.encode_reply((1, True, "Note", "gary", 1, {"code": "a"}, "UTC UTC0"))
 
 
 ZMTP: Final = Target(

@@ -92,10 +92,11 @@ def _own_pages(
 
 
 def _shared_pages(session: Session, chosen: Selection) -> _Pages:
-    limit, gate = session.args.limit, session.args.gate
+    limit = session.args.limit
+    only = {"gate": session.args.gate, "manual": session.args.manual or None}
     if limit is None:
-        return past_pages(session.call_batch, chosen, None, gate=gate, order="oldest")
-    return [newest_past(session.call_batch, chosen, limit, gate=gate)]
+        return past_pages(session.call_batch, chosen, None, order="oldest", **only)
+    return [newest_past(session.call_batch, chosen, limit, **only)]
 
 
 def _copies(session: Session, chosen: Selection, limit: int | None) -> list[Document] | Trouble:

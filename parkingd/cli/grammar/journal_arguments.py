@@ -115,6 +115,12 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
         "--gate", metavar="N", type=int, help="with --shared: only this gate; default: all"
     )
     parser.add_argument(
+        "--manual",
+        action="store_true",
+        help="with --shared: only what people did at gates: pulses, changes of mode, and cars that"
+        " they let in",
+    )
+    parser.add_argument(
         "--local",
         action="store_true",
         help="with --plate: leave out what only other nodes have recorded, which has the seq 0",
@@ -185,6 +191,8 @@ def check_log(_: str, namespace: argparse.Namespace) -> None:
         if all(getattr(namespace, flag) not in (None, False) for flag in flags):
             reason = "--{} and --{} are mutually exclusive".format(*flags)
             raise UsageError(reason, "leave out one of the two")
+    if namespace.manual and not namespace.shared:
+        raise UsageError("--manual needs --shared", "log --shared --manual")
     if namespace.gate is not None and not namespace.shared:
         raise UsageError("--gate needs --shared", f"log --shared --gate {namespace.gate}")
 

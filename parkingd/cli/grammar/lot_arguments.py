@@ -12,10 +12,11 @@ from parkingd.cli.grammar.shared_arguments import (
 )
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.client.operations.conventions import THRESHOLDS
-from parkingd.core.lot.registers import ADDRESS, RULES
+from parkingd.core.lot.registers import ADDRESS, RULES, TIME_ZONE
 from parkingd.errors import UsageError
 
 GATE_NAME: Final = "gate-name"
+_ZONE: Final = RULES[TIME_ZONE].name
 _ENUM_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, dict)}
 """The settings with an enumerated value: for each, its values and their meanings."""
 _NUMERIC_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
@@ -27,6 +28,7 @@ SETTINGS: Final = (
     *THRESHOLDS,
     *_NUMERIC_SETTINGS,
     ADDRESS,
+    _ZONE,
     GATE_NAME,
     *_ENUM_SETTINGS,
     *_NAME_SETTINGS,
@@ -43,6 +45,7 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMERIC_SETTINGS.items()
     ]
     values.append(f"{ADDRESS}: a free IPv4 address of the cameras' network, or none")
+    values.append(f"{_ZONE}: a name such as Europe/Berlin, or none")
     for name, words in _ENUM_SETTINGS.items():
         values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
     values += [f"{name}: any name; '' removes it" for name in _NAME_SETTINGS]
@@ -102,6 +105,8 @@ def _check_values(given: argparse.Namespace, hint: str | None) -> None:
         type_, wanted, example = str, " or ".join(words), f"{given.what} {words[-1]}"
     elif given.what in _NAME_SETTINGS:
         type_, wanted, example = str, "a name", f"{given.what} 'Market Street'"
+    elif given.what == _ZONE:
+        type_, wanted, example = str, "a name", f"{_ZONE} Europe/Berlin"
     elif given.what == ADDRESS:
         type_, wanted, example = str, "an IPv4 address", f"{ADDRESS} 10.0.0.100"
     for value in (given.number, given.if_current):

@@ -13,6 +13,7 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, TextIO
 
@@ -138,6 +139,7 @@ class Session:
         self.output = _output(args, environ, self.out.isatty())
         self._until_s: float | None = None
         """When the timeout ends, by `time.monotonic`; None: it starts with the next request."""
+        self._unreachable: Trouble | None = None
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
         self.request_id: bytes | None = None
@@ -147,6 +149,8 @@ class Session:
 
     def connect(self) -> ControlClient | Trouble:
         """The connection to the daemon, opened on first use."""
+        if self._unreachable:
+            return self._unreachable
         if self._client is None:
             socket = self.socket or find_socket(self._target(), self._environ, self._choose)
             if isinstance(socket, Trouble):
@@ -157,6 +161,14 @@ class Session:
                 return client
             self._client = client
         return self._client
+
+    def greet(self) -> None:
+        """Get a first reply. Its failure becomes that of the next request, so that errors in the
+        arguments are still reported first, and a command that needs no daemon still runs."""
+        with suppress(UsageError):  # `connect` raises it again.
+            if isinstance(answer := self.call("version", {}), Trouble) and answer.node is None:
+                self._unreachable = answer
+        self._until_s = None  # Reading a file does not count against the timeout.
 
     def _choose(self, daemons: list[Daemon]) -> Daemon | None:
         if is_about_one_node(self._command, self.args):

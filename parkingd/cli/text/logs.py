@@ -27,6 +27,7 @@ from datetime import UTC, datetime
 from typing import Final, TextIO
 
 from parkingd.cli.text.queued_output import QueuedStream
+from parkingd.system.time_zones import machine_zone
 
 LIMIT_INTERVAL_S: Final = 10.0
 LIMIT_KEYS_MAX: Final = 256
@@ -148,7 +149,7 @@ class _TextFormatter(_EventFormatter):
 
     def format(self, record: logging.LogRecord) -> str:
         """The record as one line."""
-        at = datetime.fromtimestamp(record.created).astimezone()
+        at = datetime.fromtimestamp(record.created, machine_zone())
         level = record.levelname.lower()
         shown = f"{level.upper():<7}"
         if self._colour and level in _COLOURS:

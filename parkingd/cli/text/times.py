@@ -2,7 +2,7 @@
 
 The accepted forms are an age (``90s``, ``15m``, ``2h``, ``3d``), ``today`` and ``yesterday`` (the
 midnight at which that day began), and ISO 8601 dates and times. A time without a zone is in this
-machine's local time. A suffix such as ``Z`` or ``+01:00`` gives the zone, so a time from any output
+process's local time. A suffix such as ``Z`` or ``+01:00`` gives the zone, so a time from any output
 can be pasted.
 """
 

@@ -22,7 +22,7 @@ import time
 from collections.abc import Callable, Container
 from pathlib import Path
 from stat import S_ISSOCK
-from typing import Any, Final, NamedTuple
+from typing import Any, ClassVar, Final, NamedTuple
 
 from parkingd.client.control.connection import Connection
 from parkingd.errors import UsageError, WireError
@@ -79,6 +79,9 @@ class Trouble(NamedTuple):
 
 class ControlClient:
     """A connection to one daemon. Create it with `connect`."""
+
+    on_zone: ClassVar[Callable[[str], None] | None] = None
+    """Receives the car park's time zone from each reply to any client of this process."""
 
     def __init__(self, path: Path, node: str, timeout_s: float) -> None:
         """Unlike `connect`, the constructor does not check that a daemon is running."""
@@ -163,6 +166,8 @@ class ControlClient:
                 "use the parkingd-ctl of the daemon's version",
             )
         self.node = reply.node
+        if ControlClient.on_zone:
+            ControlClient.on_zone(reply.zone)
         return reply
 
     def _is_daemon_gone(self) -> bool:

@@ -7,7 +7,7 @@ The daemon keeps counts per quarter of an hour, for a year longer than its journ
 from __future__ import annotations
 
 import math
-from datetime import datetime
+from datetime import datetime, tzinfo
 from itertools import starmap
 from typing import Final
 
@@ -22,6 +22,7 @@ from parkingd.formats.documents.traffic import COUNTED, DAY, PERIODS, counted, t
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.clock import wall_ms
+from parkingd.system.time_zones import zone_of_rule
 
 DEFAULT_DAYS: Final = 30
 EMPTY_DAYS_MAX: Final = 2 * 366
@@ -45,25 +46,28 @@ def report(
     each_gate: bool,
     rows_max: float = math.inf,
 ) -> Document | Trouble:
-    """The report, in the local time of this process. By default it ends now, and begins at midnight
-    or, by day, `DEFAULT_DAYS` ago. ``rows_max``: a larger report is refused."""
+    """The report, in the car park's zone or else local time. By default it ends now, and begins at
+    midnight or, by day, `DEFAULT_DAYS` ago. ``rows_max``: a larger report is refused."""
     if by not in PERIODS:
         raise UsageError(f"{by!r} is not a valid period", f"give {' or '.join(PERIODS)}")
-    from_ms = _default_since_ms(by) if since_ms is None else since_ms
+    if isinstance(lot := ask("lot", {}), Trouble):
+        return lot
+    zone = zone_of_rule(rule) if (rule := lot.get("time_zone_rule")) else None
+    from_ms = _default_since_ms(by, zone) if since_ms is None else since_ms
     if until_ms is None or until_ms > wall_ms() + EMPTY_DAYS_MAX * DAY_MS:
         until_ms = wall_ms()  # A distant end, such as 9999-12-31, means no end.
     if from_ms >= until_ms:
         raise UsageError("until is not later than since", "give an earlier since or a later until")
-    if isinstance(lot := ask("lot", {}), Trouble):
-        return lot
     if isinstance(found := _counts(ask, from_ms, until_ms, rows_max), Trouble):
         return found
     quarters, known_ms = found
     first = min(
         {it.quarter for it in quarters.gates} | {it.quarter for it in quarters.lot}, default=None
     )
-    if first is not None:
-        known_ms = min(known_ms, first * QUARTER_MS)
+    if first is not None and first * QUARTER_MS < known_ms:  # An import, which may begin earlier.
+        if isinstance(oldest := ask("counts", {"since_ms": 0}), Trouble):
+            return oldest
+        known_ms = min([first, *(GateCount(*it).quarter for it in oldest["gates"])]) * QUARTER_MS
     from_ms = max(from_ms, first * QUARTER_MS if since_ms is None and first else known_ms)
     begins_ms = wall_ms() if first is None else first * QUARTER_MS
     if from_ms < begins_ms - EMPTY_DAYS_MAX * DAY_MS:
@@ -71,7 +75,7 @@ def report(
     _check_size((until_ms - from_ms) / (DAY_MS if by == DAY else HOUR_MS), rows_max)
     since, until = (datetime.fromtimestamp(ms / 1_000).astimezone() for ms in (from_ms, until_ms))
     periods = counted(
-        quarters, by, inside=lot["inside"], since=since, until=until, each_gate=each_gate
+        quarters, by, inside=lot["inside"], since=since, until=until, each_gate=each_gate, zone=zone
     )
     _check_size(len(periods), rows_max)
     body = {
@@ -83,10 +87,10 @@ def report(
     return envelope("GateReport" if each_gate else "Report", lot["node"], wall_ms(), body)
 
 
-def _default_since_ms(by: str) -> int:
+def _default_since_ms(by: str, zone: tzinfo | None) -> int:
     if by == DAY:
         return wall_ms() - DEFAULT_DAYS * DAY_MS
-    return midnight_ms(wall_ms())
+    return midnight_ms(wall_ms(), zone)
 
 
 def _check_size(rows: float, rows_max: float) -> None:

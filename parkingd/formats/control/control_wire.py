@@ -5,6 +5,7 @@ client's timeout, its absolute deadline by `clock.boot_ms`, and the time of its 
 Version 0.1.0 sends neither ``until_ms`` nor ``first_ms``, and the HTTP API sends no ``until_ms``
 while its client waits. A reply is ``{v, id, last, kind, node, at, body}``; ``at`` is wall-clock
 milliseconds, and ``last`` is false while more pages follow. One frame holds one request or reply.
+A reply also has ``zone`` if the car park has a time zone: see `core.time.zones`.
 
 Both sides ignore unknown fields, so a field can be added at any time. ``v`` is incremented only
 when an older daemon would misinterpret a request; that daemon then rejects it with
@@ -51,7 +52,7 @@ _UNPACK_ERRORS: Final = (
 _REQUEST_KEYS: Final = ("v", "id", "verb", "args", "deadline_ms", "until_ms", "first_ms")
 _request_values: Final = itemgetter(*_REQUEST_KEYS)
 _REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
-_REPLY_TYPES: Final = (int, bool, str, str, int, dict)
+_REPLY_TYPES: Final = (int, bool, str, str, int, dict, str)
 
 
 class Request(NamedTuple):
@@ -77,6 +78,7 @@ class Reply(NamedTuple):
     node: str
     at_ms: int
     body: dict[str, Any]
+    zone: str = ""
 
 
 class BadRequest(NamedTuple):
@@ -136,9 +138,9 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
 
 
-def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> bytes:
+def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any], str]) -> bytes:
     """Encode a `Reply` or a tuple of its fields."""
-    id_, last, kind, node, at_ms, body = reply
+    id_, last, kind, node, at_ms, body, zone = reply
     fields = {
         "v": CONTROL_VERSION,
         "id": id_,
@@ -148,6 +150,8 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> byte
         "at": at_ms,
         "body": body,
     }
+    if zone:
+        fields["zone"] = zone
     try:
         return _pack_reply(fields)
     except UnicodeEncodeError:
@@ -158,7 +162,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> byte
 def decode_reply(frame: bytes) -> Reply:
     """Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
-    reply = Reply._make(map(fields.get, _REPLY_KEYS))
+    reply = Reply._make((*map(fields.get, _REPLY_KEYS), fields.get("zone", "")))
     if tuple(map(type, reply)) != _REPLY_TYPES:
         raise WireError("reply", "a field is missing or has another type")
     return reply

@@ -1,6 +1,6 @@
 """Aggregates quarter-hour counts into hourly or daily traffic.
 
-A period begins at a full hour or at midnight, in this machine's local time. A day on which the
+A period begins at a full hour or at midnight, in the given zone or local time. A day on which the
 clocks change has 23 or 25 hours, and the repeated hour is two periods.
 
 The counts hold only changes, not the occupancy before the first quarter. Occupancy is therefore
@@ -11,10 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
-from typing import Any, Final
+from datetime import UTC, datetime, timedelta, timezone, tzinfo
+from typing import Any, Final, NamedTuple
 
 from parkingd.formats.documents.car_events import MOVES
+from parkingd.formats.documents.document_values import midnight_ms, ms_of
 from parkingd.formats.documents.quarters import GateCount, Quarters
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 
@@ -80,23 +81,25 @@ def counted(
     since: datetime,
     until: datetime,
     each_gate: bool = False,
+    zone: tzinfo | None = None,
 ) -> list[Period]:
     """The periods from ``since`` to ``until``, including empty ones. The quarters of an hour that
     contain the two bounds count in full.
 
     ``inside``: the current occupancy. ``quarters`` must cover ``since`` until now, in any order.
     """
+    calendar = _Calendar(by, zone)
     periods: dict[datetime, Period] = {}
-    begins = _begin(since, by)
+    begins = calendar.begin(since)
     while begins < until:
         periods[begins] = Period(begins)
-        begins = _next(begins, by)
+        begins = calendar.next(begins)
     gates: dict[tuple[datetime, int], Period] = {}
     first = round(since.timestamp() * 1_000) // QUARTER_MS
     for count in quarters.gates:
         begins = _time(count.quarter)
         if count.quarter >= first and begins < until:
-            own = periods[_begin(begins, by)]
+            own = periods[calendar.begin(begins)]
             own.add(count)
             if each_gate:
                 key = own.begins, count.gate
@@ -110,38 +113,47 @@ def counted(
         before = level - more  # If a partition has made it negative, an earlier anchor undoes that.
         begins, ends = _time(quarter), _time(quarter + 1)
         if begins < until:
-            _fill(periods, by, ends, newer, level)
-            own = periods[_begin(begins, by)]
+            _fill(periods, calendar, ends, newer, level)
+            own = periods[calendar.begin(begins)]
             own.peak = max(own.peak, max(0, before) + rise)
             newer = begins
         level = before
-    _fill(periods, by, since, newer, level)
+    _fill(periods, calendar, since, newer, level)
     return list(periods.values())
 
 
 def _fill(
-    periods: Mapping[datetime, Period], by: str, first: datetime, last: datetime, level: int
+    periods: Mapping[datetime, Period],
+    calendar: _Calendar,
+    first: datetime,
+    last: datetime,
+    level: int,
 ) -> None:
     """Raise the peak of every period from ``first`` to ``last`` to at least ``level``."""
-    begins = _begin(first, by)
+    begins = calendar.begin(first)
     while begins < last:
         periods[begins].peak = max(periods[begins].peak, level)
-        begins = _next(begins, by)
+        begins = calendar.next(begins)
 
 
 def _time(quarter: int) -> datetime:
     """When this quarter of an hour began."""
-    return datetime.fromtimestamp(quarter * QUARTER_MS // 1_000, UTC).astimezone()
+    return datetime.fromtimestamp(quarter * QUARTER_MS // 1_000, UTC)
 
 
-def _begin(time: datetime, by: str) -> datetime:
-    """The start of the period that contains ``time``."""
-    local = time.astimezone()
-    if by == DAY:
-        return datetime(local.year, local.month, local.day).astimezone()
-    return local.replace(minute=0, second=0, microsecond=0)
+class _Calendar(NamedTuple):
+    by: str
+    zone: tzinfo | None
 
+    def begin(self, time: datetime) -> datetime:
+        """The start of the period that contains ``time``. It has a fixed offset, because Python
+        compares and adds the times of one zone as if the clocks never changed."""
+        if self.by == DAY:
+            time = datetime.fromtimestamp(midnight_ms(ms_of(time), self.zone) / 1_000, UTC)
+        local = time.astimezone(self.zone)
+        fixed = timezone(local.utcoffset() or timedelta())
+        return local.replace(minute=0, second=0, microsecond=0, tzinfo=fixed)
 
-def _next(begins: datetime, by: str) -> datetime:
-    """When the next period begins. A day has at least 20 hours and at most 28."""
-    return _begin(begins + timedelta(hours=1 if by == HOUR else 28), by)
+    def next(self, begins: datetime) -> datetime:
+        """When the next period begins. A day has at least 20 hours and at most 28."""
+        return self.begin(begins + timedelta(hours=1 if self.by == HOUR else 28))

@@ -22,6 +22,19 @@ FOUND_MAX: Final = 500
 _KEY: Final = ("at_ms", "replica", NUMBER)
 _HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
 
+_LET_IN_GATE: Final = """CASE WHEN type = 'action' AND json_extract(detail, '$.verb') = 'let_in'
+    THEN CAST(substr(json_extract(detail, '$.name'), length('gate ')) AS INTEGER) END"""
+_MANUAL_GATE: Final = f"""CASE type WHEN 'gate_pulsed' THEN gate
+    WHEN 'setting' THEN CASE WHEN json_extract(detail, '$.key') GLOB 'gate[1-9]*'
+        THEN CAST(ltrim(json_extract(detail, '$.key'), 'gate') AS INTEGER) END
+    WHEN 'entered' THEN (SELECT journal.gate FROM journal AS later INDEXED BY journal_dot
+        WHERE replica = journal.replica AND event = journal.event + 1
+        AND {_LET_IN_GATE} = journal.gate
+        AND json_extract(detail, '$.by') IS json_extract(journal.detail, '$.author'))
+    ELSE {_LET_IN_GATE} END"""
+"""The gate at which a person has caused this line, or NULL. `let-in` leaves two consecutive events:
+the entry, and an action with the reason."""
+
 
 def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlice]:
     """Scan the journal by time until the limit is reached. Raises sqlite3.Error."""
@@ -30,8 +43,10 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     conditions, parameters = journal_table.filter_conditions(connection, query.filter)
     conditions += [f"NOT {IS_REPEAT}", *["+seq < 0"] * query.only_copies]
     if query.gate is not None:
-        conditions.append("gate = ?")
+        conditions.append(f"{_MANUAL_GATE} = ?" if query.manual else "gate = ?")
         parameters.append(query.gate)
+    elif query.manual:
+        conditions.append(f"{_MANUAL_GATE} IS NOT NULL")
     conditions += [f"({', '.join(_KEY)}) {beyond} (?, ?, ?)", "at_ms BETWEEN ? AND ?"]
     where, order = " AND ".join(conditions), ", ".join(f"{it} {direction}" for it in _KEY)
     since_ms, until_ms = query.filter.since_ms or 0, query.filter.until_ms
