@@ -4,10 +4,11 @@ import { change } from "../api/client.js";
 import { office, query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
+import { BROWSER_ZONE } from "../text/format.js";
 import { lookUp, t } from "../text/translate.js";
-import { button, choice, field, reasonField } from "../widgets/controls.js";
+import { actionButton, button, choice, field, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { card, empty, loaded, table } from "../widgets/panels.js";
+import { banner, card, empty, loaded, table } from "../widgets/panels.js";
 import { rowButton } from "./access.js";
 
 /**
@@ -23,18 +24,29 @@ import { rowButton } from "./access.js";
 /** The key of each setting, the argument of its verb, and its choices. The first is the default. */
 const SETTINGS = /** @type {const} */ ([
   ["title", "title"],
+  ["time-zone", "time_zone"],
   ["spaces", "spaces"],
   ["gates", "gates"],
   ["almost-full", "percent"],
   ["full", "percent"],
   ["admit", "admit", "all", "known"],
   ["near-match", "near_match", "off", "look-alikes", "on"],
+  ["pictures", "pictures", "off", "on"],
   ["policy", "policy", "soft", "strict", "forgiving"],
   ["count", "count", "listed", "likely"],
   ["stay-hours", "stay_hours"],
   ["reread-seconds", "reread_seconds"],
   ["apart", "apart", "admit", "share"],
 ]);
+
+/** Proposes the browser's time zone until the car park has one. */
+export function zoneProposal() {
+  if (office().value?.lot?.time_zone !== null) return null;
+  const use = actionButton("zone", t("zone.use", { zone: BROWSER_ZONE }), async () =>
+    showDone(t("settings.saved"), await change("set_time_zone", { time_zone: BROWSER_ZONE })),
+  );
+  return banner("warn", h("div.row", {}, t("zone.missing"), use));
+}
 
 export function settingsView() {
   return loaded(office(), sections);
@@ -47,7 +59,9 @@ function sections({ gates, lot }) {
       SETTINGS.filter(
         ([key]) => key !== "stay-hours" || items.some((item) => item.key === key),
       ).map(([key, argument, ...names]) => {
-        const value = items.find((item) => item.key === key)?.value ?? names[0] ?? "";
+        const isZone = key === "time-zone";
+        const stored = isZone ? lot?.time_zone : items.find((item) => item.key === key)?.value;
+        const value = stored ?? names[0] ?? "";
         const choices = names.map(
           (name) =>
             /** @type {[string, string]} */ ([name, lookUp(`choice.${key}.${name}`) ?? name]),
@@ -59,7 +73,7 @@ function sections({ gates, lot }) {
           value,
           choices,
           verb,
-          args: (given) => ({ [argument]: given }),
+          args: (given) => ({ [argument]: isZone ? given || "none" : given }),
         };
       }),
     ),

@@ -9,7 +9,7 @@ import { empty, heading } from "../widgets/panels.js";
 import { accessView } from "./access.js";
 import { devicesView } from "./devices.js";
 import { machinesView } from "./machines.js";
-import { settingsView } from "./settings.js";
+import { settingsView, zoneProposal } from "./settings.js";
 
 const SECTIONS = /** @type {const} */ ([
   ["devices", devicesView],
@@ -37,6 +37,7 @@ export function setupView(argument) {
   }));
   return [
     heading(t("tab.devices"), pills(t("tab.devices"), links)),
+    zoneProposal(),
     SETUP_VIEWS.get(view)?.(argument),
   ];
 }

@@ -26,13 +26,22 @@ function formatOf(language, options) {
 
 /** The car park's time zone, if it has one that the browser knows. Otherwise the browser's. */
 export function zoneName() {
-  const timeZone = Object(office().value?.lot).time_zone ?? BROWSER_ZONE;
+  const timeZone = office().value?.lot?.time_zone ?? BROWSER_ZONE;
   try {
     formatOf("en", { timeZone });
     return timeZone;
   } catch {
     return BROWSER_ZONE;
   }
+}
+
+/** Names the zone of the page, if the browser and the car park have different ones. */
+export function zoneNote() {
+  const zone = zoneName();
+  const isOwn = formatOf("en", { timeZone: zone }).resolvedOptions().timeZone === BROWSER_ZONE;
+  return isOwn && zone === (office().value?.lot?.time_zone ?? zone)
+    ? ""
+    : t("zone.shown", { zone });
 }
 
 /**
@@ -108,13 +117,6 @@ export function addDays(day, days) {
 export function nextHourMs() {
   const ms = nowMs();
   return ms + HOUR_MS - ((ms + offsetMs(ms)) % HOUR_MS);
-}
-
-export const isoDay = localDate;
-
-/** @param {string} day */
-export function midnight(day, later = 0) {
-  return new Date(localMs(addDays(day, later)));
 }
 
 /** @param {Time} time */

@@ -1,11 +1,22 @@
-/** The numbers of one week, to print or download. Days are those of the node's time zone. */
+/** The numbers of one week, to print or download. Days are those of the node's report. */
 
 import { get } from "../api/client.js";
 import { cached, nowMs, office } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
+import { csvFile } from "../text/csv.js";
 import { lotName } from "../text/events.js";
-import { DAY_MS, date, duration, formatted, isoDay, midnight, number } from "../text/format.js";
+import {
+  addDays,
+  DAY_MS,
+  date,
+  duration,
+  formatted,
+  localDate,
+  localMs,
+  number,
+  zoneName,
+} from "../text/format.js";
 import { locale, t } from "../text/translate.js";
 import { occupancyChart } from "../widgets/chart.js";
 import { download } from "../widgets/controls.js";
@@ -17,7 +28,7 @@ import { card, empty, heading, loaded, table } from "../widgets/panels.js";
 
 /** @param {string} day */
 function mondayOf(day) {
-  return isoDay(midnight(day, -((midnight(day).getDay() + 6) % 7)));
+  return addDays(day, -((new Date(day).getUTCDay() + 6) % 7));
 }
 
 /** @param {Period} period */
@@ -26,15 +37,15 @@ function dayOf(period) {
 }
 
 /**
- * The node's midnight may differ from the browser's. So this asks for some more days, and takes
- * the exact bounds of the week from them.
+ * Until the car park has a time zone, the node's midnight may differ from the browser's. So this
+ * asks for some more days, and takes the exact bounds of the week from them.
  * @param {string} monday
  * @returns {Promise<Week | null>}
  */
 async function loadWeek(monday) {
-  const at = (/** @type {number} */ later) => midnight(monday, later).toISOString();
+  const at = (/** @type {number} */ later) => `${addDays(monday, later)}T00:00Z`;
   const { items } = await get("report", { by: "day", since: at(-2), until: at(9) });
-  const next = isoDay(midnight(monday, 7));
+  const next = addDays(monday, 7);
   const isPast = (/** @type {Period} */ day) => Date.parse(day.begins) <= nowMs();
   const days = items.filter((day) => dayOf(day) >= monday && dayOf(day) < next && isPast(day));
   if (!days[0]) return null;
@@ -46,16 +57,16 @@ async function loadWeek(monday) {
 
 /** @param {string} day Any day of the week; by default today. */
 export function weekView(day) {
-  const current = mondayOf(isoDay(nowMs()));
+  const current = mondayOf(localDate(nowMs()));
   const monday =
     /^2\d{3}-\d\d-\d\d$/.test(day) && day < current && Date.parse(day) ? mondayOf(day) : current;
-  const result = cached(`week ${monday}`, 60_000, () => loadWeek(monday));
+  const result = cached(`week ${monday} ${zoneName()}`, 60_000, () => loadWeek(monday));
   const week = result.value;
-  const range = new Intl.DateTimeFormat(locale(), { dateStyle: "long" }).formatRange(
-    midnight(monday),
-    midnight(monday, 6),
-  );
-  const other = (/** @type {number} */ days) => href("week", isoDay(midnight(monday, days)));
+  const range = new Intl.DateTimeFormat(locale(), {
+    dateStyle: "long",
+    timeZone: "UTC",
+  }).formatRange(new Date(monday), new Date(addDays(monday, 6)));
+  const other = (/** @type {number} */ days) => href("week", addDays(monday, days));
   const whenLoaded = (/** @type {(week: Week) => void} */ action) => ({
     type: "button",
     "aria-disabled": !week,
@@ -108,12 +119,12 @@ function weekReport(monday, { days, hours }) {
     (_, index) =>
       /** @type {[number, string]} */ ([
         fromMs + (index + 0.5) * DAY_MS,
-        formatted(midnight(monday, index), { weekday: "short" }),
+        formatted(localMs(addDays(monday, index)), { weekday: "short" }),
       ]),
   );
   const name = (/** @type {Period} */ day) =>
     day.begins
-      ? formatted(midnight(dayOf(day)), { weekday: "short", day: "numeric", month: "short" })
+      ? formatted(localMs(dayOf(day)), { weekday: "short", day: "numeric", month: "short" })
       : t("tab.week");
   return [
     h(
@@ -159,8 +170,6 @@ function weekReport(monday, { days, hours }) {
 
 /** @param {Period[]} days */
 function csv(days) {
-  // A spreadsheet expects semicolons where the decimal sign is a comma.
-  const separator = number(0.5).includes(",") ? ";" : ",";
   const minutes = (/** @type {number | null} */ seconds) =>
     seconds === null ? "" : Math.round(seconds / 60);
   const rows = [
@@ -181,7 +190,5 @@ function csv(days) {
       minutes(day.mean_stay_s),
     ]),
   ];
-  return new Blob(["\ufeff", ...rows.map((row) => `${row.join(separator)}\r\n`)], {
-    type: "text/csv",
-  });
+  return csvFile(rows);
 }

@@ -1,0 +1,206 @@
+/** What happened at the gates in a period, newest first. The address holds filters and page. */
+
+import { get } from "../api/client.js";
+import { nowMs, office, query } from "../api/queries.js";
+import { run } from "../app/actions.js";
+import { h } from "../app/dom.js";
+import { href, state } from "../app/state.js";
+import { csvFile } from "../text/csv.js";
+import { actor, gateName, passage, plateText } from "../text/events.js";
+import { addDays, localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
+import { lookUp, t } from "../text/translate.js";
+import { download, field, formValues, pills, select } from "../widgets/controls.js";
+import { icon } from "../widgets/icons.js";
+import { empty, heading, loaded, table } from "../widgets/panels.js";
+import { holders, plateWithHolder } from "./holders.js";
+
+/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../app/state.js").Values} Values */
+/** @typedef {import("./holders.js").EntryOf} EntryOf */
+
+/** @type {Record<string, Values>} What each kind asks of `past`. */
+const KINDS = {
+  all: { types: "admitted,entered,exited,unmatched_exit,denied" },
+  in: { types: "admitted,entered" },
+  out: { types: "exited,unmatched_exit" },
+  denied: { types: "denied" },
+  hand: { manual: "true" },
+};
+
+/** @param {string} argument Such as `from=2026-08-01T13:30&until=2026-08-01T14:30&gate=2&kind=out`. */
+export function passagesView(argument) {
+  const today = localDate(nowMs());
+  const { after, ...given } = Object.fromEntries(new URLSearchParams(argument));
+  /** @type {Values} */
+  const filter = { from: `${today}T00:00`, until: `${today}T23:59`, ...given };
+  const [since, until] = [instant(filter.from), instant(filter.until, 60_000)];
+  const args = {
+    ...(KINDS[filter.kind ?? ""] ?? KINDS.all),
+    ...(since && { since }),
+    ...(until && { until }),
+    ...(filter.gate && { gate: filter.gate }),
+  };
+  const known = holders();
+  const link = (/** @type {Values} */ changes) =>
+    href("passages", String(new URLSearchParams({ ...filter, ...changes })));
+  const periods = [
+    [t("passages.today"), `${today}T00:00`, `${today}T23:59`],
+    [t("passages.night"), `${addDays(today, -1)}T18:00`, `${today}T08:00`],
+    [t("passages.yesterday"), `${addDays(today, -1)}T00:00`, `${addDays(today, -1)}T23:59`],
+  ].map(([label, from = "", until = ""]) => ({
+    label,
+    href: link({ from, until }),
+    isCurrent: from === filter.from && until === filter.until,
+  }));
+  const saver = {
+    type: "button",
+    "aria-busy": state.pending.has("passages"),
+    "aria-disabled": !known.value,
+    onclick: () => run("passages", async () => known.value && save(args, known.value)),
+  };
+  const list =
+    since && until && since >= until
+      ? empty("warning", t("passages.backwards"))
+      : loaded(query("past", { ...args, ...(after && { after }) }, 30_000), ({ items, next }) => [
+          loaded(known, (entryOf) => passageTable(rowsOf(items, args), entryOf)),
+          (after || next) &&
+            h(
+              "div.buttons",
+              {},
+              after && h("a.button", { href: link({}) }, t("passages.newest")),
+              next && h("a.button", { href: link({ after: next }) }, t("passages.older")),
+            ),
+        ]);
+  return [
+    heading(
+      t("tab.passages"),
+      pills(t("passages.period"), periods),
+      h("button", saver, icon("download"), "CSV"),
+    ),
+    filterForm(filter, link),
+    h("div.card.stack", {}, list),
+  ];
+}
+
+/** The value of a field as a time for the API. Empty if it is no time, which the field also is. */
+function instant(typed = "", laterMs = 0) {
+  const [, day, time] = typed.match(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d)$/) ?? [];
+  return day && Date.parse(typed) ? new Date(localMs(day, time) + laterMs).toISOString() : "";
+}
+
+/**
+ * @param {Values} filter
+ * @param {(changes: Values) => string} link
+ */
+function filterForm(filter, link) {
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    location.hash = link(formValues(event));
+  };
+  const time = (/** @type {"from" | "until"} */ name) =>
+    field(t(`passages.${name}`), {
+      name,
+      type: "datetime-local",
+      value: filter[name],
+      max: "2999-12-31T23:59",
+    });
+  /** @type {[string, string][]} */
+  const gates = (office().value?.gates ?? []).map(({ gate }) => [String(gate), gateName(gate)]);
+  /** @type {[string, string][]} */
+  const kinds = Object.keys(KINDS).map((kind) => [kind, lookUp(`passages.kind.${kind}`) ?? kind]);
+  return h(
+    "form.card.filters",
+    { key: link({}), onsubmit },
+    time("from"),
+    time("until"),
+    select(t("inside.gate"), "gate", [["", t("inside.all")], ...gates], filter.gate),
+    select(t("passages.kind"), "kind", kinds, filter.kind),
+    h("button.primary", {}, t("passages.show")),
+  );
+}
+
+/**
+ * A car that was let in by hand has two consecutive events, which make one row.
+ * @param {JournalEvent[]} events
+ * @param {Values} args
+ */
+function rowsOf(events, { manual }) {
+  const byDot = new Map(events.map((event) => [String(event.dot), event]));
+  const beside = (/** @type {JournalEvent} */ { dot }, /** @type {number} */ step) =>
+    dot && byDot.get(String([dot[0], dot[1] + step]));
+  return events
+    .filter((event) => event.type !== "action" || beside(event, -1)?.type !== "entered")
+    .map((event) => {
+      const car = manual ? undefined : passage(event);
+      const deed = event.type === "gate_pulsed" ? "pulse" : (event.new ?? "let_in");
+      const action = event.type === "entered" ? beside(event, 1) : event;
+      return {
+        event,
+        car,
+        gate: gateName(event.gate ?? Number((event.key ?? event.name)?.replace("gate", ""))),
+        what: car?.title ?? lookUp(`passages.${deed}`),
+        detail: car ? car.detail : action?.reason,
+        person: manual && actor(event),
+      };
+    });
+}
+
+/**
+ * @param {ReturnType<typeof rowsOf>} rows
+ * @param {EntryOf} entryOf
+ */
+function passageTable(rows, entryOf) {
+  if (rows.length === 0) return empty("search", t("passages.none"), t("passages.none.hint"));
+  return table(
+    [
+      {
+        title: t("passages.time"),
+        cell: ({ event, gate }) => [moment(event.time), h("small", {}, gate)],
+      },
+      {
+        title: t("plates.plate"),
+        cell: ({ event, car }) => (car || event.plate ? plateWithHolder(event, entryOf) : "–"),
+      },
+      {
+        title: t("passages.what"),
+        cell: ({ car, what, person, detail }) => [
+          car && [icon(car.icon, car.tone), " "],
+          [what, person].filter(Boolean).join(": "),
+          h("p.soft.small", { class: car && "wide" }, detail),
+        ],
+      },
+    ],
+    rows,
+    ({ event }) => `${event.time} ${event.plate}`,
+  );
+}
+
+/**
+ * Downloads all pages.
+ * @param {Values} args
+ * @param {EntryOf} entryOf
+ */
+async function save(args, entryOf) {
+  let page = await get("past", { ...args, limit: "1000" });
+  const events = page.items;
+  while (page.next) {
+    page = await get("past", { ...args, limit: "1000", after: page.next });
+    events.push(...page.items);
+  }
+  const rows = rowsOf(events, args).map(({ event, gate, what, person, detail }) => {
+    const { holder, group } = entryOf(event) ?? {};
+    const plate = event.plate && plateText(event);
+    return [
+      localTime(event.time),
+      gate,
+      plate,
+      holder,
+      group,
+      what,
+      detail,
+      person ?? actor(event),
+    ];
+  });
+  const titles = t("passages.columns", { zone: zoneName() }).split(",");
+  download(`passages-${localDate(args.since ?? nowMs())}.csv`, csvFile([titles, ...rows]));
+}
