@@ -77,7 +77,8 @@ def test_the_page_follows_the_address_away_from_a_silent_node(lot: AttendedLot) 
         lot.sign_in(desk, "mover", "attendant", f"https://127.0.0.1:{address.server_address[1]}/")
         with frozen(lot.daemons[0]):
             del ports[0]
-            desk.sees("lane-2", ".status small")
+            # Each idle connection of the browser still leads to the silent node, and costs a copy.
+            until(lambda: "lane-2 ·" in desk.text(), "the next node answers", 35)
         address.shutdown()
     lot.daemons[0].wait_for("members=3", "synced", "gates=4")
 

@@ -30,7 +30,7 @@ export function waitingLink() {
   const onclick = () => {
     target = gate;
   };
-  return gate && h("a", { href: href("gates", String(gate)), onclick }, waitingText());
+  return gate && h("a", { href: href("gates", String(gate)), onclick }, h("b", {}, waitingText()));
 }
 
 /** Call after each drawing. */
