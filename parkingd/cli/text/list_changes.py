@@ -25,7 +25,7 @@ def change_lines(summary: Document) -> Iterator[str]:
 
 def _difference(before: list[Document], after: list[Document]) -> str:
     def values(periods: list[Document], field: str) -> str:
-        texts = [local_time(it[field] or "none") for it in periods]
+        texts = [local_time(it[field] or "none").removesuffix(":00.000") for it in periods]
         return " then ".join(texts if len(set(texts)) > 1 else texts[:1])
 
     parts = []

@@ -91,8 +91,8 @@ class Layout:
         self._take_holder([it for it in others if plain(it.name) == "holder"][:1])
 
     def guess_holder(self) -> None:
-        """Read the holder from unused columns with a likely name, unless it has a column."""
-        named = {it.name: it for it in self.unused if it.words}
+        """Read the holder from columns with a likely name, unless it has a column."""
+        named = {it.name: it for it in (*self.unused, *self.access) if it.words}
         self._take_holder([named[it] for it in likely_holder(list(named))])
 
     def _take_holder(self, columns: list[Column]) -> None:

@@ -145,6 +145,12 @@ def test_the_deny_flag_wins_or_stops_the_import() -> None:
         known("plate,access\nA1,allow\nA2,deny", is_denied=True)
 
 
+def test_a_name_that_is_like_a_denial_is_kept_once_it_is_explained() -> None:
+    options = ReadOptions(choices=Choices(words=(("black", "allow"),)), guesses_holder=True)
+    (row,) = KnownList(io.BytesIO(b"plate,name\nA1,Black"), options, NOW_MS).rows
+    assert row[-1] == Terms(holder="Black")
+
+
 def test_the_plate_column_is_chosen_by_its_values() -> None:
     assert plates("Lp.;Numer rejestracyjny\n1;QZ 100AA\n")[0].plate == "QZ 100AA"
 

@@ -29,11 +29,9 @@ export function hasExpired({ until }) {
   return until !== null && Date.parse(until) <= nowMs();
 }
 
-/** Translates the node's weekdays into the page's language, or back. */
-function translatedDays(days = "", isBack = false) {
+function translatedDays(days = "") {
   const own = t("plates.weekdays").split(" ");
-  const [from, to] = isBack ? [own.map((day) => day.toLowerCase()), WEEKDAYS] : [WEEKDAYS, own];
-  return days.replace(/\w+/g, (day) => to[from.indexOf(day.toLowerCase())] ?? day);
+  return days.replace(/\w+/g, (day) => own[WEEKDAYS.indexOf(day)] ?? day);
 }
 
 /** @param {Period} entry */
@@ -141,7 +139,6 @@ function merge(plate, edited, zone) {
     until: until ? new Date(localMs(addDays(until, 1))) : null,
     valid_from: from ? new Date(localMs(from)) : null,
     clear: ["until", "valid_from"].filter((name) => edited[name] === "").join() || null,
-    days: days && translatedDays(days, true),
     zone: (days || hours) && !zone ? zoneName() : null,
   };
   return change("list_add", { ...edited, ...parts, plate, merge: true });
