@@ -12,7 +12,7 @@ const NOTICE_MS = 6000;
  * Runs an action unless it is running already. Then everything on the page is loaded again.
  * @param {string} id Identifies the action in `state.pending`.
  * @param {() => Promise<unknown>} action
- * @param {(text: any) => void} [onError] By default, a notice shows the error.
+ * @param {(text: import("./dom.js").Child) => void} [onError] By default, a notice shows the error.
  */
 export async function run(id, action, onError = showError) {
   if (state.pending.has(id)) return;

@@ -5,6 +5,7 @@ import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
 import { SETUP_VIEWS, setupView } from "../setup/setup.js";
 import { lotName } from "../text/events.js";
+import { zoneNote } from "../text/format.js";
 import { remarks } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { dialogView } from "../widgets/dialog.js";
@@ -14,6 +15,7 @@ import { openAccount } from "./account.js";
 import { carView } from "./car.js";
 import { gatesView } from "./gates.js";
 import { insideView } from "./inside.js";
+import { passagesView } from "./passages.js";
 import { platesView } from "./plates.js";
 import { searchBox } from "./search.js";
 import { insecureView, linkView, SIGNED_IN_KEY, signInView } from "./sign-in.js";
@@ -22,11 +24,12 @@ import { soundButton, waitingText } from "./waiting.js";
 import { weekView } from "./week.js";
 
 /** @typedef {import("../api/documents.js").Session} Session */
-/** @typedef {"gates" | "plates" | "week" | "devices"} Tab */
+/** @typedef {"gates" | "passages" | "plates" | "week" | "devices"} Tab */
 
 /** @type {[Tab, import("../widgets/icons.js").Icon][]} */
 const TABS = [
   ["gates", "gate"],
+  ["passages", "exit"],
   ["plates", "list"],
   ["week", "chart"],
   ["devices", "sliders"],
@@ -37,6 +40,7 @@ function currentView() {
   const { view, argument } = state.route;
   if (SETUP_VIEWS.has(view)) return ["devices", setupView];
   if (view === "plates") return ["plates", platesView];
+  if (view === "passages") return ["passages", passagesView];
   if (view === "week") return ["week", weekView];
   if (view === "inside") return ["gates", insideView];
   return ["gates", view === "car" && argument ? carView : gatesView];
@@ -79,6 +83,7 @@ export function page() {
         tabindex: -1,
         autofocus: true,
       },
+      zoneNote() && h("p.soft.small", { key: "zone" }, zoneNote()),
       content(argument),
     ),
     state.dialog && dialogView(state.dialog),
