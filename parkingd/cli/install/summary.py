@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+import os
+import re
 import time
+from contextlib import suppress
 from typing import Final
 
 from parkingd.cli.install import service, shared_address
 from parkingd.client import CarPark, Error
 from parkingd.client.answers import Device
 from parkingd.config import Config
+from parkingd.config.urls import urls_of
 from parkingd.core.lot.access import LANE, OPERATOR
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.core.time.zones import zone_name
+from parkingd.errors import UsageError
 from parkingd.peers.discovery.addresses import advertised_addresses
-from parkingd.protocol.wire.messages import Address
+from parkingd.system.time_zones import stored_zone
 
 FIRST_ACCOUNT: Final = "manager"
 DEVICES_S: Final = 3.0
@@ -31,12 +37,15 @@ def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
         _row("member", f"{member.name}: {member.state}, version {member.version}")
     for it in _devices(park, config.name):
         _row("device", f"{it.device}: {it.state}" + (f" ({it.reason})" if it.reason else ""))
-    for label, listener, is_tls in (
-        ("API", config.api, config.api_cert is not None),
-        ("office", config.office, True),
+    hosts = advertised_addresses(config.host)
+    office = urls_of(config, "office", config.office, hosts, address)
+    for label, urls in (
+        ("API", urls_of(config, "api", config.api, hosts, address)),
+        ("office", office),
     ):
-        if listener is not None:
-            _row(label, f"{'https' if is_tls else 'http'}://{_reached_at(listener, address)}/")
+        if urls.shown:
+            _row(label, urls.shown)
+    link = None
     if is_new and config.office is not None:
         try:
             if not park.users().items:
@@ -44,22 +53,32 @@ def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
                 _row(FIRST_ACCOUNT, f"sets a password within an hour at {link}")
         except Error as error:
             notes.append(f"the office has no account: {error}")
+    notes += [] if lot.time_zone else [_zone_proposal()]
     if address == NO_ADDRESS:
         notes.append(
             "the car park has no shared address, so a camera that posts to one machine's address "
             "fails with that machine, and does not find its replacement; see --address"
         )
-    elif missing := shared_address.missing_programs():
-        notes.append(
+    elif why := _why_not_held(park, address):
+        notes.append(why)
+        if office.shared and office.own:
+            here = (link or office.shared).replace(office.shared, office.own)
+            _row("for now", f"while no node holds {address}, open {here}")
+    return notes
+
+
+def _why_not_held(park: CarPark, address: str) -> str | None:
+    if missing := shared_address.missing_programs():
+        return (
             f"this node cannot hold {address} until you run: sudo apt install {' '.join(missing)} "
             f"&& sudo systemctl restart {shared_address.UNIT}"
         )
-    elif not any(token.role == LANE for token in park.tokens().items):
-        notes.append(
+    if not any(token.role == LANE for token in park.tokens().items):
+        return (
             f"no node holds {address} until cameras have a token: "
             "sudo parkingd-ctl token add camera lane"
         )
-    return notes
+    return None
 
 
 def _row(label: str, text: str) -> None:
@@ -75,8 +94,14 @@ def _devices(park: CarPark, name: str) -> list[Device]:
         time.sleep(service.POLL_S)
 
 
-def _reached_at(listener: Address, shared: str) -> Address:
-    if listener.host not in ("0.0.0.0", "::"):
-        return listener
-    hosts = (*advertised_addresses(None), "127.0.0.1") if shared == NO_ADDRESS else (shared,)
-    return Address(hosts[0], listener.port)
+def _zone_proposal() -> str:
+    """A machine on UTC has usually just not been set up, so its zone is not proposed."""
+    name = ""
+    with suppress(UsageError):
+        name = zone_name(stored_zone("", os.environ))
+    is_place = re.match(r"(?!Etc/)[A-Z][a-z]+/", name)
+    which, name = ("this machine's", name) if is_place else ("yours, for example", "Europe/Berlin")
+    return (
+        f"the car park has no time zone for its tickets and reports; set {which}: "
+        f"sudo parkingd-ctl set time-zone {name}"
+    )

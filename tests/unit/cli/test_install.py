@@ -6,10 +6,12 @@ import shlex
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import shared_address
+from parkingd.cli.install import shared_address, summary
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.machine import File
 from parkingd.config import Config, load_config
@@ -108,3 +110,40 @@ def test_a_daemon_does_not_import_the_installer() -> None:
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True).stdout
     assert b"parkingd.daemon.daemon" in loaded
     assert b"parkingd.cli.install" not in loaded
+
+
+@pytest.mark.parametrize(
+    ("machine", "lot", "proposal"),
+    [
+        ("Asia/Tokyo", None, "this machine's: sudo parkingd-ctl set time-zone Asia/Tokyo"),
+        ("Etc/UTC", None, "for example"),
+        ("No/Where", None, "for example"),
+        ("CET-1CEST,M3.5.0,M10.5.0/3", None, "for example"),
+        ("Asia/Tokyo", "Europe/Paris", None),
+    ],
+)
+def test_a_time_zone_is_proposed_but_never_set(
+    monkeypatch: pytest.MonkeyPatch, machine: str, lot: str | None, proposal: str | None
+) -> None:
+    monkeypatch.setenv("TZ", machine)
+    park = MagicMock()
+    park.lot().time_zone = lot
+    notes = summary.print_summary(park, config_of(host="10.0.5.1"), is_new=True)
+    assert [str(proposal) in it for it in notes if "time zone" in it] == [True] * bool(proposal)
+    park.set.assert_not_called()
+
+
+@pytest.mark.parametrize("is_held", [False, True])
+def test_the_first_link_also_works_before_a_node_holds_the_shared_address(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_held: bool
+) -> None:
+    monkeypatch.setattr(shared_address, "PROGRAMS", ())
+    park = MagicMock()
+    park.settings().items = [SimpleNamespace(key="address", value="10.0.5.77")]
+    park.tokens().items = [SimpleNamespace(role="lane")] * is_held
+    park.users().items = []
+    park.add_user().link = "https://10.0.5.77:9746/#link=x"
+    summary.print_summary(park, config_of(host="10.0.5.1", office="0.0.0.0:9746"), is_new=True)
+    shown = capsys.readouterr().out
+    assert "office   https://10.0.5.77:9746/\n" in shown
+    assert ("https://10.0.5.1:9746/#link=x" in shown) != is_held
