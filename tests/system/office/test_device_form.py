@@ -348,7 +348,7 @@ def test_what_is_not_touched_stays_as_it_is(form: Form) -> None:
         form.fill(part, kind=kind)
     form.fill(BARRIER, expect="ok")
     form.desk.click("Preview")
-    form.desk.sees("gates.1: changed")
+    form.desk.sees("North, in: changed")
     form.store(UNUSUAL + '[gates.2]\ndirection = "out"')
     expected = form.tables()
     expected["gates"]["1"]["barrier"]["expect"] = "ok"

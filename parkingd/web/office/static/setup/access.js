@@ -1,9 +1,10 @@
 /** The accounts of people and the tokens of programs. */
 
 import { post } from "../api/client.js";
-import { query, session } from "../api/queries.js";
+import { office, query, session } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
+import { remarks } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { button, choice, copyable, field } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -122,14 +123,23 @@ function openAddDialog(title, roles, submit) {
   openDialog({ title, body, confirm: t("form.add"), submit });
 }
 
+/**
+ * The shared address, unless the page has a host name or a proxy, which the node does not know.
+ * @param {URL} page
+ */
+function officeUrl(page) {
+  const shared = new URL(office().value?.shared_office_url ?? page);
+  const isDirect = /^([\d.]+|\[.*)$/.test(page.hostname) && page.port === shared.port;
+  return isDirect || /^(localhost|127\.0\.0\.1|\[::1\])$/.test(page.hostname) ? shared : page;
+}
+
 /** @param {import("../api/documents.js").Link} answer */
 function showLink({ name, link, warnings }) {
-  // The address of this page is known to work from a browser, and may be the shared one.
-  const url = link && new URL(new URL(link).hash, location.href).href;
+  const url = link && new URL(new URL(link).hash, officeUrl(new URL(location.href))).href;
   const body = () => [
     h("p", {}, t("access.link.hint")),
     url && copyable(url),
-    warnings.map((warning) => banner("warn", warning)),
+    warnings.length > 0 && banner("warn", remarks(warnings)),
   ];
   openDialog({ title: t("access.link", { name }), body });
 }

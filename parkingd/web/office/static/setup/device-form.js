@@ -5,6 +5,7 @@ import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { update } from "../app/state.js";
 import { gateName } from "../text/events.js";
+import { remarks } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { button, field, labelled, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -12,6 +13,7 @@ import { banner } from "../widgets/panels.js";
 import { draftOf, evaluate } from "./device-draft.js";
 import { deviceFields } from "./device-fields.js";
 import { fileWith, storedTables } from "./device-file.js";
+import { roleOf } from "./device-health.js";
 
 /** @typedef {{port: string, fingerprint: string}} Offer The certificate that a relay has shown. */
 
@@ -115,6 +117,12 @@ export async function openFileDialog() {
   });
 }
 
+/** @param {string} name A table of the device file, as `gates.1`. */
+function tableTitle(name) {
+  const [table, id = ""] = name.split(".");
+  return table === "gates" ? gateName(Number(id)) : `${t(`device.${roleOf(name)}`)} ${id}`.trim();
+}
+
 /** @param {() => Promise<string>} makeFile Runs twice, as other tables may change meanwhile. */
 async function preview(makeFile) {
   const file = await makeFile();
@@ -130,12 +138,13 @@ async function preview(makeFile) {
           h(
             "b",
             { class: change === "removed" && "bad" },
-            `${device}: ${lookUp(`device.${change}`) ?? change}`,
+            `${tableTitle(device)}: ${lookUp(`device.${change}`) ?? change}`,
           ),
-          what && h("pre", {}, what),
+          what &&
+            h("details.small", {}, h("summary", {}, t("status.technical")), h("pre", {}, what)),
         ),
       ),
-      warnings.map((warning) => banner("warn", h("p.small", { lang: "en" }, warning))),
+      warnings.length > 0 && banner("warn", remarks(warnings)),
     ],
     confirm: t("device.apply"),
     submit: async () => {

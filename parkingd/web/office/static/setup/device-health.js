@@ -42,7 +42,7 @@ export function devicesOf(rows) {
  * @param {string} name
  * @returns {Device["role"]}
  */
-function roleOf(name) {
+export function roleOf(name) {
   if (name === "mqtt") return "broker";
   if (name.startsWith("signs.")) return "sign";
   return /^gates\.\d+\.barrier$/.test(name) ? "barrier" : "camera";

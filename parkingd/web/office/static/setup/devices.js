@@ -7,7 +7,7 @@ import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { gateName } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
-import { sentence } from "../text/problems.js";
+import { technical, translated } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { pulse } from "../views/gate-actions.js";
 import { actionButton, plateLink } from "../widgets/controls.js";
@@ -111,15 +111,15 @@ function stateText(device) {
 }
 
 /**
- * The URL to enter in a camera. If the API listens on all addresses, it has the host of this page,
- * which may be the shared address.
+ * The URL to enter in a camera. Without a shared address, an API that listens on all addresses is
+ * taken to be at the host of this page.
  * @param {string} path
  */
 function cameraUrl(path) {
-  const api = office().value?.api_url;
+  const api = office().value?.shared_api_url?.slice(0, -1) ?? office().value?.api_url;
   if (!api) return h("span.bad", {}, t("device.no_api"));
   const url = `${api.replace(/(?<=\/\/)(0\.0\.0\.0|\[::\])/, location.hostname)}${path}`;
-  const isLocal = /\/\/(127\.|\[::1\])/.test(api);
+  const isLocal = /\/\/(127\.|\[::1\]|localhost:)/.test(url);
   return [h("code", {}, url), isLocal && h("p.soft.small", {}, t("device.local_api"))];
 }
 
@@ -165,7 +165,8 @@ function cameraCard(device, all) {
           t("device.last_refusal"),
           refusal && [
             `${moment(refusal.time)}: `,
-            h("span", { lang: "en" }, `${sentence(refusal.reason)} ${sentence(refusal.hint)}`),
+            lookUp(`refusal.${refusal.cause}`) ?? t("device.state.refused"),
+            technical(refusal.reason, refusal.hint),
           ],
         ],
       ]),
@@ -201,8 +202,14 @@ function endpointCard(device) {
   const heard = lastContact(device);
   const nodes = reports.map((report) => {
     const { symbol, tone, text } = deviceHealth({ reports: [report] });
-    const reason = report.reason && h("small", { lang: "en" }, ` (${report.reason})`);
-    return h("p", {}, icon(symbol, tone), ` ${report.node ?? ""} ${text}`, reason);
+    const { node, reason } = report;
+    const state = h(
+      "p",
+      {},
+      icon(symbol, tone),
+      ` ${node ? `${node}: ` : ""}${translated(reason) ?? text}`,
+    );
+    return [state, reason && technical(reason)];
   });
   const actions =
     gate === undefined
@@ -232,7 +239,7 @@ function endpointCard(device) {
 async function check(gate) {
   const { items } = await post("device_check", { gate });
   const nodes = items.filter((row) => row.state !== "ok").map((row) => row.node);
-  const warnings = [...new Set(items.map((row) => sentence(row.reason)))].filter(Boolean);
+  const warnings = [...new Set(items.map((row) => row.reason))].filter(Boolean);
   if (nodes.length === 0) showDone(t("device.test.passed", { count: items.length }), { warnings });
   else showError(t("device.test.failed", { nodes: nodes.join(", ") }));
 }

@@ -148,6 +148,49 @@ export const SETUP = {
   "device.apply": { en: "Apply", de: "Übernehmen" },
   "device.applied": { en: "The devices have been saved.", de: "Die Geräte wurden gespeichert." },
 
+  // Set-up: what the node says about devices
+  "refusal.missing_token": { en: "No token", de: "Kein Token" },
+  "refusal.wrong_token": { en: "Wrong token", de: "Falsches Token" },
+  "refusal.digest": { en: "Select Basic instead of Digest", de: "Wählen Sie Basic statt Digest" },
+  "refusal.wrong_role": { en: "Not a camera token", de: "Kein Kamera-Token" },
+  "refusal.unknown_name": { en: "Unknown name in the URL", de: "Unbekannter Name in der URL" },
+  "refusal.wrong_path": { en: "Wrong path in the URL", de: "Falscher Pfad in der URL" },
+  "refusal.wrong_method": { en: "Select the method POST", de: "Wählen Sie die Methode POST" },
+  "refusal.plain_http": { en: "The URL needs https://", de: "Die URL braucht https://" },
+  "refusal.unexpected_tls": { en: "The URL needs http://", de: "Die URL braucht http://" },
+  "refusal.tls_handshake": { en: "Encryption failed", de: "Verschlüsselung gescheitert" },
+  "refusal.bad_request": { en: "Invalid request", de: "Ungültige Anfrage" },
+  "refusal.too_large": { en: "Message too large", de: "Meldung zu groß" },
+  "refusal.not_understood": { en: "Message not understood", de: "Meldung nicht verstanden" },
+  "refusal.wrong_format": { en: "Message in another format", de: "Meldung in anderem Format" },
+  "refusal.not_recorded": { en: "Car not recorded", de: "Fahrzeug nicht erfasst" },
+  "said:it cannot be reached": { en: "No connection", de: "Keine Verbindung" },
+  "said:it does not answer": { en: "No answer", de: "Keine Antwort" },
+  "said:it refuses the user": { en: "Wrong user or password", de: "Benutzer oder Passwort falsch" },
+  "said:it rejects the command": { en: "Command rejected", de: "Befehl abgelehnt" },
+  "said:it accepts only HTTPS": { en: "HTTPS is required", de: "HTTPS ist erforderlich" },
+  "said:its certificate is not trusted": {
+    en: "Untrusted certificate",
+    de: "Zertifikat unbekannt",
+  },
+  "said:command could not be sent in time": { en: "Too slow", de: "Zu langsam" },
+  "said:only the broker is tested": {
+    en: "Only the broker is tested.",
+    de: "Nur der Broker wird getestet.",
+  },
+  "said:the stored password is only for": {
+    en: "Enter the password again.",
+    de: "Geben Sie das Passwort neu ein.",
+  },
+  "said:the first camera sets": {
+    en: "With the first camera, the settings change to allow for misread and missed cars.",
+    de: "Mit der ersten Kamera werden die Einstellungen an Lesefehler und verpasste Fahrzeuge angepasst.",
+  },
+  "said:each car counts for {hours} hours": {
+    en: "Without an exit camera, each car counts for {hours} hours. Change that under Settings.",
+    de: "Ohne Ausfahrtkamera zählt jedes Fahrzeug {hours} Stunden. Das ändern Sie unter Einstellungen.",
+  },
+
   // Set-up: the form of a device. `field.KIND.NAME` takes precedence over `field.NAME`.
   "kind.tag": { en: "Tag reader", de: "RFID-Leser" },
   "kind.loop": { en: "Loop or light beam", de: "Schleife oder Lichtschranke" },
