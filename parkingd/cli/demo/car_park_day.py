@@ -87,9 +87,9 @@ def read_day(path: Path, spaces: int) -> list[Reading]:
         ]
 
 
-def steps_of(readings: Sequence[Reading], seed: int) -> Iterator[Step]:
+def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iterator[Step]:
     """A step for each reading; the first one's movements are the cars that were inside already."""
-    traffic = _Traffic(seed)
+    traffic = _Traffic(seed, gates)
     occupied = 0
     for reading in readings:
         change = reading.occupied - occupied
@@ -151,7 +151,8 @@ def _british(rng: Random) -> str:
 class _Traffic:
     """The cars that are inside and those that have left, in order of time."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, gates: int) -> None:
+        self._gates = gates
         self._rng = Random(seed)
         self._plates = plates(self._rng)
         self._inside: dict[str, datetime] = {}
@@ -187,5 +188,5 @@ class _Traffic:
     def _moved(self, plate: str, *, enters: bool) -> Movement:
         number = self._count
         self._count += 1
-        gate, lane = number % GATES + 1, number % LANE_COMPUTERS
+        gate, lane = number % self._gates + 1, number % LANE_COMPUTERS
         return Movement(plate, enters, gate, lane, self._rng.randbytes(16))

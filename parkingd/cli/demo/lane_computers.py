@@ -24,9 +24,9 @@ AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
 CONNECT_S_MAX: Final = 15.0
 
 
-def flags_of(spaces: int, gates: int = GATES) -> tuple[str, ...]:
+def flags_of(spaces: int) -> tuple[str, ...]:
     """The flags of the daemons: one car park, on loopback only."""
-    lot = ("--spaces", str(spaces), "--gates", str(gates))
+    lot = ("--spaces", str(spaces), "--gates", str(GATES))
     return (*lot, "--host", "127.0.0.1", "--no-mdns")
 
 

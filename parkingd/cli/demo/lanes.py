@@ -12,6 +12,7 @@ import secrets
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import suppress
 from typing import Any, Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
@@ -42,7 +43,11 @@ input = "open-only"
 """
 
 RESTART_S: Final = 15.0
-"""How long a daemon that the visitor has killed stays down: a page notices it after 5 s."""
+"""How long a daemon that the visitor has killed stays down, unless it was the last one."""
+
+REPEATS: Final = 5
+MISREAD_ONE_IN: Final = 8
+LOOK_ALIKES: Final = str.maketrans("01258", "OIZSB")
 
 ARM_COLUMNS: Final = 11
 
@@ -50,9 +55,9 @@ ARM_COLUMNS: Final = 11
 class Lanes(LaneComputers):
     """The three daemons with their cameras and barriers."""
 
-    def __init__(self, cluster: LocalCluster, gates: int = GATES) -> None:
+    def __init__(self, cluster: LocalCluster) -> None:
         super().__init__(cluster)
-        self._gates = range(1, gates + 1)
+        self._gates = range(1, GATES + 1)
         self.relay = StandInRelay(HOST, 0, self._count)
         self.pulses = self.pulses_without_one = 0
         self._found_dead_s: dict[str, float] = {}
@@ -62,7 +67,7 @@ class Lanes(LaneComputers):
         self._token = secrets.token_hex(16)
         self._token_file = cluster.folder / "tokens"
         self._token_file.touch(0o600)
-        self._token_file.write_text(f"lane {self._token}\n", encoding="ascii")
+        self._token_file.write_text(f"lane {self._token} camera\n", encoding="ascii")
 
     def start_unsynced(self, *names: str) -> None:
         """Start these daemons, each with a free port for the cameras."""
@@ -79,16 +84,26 @@ class Lanes(LaneComputers):
         now_s = time.monotonic()
         self._found_dead_s = {name: self._found_dead_s.get(name, now_s) for name in ended}
         for name, since_s in self._found_dead_s.items():
-            if now_s - since_s >= after_s:
+            if now_s - since_s >= after_s or not self.alive:
                 self.kill(name)
                 self.start_unsynced(name)
 
     @property
-    def _dead(self) -> str | None:
-        """A daemon that does not run. The cameras keep posting to it."""
+    def alive(self) -> list[str]:
+        """The daemons that serve, the one that has run longest first. Any thread may ask."""
         processes = dict(self._cluster.processes)
-        down = (it for it in NAMES if it not in processes or processes[it].poll() is not None)
-        return next(down, None)
+        return [
+            name for name, it in processes.items() if it.poll() is None and name in self._clients
+        ]
+
+    def office_ports(self) -> list[int]:
+        """The ports of the offices, in the order of `alive`."""
+        return [self._office_ports[name] for name in self.alive]
+
+    @property
+    def _dead(self) -> list[str]:
+        """The daemons that do not run. The cameras keep posting to them."""
+        return [name for name in NAMES if name not in self.alive]
 
     def close(self) -> None:
         """Close the connections; the daemons keep running."""
@@ -107,8 +122,19 @@ class Lanes(LaneComputers):
         self.root()
 
     def move(self, movement: Movement) -> dict[str, Any]:
+        """Drive a car past its camera, which misreads some plates and repeats a failed post."""
+        if movement.request[0] % MISREAD_ONE_IN == 0:
+            plate = movement.plate
+            movement = movement._replace(plate=plate[:-1] + plate[-1].translate(LOOK_ALIKES))
+        for _ in range(REPEATS):
+            self.restart_killed()
+            with suppress(Unexpected):
+                return self.post(movement)
+            time.sleep(1)
+        return self.post(movement)
+
+    def post(self, movement: Movement) -> dict[str, Any]:
         """Post one reading to all nodes. Returns the first Exit or admission, or else a denial."""
-        self.restart_killed()
         posts = [self._posts.submit(self._post, port, movement) for port in self._ports.values()]
         responses = []
         for post in as_completed(posts):
@@ -136,7 +162,7 @@ class Lanes(LaneComputers):
 
     def _count(self, _: Received) -> None:
         self.pulses += 1
-        self.pulses_without_one += self._dead is not None
+        self.pulses_without_one += bool(self._dead)
 
     def summary(self) -> str:
         """What the relay has received."""
@@ -154,7 +180,8 @@ class Lanes(LaneComputers):
             upper.append((f"   {raised}".ljust(ARM_COLUMNS), style))
             lower.append((f" {gate} {glyphs.full}{lowered}".ljust(ARM_COLUMNS), style))
         dead = self._dead
-        upper.append((f" {dead} is dead", "bad") if dead else (" all nodes run", "dim"))
+        state = f" {', '.join(dead)} {'are' if dead[1:] else 'is'} dead"
+        upper.append((state, "bad") if dead else (" all nodes run", "dim"))
         note = (" cameras post to all 3", "dim")
         return [line(("Barriers: ", "title"), self.summary()), line(*upper), line(*lower, note)]
 

@@ -1,61 +1,89 @@
-"""The office of the demo: a link for the visitor, and a driver who waits at a gate of his own.
+"""The office of the demo: tickets, a link for the visitor, and a driver who waits for him.
 
-The other gates see hundreds of cars a minute, so a denial there would be gone before anybody looks.
+Every car has a ticket. The driver's plate is misread too badly for `near-match look-alikes`. He has
+a gate of his own, because at the others a denial would be gone before anybody looks.
 """
 
 from __future__ import annotations
 
-import html
-import shutil
+import os
+import secrets
+import threading
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Final
 
-from parkingd.cli.demo.car_park_day import GATES
-from parkingd.cli.demo.lane_computers import NAMES, LaneComputers
-from parkingd.cli.demo.local_cluster import LocalCluster
+from parkingd.cli.demo.car_park_day import GATES, Movement
+from parkingd.cli.demo.lane_computers import NAMES
+from parkingd.cli.demo.lanes import HOST, Lanes
+from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
+from parkingd.core.events.terms import NO_TERMS
+from parkingd.core.time.zones import DAY_MS
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
-SIDE_GATE: Final = GATES + 1
-DRIVER: Final = "LM 4821"
-ENTERED_AGO_MS: Final = 20 * 3_600_000
-"""His exit since then was missed, so he is denied as being inside."""
-
-TITLE: Final = "Office: "
+GATE_NAMES: Final = ("North", "Market", "River", "Side entrance")
+DRIVER, READ_AS = "QZ-NZ 7197", "QZ-NZ 7191"
+ACCOUNT: Final = "visitor"
 
 
 class DemoOffice:
-    """Creates the visitor's account and the driver. Raises Unexpected."""
+    """Serves the visitor until it is closed. Raises Unexpected."""
 
-    def __init__(self, cluster: LocalCluster, nodes: LaneComputers) -> None:
-        self._cluster = cluster
-        self._nodes = nodes
-        car = {"plate": DRIVER, "gate": SIDE_GATE}
-        nodes.call(NAMES[0], "set_policy", {"policy": "soft"})
-        nodes.call(NAMES[0], "set_title", {"title": "Demo car park"})
-        nodes.call(NAMES[0], "name_gate", {"gate": SIDE_GATE, "name": "Side entrance"})
-        nodes.call(NAMES[0], "track", car | {"time_ms": wall_ms() - ENTERED_AGO_MS})
-        nodes.root()
-        nodes.call(NAMES[0], "enter", car)
-        account = {"name": "visitor", "role": "operator"}
-        self.link: str = nodes.call(NAMES[0], "user_add", account)["link"]
-        self._shortcut = cluster.folder / "office.html"
-        refresh = f'<meta http-equiv="refresh" content="0; url={html.escape(self.link)}">'
-        self._shortcut.write_text(refresh, encoding="ascii")
+    def __init__(self, cluster: LocalCluster, lanes: Lanes, say: Callable[[str], None]) -> None:
+        self._cluster, self._lanes, self._say = cluster, lanes, say
+        self._password = secrets.token_hex()
+        self.is_visited = False
+        lanes.call(NAMES[0], "set_title", {"title": "Demo car park"})
+        for gate, name in enumerate(GATE_NAMES, 1):
+            lanes.call(NAMES[0], "name_gate", {"gate": gate, "name": name})
+        link = lanes.call(NAMES[0], "user_add", {"name": ACCOUNT, "role": "operator"})["link"]
+        self.proxy = OfficeProxy(lanes.office_ports, self._welcome)
+        self.proxy.post("link_accept", link=link.partition("#link=")[2], password=self._password)
+        threading.Thread(target=self.proxy.serve_forever, daemon=True).start()
+
+    def close(self) -> None:
+        """Close the visitor's port."""
+        self.proxy.shutdown()
+        self.proxy.server_close()
+
+    def issue_tickets(self, plates: Iterable[str]) -> None:
+        """Admit only these cars and the driver. Their tickets end in the course of a year."""
+        holders = {it: f"Flat {number}" for number, it in enumerate(sorted(set(plates)), 1)}
+        rows: list[list[object]] = []
+        for row, (plate, holder) in enumerate((holders | {DRIVER: "Example Ltd"}).items(), 1):
+            until_ms = wall_ms() + (7 + row % 358) * DAY_MS
+            rows.append(
+                [row, plate, False, until_ms, "", "", *NO_TERMS._replace(holder=holder), []]
+            )
+        for start in range(0, len(rows), IMPORT_ROWS_MAX):
+            self._lanes.call(NAMES[0], "list_rows", {"rows": rows[start : start + IMPORT_ROWS_MAX]})
+        self._lanes.call(NAMES[0], "set_admit", {"admit": "known"})
+        self._lanes.call(NAMES[0], "set_near_match", {"near_match": "look-alikes"})
+        self._lanes.root()
+
+    def _welcome(self) -> None:
+        self.proxy.post("sign_in", name=ACCOUNT, password=self._password, remember=True)
+        self._say(f"the office, for another browser: {self.proxy.link}")
+        if not self.is_visited:
+            with suppress(Unexpected):  # No daemon runs.
+                self._lanes.post(Movement(READ_AS, True, GATES, 0, secrets.token_bytes(16)))
+                self.is_visited = True
 
     @property
     def task(self) -> str:
-        """What the visitor can try. The link leads to the first node."""
+        """What the visitor can try."""
         process = self._cluster.processes.get(NAMES[0])
-        kill = f" Then stop {NAMES[0]}: kill -9 {process.pid}" if process else ""
-        return f"{DRIVER} was denied at gate {SIDE_GATE}: let him in.{kill}"
-
-    def is_visited(self) -> bool:
-        """Whether the visitor has used the link."""
-        (visitor, *_) = self._nodes.call(self._nodes.running[0], "users", {})["items"] or [{}]
-        return bool(visitor.get("has_password"))
+        task = "Open it, and let in the driver who waits."
+        if process is None or process.poll() is not None:
+            return task
+        return f"{task} Then stop {NAMES[0]}: kill -9 {process.pid}"
 
     def picture(self) -> list[Line]:
-        """The link, or in a narrow terminal a file that leads to it, and the task."""
-        fits = len(TITLE + self.link) <= shutil.get_terminal_size().columns
-        link = self.link if fits else self._shortcut.as_uri()
-        return [line((TITLE, "title"), link), line((self.task, "dim"))]
+        """The link and the task."""
+        port = self.proxy.port
+        forward = f"  (ssh -L {port}:{HOST}:{port})" if "SSH_CONNECTION" in os.environ else ""
+        link = line(("Office: ", "title"), self.proxy.link, (forward, "dim"))
+        return [link, line((self.task, "dim"))]

@@ -18,16 +18,16 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import ExitStack, closing
 from itertools import cycle, pairwise
 from typing import Final, NamedTuple
 
-from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
+from parkingd.cli.demo.car_park_day import GATES, Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of
 from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, run_script
-from parkingd.cli.demo.office import SIDE_GATE, DemoOffice
+from parkingd.cli.demo.office import DemoOffice
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.top.app import Footer, glyphs_of, run_live
 from parkingd.cli.top.ink import Glyphs, Line
@@ -36,10 +36,13 @@ from parkingd.system.clock import wall_ms
 
 SHOWN: Final = "larry"
 VICTIMS: Final = tuple(name for name in NAMES if name != SHOWN)
-"""The daemons to kill. The one on the dashboard is spared: a dead node shows little."""
+"""The daemons to kill. The first one is left to the visitor."""
 
 BEGINS_AT_S: Final = 8 * 3_600
 """The second of the day at which the replay starts. There is little traffic before it."""
+
+BEGINS_AT_HOUR: Final = 9
+"""The same moment on the clocks of the recorded car parks; their files are in UTC."""
 
 DAY_S: Final = 86_400
 
@@ -63,8 +66,11 @@ class Dashboard:
         has_cursor = os.environ.get("TERM", "dumb") not in ("", "dumb")
         self.is_shown = has_cursor and sys.stdin.isatty() and sys.stdout.isatty()
 
-    def run(self, session: Session, play: Callable[[], None], picture: Footer) -> None:
-        """Call ``play``, and show the dashboard above ``picture`` until one of the two ends."""
+    def run(
+        self, session: Session, play: Callable[[], None], picture: Footer, shown: Callable[[], str]
+    ) -> None:
+        """Call ``play``, and show the dashboard above ``picture`` until one of the two ends.
+        ``shown`` names the daemon to watch, at the start and whenever that one has died."""
         if not self.is_shown:
             play()
             top = [str(self._cluster.find("parkingd-ctl")), "--name", SHOWN, "top", "--once"]
@@ -76,7 +82,7 @@ class Dashboard:
             try:
                 ended_by = run_live(
                     session,
-                    self._cluster.socket(SHOWN),
+                    lambda: self._cluster.socket(shown()),
                     ui,
                     lambda glyphs: None if playing.done() else picture(glyphs),
                 )
@@ -110,8 +116,7 @@ class Show:
         self.came = self.left = self.turned_away = self.kills = 0
 
     def open(self, movements: Sequence[Movement]) -> None:
-        """Let in the cars that are there in the morning."""
-        self._nodes.import_cars(movements)
+        """Take over the cars that are there in the morning."""
         self._inside = {each.plate for each in movements}
 
     def run(self, arrivals: Iterator[Arrival], speed: float, seconds: float | None) -> None:
@@ -146,6 +151,13 @@ class Show:
             self._down = None
             # After a slow start, all three nodes still get their time together.
             self._incident_s = max(self._incident_s, time.monotonic()) + self._kill_every_s - down_s
+
+    def idle(self, each_second: Callable[[], None]) -> None:
+        """Keep all daemons running until the user quits."""
+        if self._down is not None:
+            self._incident()
+        while self._dashboard.wait(1.0):
+            each_second()
 
     def _move(self, movement: Movement) -> None:
         if not movement.enters:
@@ -194,21 +206,30 @@ def arrivals_of(steps: Sequence[Step]) -> Iterator[Arrival]:
             yield Arrival(begins_s + number * share_s, movement)
 
 
-def past_of(steps: Iterable[Step]) -> list[PastMovement]:
-    """The movements of a whole day, which ends now. Cars that are inside at its end leave then."""
+def past_of(steps: Iterable[Step], today: Iterable[Step]) -> list[PastMovement]:
+    """Yesterday's movements, and today's before the show. Yesterday's cars leave by midnight."""
     past: list[PastMovement] = []
     inside: dict[str, Movement] = {}
     for step in steps:
         for movement in step.movements:
-            past.append(PastMovement(movement, DAY_S - second_of(step)))
+            past.append(PastMovement(movement, BEGINS_AT_S + DAY_S - second_of(step)))
             if movement.enters:
                 inside[movement.plate] = movement
             else:
                 del inside[movement.plate]
     for entry in inside.values():
         leaves = entry._replace(enters=False, request=entry.request[::-1])
-        past.append(PastMovement(leaves, 0.0))
+        past.append(PastMovement(leaves, BEGINS_AT_S))
+    for step in today:
+        if (ago_s := BEGINS_AT_S - second_of(step)) >= 0:
+            past += (PastMovement(movement, ago_s) for movement in step.movements)
     return past
+
+
+def morning_zone(now_ms: int) -> str:
+    """The time zone in which it is now `BEGINS_AT_HOUR`, so that the curve has its peak by day."""
+    west = (now_ms // 3_600_000 - BEGINS_AT_HOUR + 12) % 24 - 12
+    return f"Etc/GMT{west:+} <{-west:+03}>{west}"
 
 
 def second_of(step: Step) -> float:
@@ -227,32 +248,32 @@ def _play(session: Session) -> int:
     args = session.args
     park = DAYS[args.day]
     readings = read_day(DATA / park.file, park.spaces)
-    steps = list(steps_of(readings, args.seed))
+    steps, yesterday = (list(steps_of(readings, args.seed + ago, GATES - 1)) for ago in (0, 1))
     print(f"# {park.title}, {args.speed:g} times as fast", flush=True)
-    with LocalCluster(flags_of(park.spaces, SIDE_GATE)) as cluster:
-        lanes = Lanes(cluster, SIDE_GATE)
-        with lanes.relay, closing(lanes):
-            lanes.start(*NAMES)
-            lanes.import_past(past_of(steps_of(readings, args.seed + 1)), wall_ms())
-            lanes.apply_devices()
-            dashboard = Dashboard(cluster)
-            show = Show(lanes, dashboard, args.kill_every)
-            show.open(opening_of(steps))
-            office = DemoOffice(cluster, lanes)
-            print(f"# the office: {office.link}\n# {office.task}", flush=True)
+    with LocalCluster(flags_of(park.spaces)) as cluster, ExitStack() as cleanup:
+        lanes = cleanup.enter_context(closing(Lanes(cluster)))
+        cleanup.enter_context(lanes.relay)
+        lanes.start(*NAMES)
+        lanes.call(SHOWN, "set_time_zone", {"time_zone": morning_zone(wall_ms())})
+        lanes.import_past(past_of(yesterday, steps), wall_ms())
+        lanes.apply_devices()
+        dashboard = Dashboard(cluster)
+        show = Show(lanes, dashboard, args.kill_every)
+        show.open(opening_of(steps))
+        office = cleanup.enter_context(closing(DemoOffice(cluster, lanes, dashboard.announce)))
+        office.issue_tickets(car.plate for step in steps for car in step.movements)
+        print(f"# the office: {office.proxy.link}\n# {office.task}", flush=True)
 
-            def play() -> None:
-                show.run(arrivals_of(steps), args.speed, args.seconds)
-                lanes.restart_killed(after_s=0)
-                if args.seconds is None and office.is_visited():
-                    dashboard.announce("the day is over; the office stays open until Ctrl-C")
-                    while dashboard.wait(1.0):
-                        lanes.restart_killed()
-                    lanes.restart_killed(after_s=0)
+        def play() -> None:
+            show.run(arrivals_of(steps), args.speed, args.seconds)
+            if args.seconds is None and office.is_visited and dashboard.wait(0):
+                dashboard.announce("the day is over; the office stays open until Ctrl-C")
+                show.idle(lanes.restart_killed)
+            lanes.restart_killed(after_s=0)
 
-            def picture(glyphs: Glyphs) -> list[Line]:
-                return lanes.picture(glyphs) + office.picture()
+        def picture(glyphs: Glyphs) -> list[Line]:
+            return lanes.picture(glyphs) + office.picture()
 
-            dashboard.run(session, play, picture)
-            print(f"# {lanes.summary()}\n# {show.summary()}", flush=True)
+        dashboard.run(session, play, picture, lambda: next(iter(lanes.alive), SHOWN))
+        print(f"# {lanes.summary()}\n# {show.summary()}", flush=True)
     return 0

@@ -74,13 +74,14 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
     client = session.connect()
     if isinstance(client, Trouble):
         return session.fail(client)
-    assert session.socket is not None
+    path = session.socket
+    assert path is not None
     if single:
-        found = _poll_once(session.socket, session.timeout_s)
+        found = _poll_once(path, session.timeout_s)
         if isinstance(found, Trouble):
             return session.fail(found)
         return _show(session, found, ui, read_moment())
-    ended_by = run_live(session, session.socket, ui)
+    ended_by = run_live(session, lambda: path, ui)
     if ended_by is signal.SIGINT:
         raise KeyboardInterrupt
     if ended_by is not None:
@@ -119,7 +120,7 @@ def glyphs_of(environ: Mapping[str, str], encoding: str | None) -> Glyphs:
 def _poll_once(path: Path, timeout_s: float) -> Model | Trouble:
     """The model after one poll, with the events and the traffic if they arrive in time."""
     has_messages = threading.Event()
-    feed = Feed(path, timeout_s, timeout_s, has_messages.set)
+    feed = Feed(lambda: path, timeout_s, timeout_s, has_messages.set)
     feed.start()
     model = Model()
     has_polled = False
@@ -185,7 +186,7 @@ def frame_rows(frame: Frame, size: Size, ui: Ui) -> list[Row]:
 
 
 def run_live(
-    session: Session, path: Path, ui: Ui, footer: Footer | None = None
+    session: Session, path: Callable[[], Path], ui: Ui, footer: Footer | None = None
 ) -> signal.Signals | None:
     """Run the dashboard until the user quits. Returns the signal that ended it, if any."""
     ink = Ink(session.wants_colour, "ascii" if ui.glyphs is ASCII else "utf-8")

@@ -95,8 +95,13 @@ class Feed:
     """The threads and their queue. ``wake`` is called whenever a new message is in the queue."""
 
     def __init__(
-        self, path: Path, interval_s: float, timeout_s: float, wake: Callable[[], None]
+        self,
+        path: Callable[[], Path],
+        interval_s: float,
+        timeout_s: float,
+        wake: Callable[[], None],
     ) -> None:
+        """``path`` returns the control socket for each new connection."""
         self._path = path
         self._timeout_s = timeout_s
         self._wake = wake
@@ -158,7 +163,7 @@ class Feed:
         """Connect and run ``act``; after a failure, reconnect with backoff."""
         retry_s = RETRY_S_MIN
         while not self._stopping.is_set():
-            client = ControlClient.connect(self._path, self._timeout_s)
+            client = ControlClient.connect(self._path(), self._timeout_s)
             if isinstance(client, ControlClient):
                 began_s = time.monotonic()
                 try:
@@ -240,7 +245,7 @@ class Feed:
         items = tuple(page.body.get("items", ()))
         missed = _number(page, "missed") if wait_s else 0
         if items or missed or not wait_s:
-            self._publish(EventPage(read_moment(), items, missed))
+            self._publish(EventPage(read_moment(), items, missed, is_first=not wait_s))
             if wait_s and any(
                 str(item.get("type", "")).startswith(_POLL_TRIGGERS) for item in items
             ):

@@ -85,6 +85,8 @@ def compose(
     if ui.help:
         return Frame(_filled(header.help_lines(size.width, ui.glyphs), size, ui.glyphs))
     current, current_now = live or (model, now)
+    if model.lost is not None or model.is_stale(now, ui.interval_s):
+        model = model.without_states()
     if model.lost is not None:
         now = model.lost.at  # The panels stay as they were in the last frame.
     top = header.header(current, ui, size.width, current_now)
@@ -154,6 +156,8 @@ def _stacked(
     has_stays = room.height >= STAYS_ROOM
     side = Panel.STAYS if ui.focus is Panel.STAYS and not has_stays else Panel.REPLICAS
     right = max(REPLICAS_WIDTH_MIN, (room.width - COLUMN_GAP) * 3 // 8)
+    if side is Panel.REPLICAS and any(gate.name for gate in model.gates):
+        right = REPLICAS_WIDTH_MIN
     widths = {
         Panel.MEMBERS: room.width,
         Panel.GATES: room.width - COLUMN_GAP - right,

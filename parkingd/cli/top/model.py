@@ -48,6 +48,8 @@ STALE_AFTER_S: Final = 3.0
 STALE_INTERVALS: Final = 2.5
 """The same limit in poll intervals, for a dashboard that polls less often."""
 
+UNKNOWN: Final = "unknown"
+
 NO_EVENTS: Final = "this daemon has no event stream"
 
 _DIRECTIONS: Final = {
@@ -91,6 +93,8 @@ class EventPage:
     at: Moment
     items: tuple[Mapping[str, Any], ...]
     missed: int = 0
+    is_first: bool = False
+    """It begins another journal, which may repeat the events that the model has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -232,6 +236,12 @@ class Model:
         limit_s = max(STALE_AFTER_S, STALE_INTERVALS * interval_s)
         return self.lost is None and age_s is not None and age_s > limit_s
 
+    def without_states(self) -> Model:
+        """The model without what only a responding daemon can know of the other nodes."""
+        members = tuple(replace(each, state=UNKNOWN, rtt_ms=None) for each in self.members)
+        gates = tuple(replace(each, state=UNKNOWN) for each in self.gates)
+        return replace(self, members=members, gates=gates, groups=None)
+
     def concerns(self) -> tuple[Concern, ...]:
         """The current concerns with their durations. Those that have lasted too long come first."""
         found = []
@@ -325,6 +335,8 @@ def _polled(model: Model, message: Polled) -> Model:
 
 
 def _with_events(model: Model, message: EventPage) -> Model:
+    if message.is_first and model.events:
+        model = replace(model, events=(), flows=())
     events = tuple(read_event(item, message.at.wall_ms) for item in message.items)
     flows, last_cars = model.flows, dict(model.last_cars)
     for event in events:

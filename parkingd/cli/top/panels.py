@@ -12,8 +12,8 @@ from typing import Final, Generic, NamedTuple, TypeVar
 
 from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.concerns import ROOTS
-from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line
-from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, Model, Moment
+from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, width_of
+from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, UNKNOWN, Model, Moment
 from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
@@ -21,6 +21,10 @@ from parkingd.core.plates.normalization import mask_plate
 
 WIDE_GAP_WIDTH: Final = 60
 """From this panel width, two blanks separate the columns."""
+
+OWNER_WIDTH_MIN: Final = 6
+ROOT_FROM_WIDTH: Final = 26
+"""A narrower panel of replicas has names instead of roots."""
 
 WEEK_MS: Final = 6 * 24 * 3_600 * 1_000
 """Beyond six days, the name of a weekday is ambiguous."""
@@ -172,7 +176,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return found[:8], "bad" if found != usual and do_roots_differ else "dim"
 
     def heard(member: Member) -> Part:
-        if member.name == model.node:
+        if member.name == model.node or model.lost is not None:
             return "-"
         # If the daemon does not answer, the age of its last report is added.
         silence_s = member.last_heard_s + (late_s if late_s > STALE_AFTER_S else 0.0)
@@ -234,17 +238,20 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return f"{last.direction} {plate} {age}", last.direction
 
     mode: Column[Gate] = Column("mode", 6, _mode)
-    has_names = any(gate.name for gate in model.gates)
-    name: Column[Gate] = Column("name", 8 if width < 60 else 14, lambda g: g.name or ("-", "dim"))
-    columns: tuple[Column[Gate], ...] = (
+    name_width = min(max((width_of(it.name) for it in model.gates), default=0), width // 2 - 4)
+    name: Column[Gate] = Column("name", max(4, name_width), lambda g: g.name or ("-", "dim"))
+    columns: list[Column[Gate]] = [
         Column("gate", 4, lambda g: (str(g.gate), "strong"), right=True),
-        *((name,) if has_names else ()),
+        *((name,) if name_width else ()),
         Column("state", 9, lambda g: (g.state, STATE_STYLES.get(g.state, "plain"))),
         *((mode,) if any(gate.mode != "auto" for gate in model.gates) else ()),
         Column("owner", 0, lambda g: _owner(g, ui.glyphs)),
-        Column("epoch", 5, lambda g: str(g.epoch), from_width=72 * has_names, right=True),
-        Column("last car", 15 if width < 72 else 24, last_car, from_width=44),
-    )
+        Column("epoch", 5, lambda g: str(g.epoch), name_width and 66 + name_width, right=True),
+    ]
+    gap = 1 + (width >= WIDE_GAP_WIDTH)
+    taken = OWNER_WIDTH_MIN + sum(it.width + gap for it in columns if width >= it.from_width)
+    car_width = 24 if width >= max(72, taken + 24) else 15
+    columns.append(Column("last car", car_width, last_car, from_width=taken + car_width))
     head, rows = table(columns, chosen, width, ui.glyphs)
     counts = [
         f"{count} {state}"
@@ -300,6 +307,8 @@ def _gate_order(name: str, model: Model) -> Callable[[Gate], tuple[object, ...]]
 
 def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """Groups of equal roots, and how fast events come."""
+    if model.lost is not None or model.is_stale(now, ui.interval_s):
+        return Drawing(UNKNOWN, None, fixed([]))
     facts = [line((fact, "dim")) for fact in _facts(model)]
     if model.groups is None:
         return Drawing("not compared yet", None, fixed(facts))
@@ -311,11 +320,14 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         if _matches(ui.filter_of(Panel.REPLICAS), (kind, names, group.root)):
             style = "good" if kind == "equal" else other_style
             word = f"{len(group.nodes)} {kind}"
-            rows.append(line((f"{word:<9}", style), " ", (group.root[:8], "dim"), " ", names))
+            root = f"{group.root[:8]} " * (width >= ROOT_FROM_WIDTH)
+            rows.append(line((f"{word:<9}", style), " ", (root, "dim"), names))
     silent = ", ".join(model.silent)
     if silent and _matches(ui.filter_of(Panel.REPLICAS), ("silent", silent)):
         word = f"{len(model.silent)} silent"
-        rows.append(line((f"{word:<9}", "warn"), " ", "-" * 8, " ", silent))
+        rows.append(
+            line((f"{word:<9}", "warn"), " ", "-------- " * (width >= ROOT_FROM_WIDTH), silent)
+        )
     if len(model.groups) > 1:
         summary = "not all equal" if _do_roots_differ(model) else "syncing"
     elif silent:

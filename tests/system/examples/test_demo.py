@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import pty
 import re
@@ -11,26 +12,31 @@ import sys
 import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
+from itertools import accumulate
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 
 from parkingd.cli.ctl import main
-from parkingd.cli.demo.car_park_day import Movement, read_day, steps_of
+from parkingd.cli.demo.car_park_day import GATES, Movement, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, flags_of
 from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster
-from parkingd.cli.demo.office import DRIVER, SIDE_GATE, DemoOffice
+from parkingd.cli.demo.office import DRIVER, DemoOffice
 from parkingd.cli.demo.show import (
     BEGINS_AT_S,
     Dashboard,
     Show,
     arrivals_of,
+    morning_zone,
     opening_of,
     past_of,
 )
+from parkingd.core.time.zones import offset_at
 from tests import ROOT
 from tests.support.emulator import Emulator
 from tests.support.polling import until
@@ -143,29 +149,65 @@ def test_barriers_open_while_a_node_is_dead() -> None:
             assert any(each["state"] == "ok" for each in cameras)
 
 
-def test_the_visitor_gets_a_link_lets_the_driver_in_and_may_kill_a_node() -> None:
-    with LocalCluster(flags_of(10, SIDE_GATE)) as cluster:
-        lanes = Lanes(cluster, SIDE_GATE)
-        with lanes.relay, closing(lanes):
-            lanes.start(*NAMES)
-            lanes.apply_devices()
-            office = DemoOffice(cluster, lanes)
-            assert re.match(r"http://127.0.0.1:\d+/#link=", office.link)
-            assert not office.is_visited()
+def test_the_dashboard_goes_on_when_its_own_node_is_killed() -> None:
+    window = Window("--kill-every", "1000")
+    try:
+        window.until(lambda: "seen by larry" in window.screen.text, "shown")
+        window.until(lambda: re.search(r"kill -9 \d+", window.screen.text), "shown with the task")
+        pid = int(re.findall(r"kill -9 (\d+)", window.screen.text)[0])
+        assert pid in session_of(window.process)
+        os.kill(pid, signal.SIGKILL)
+        window.until(lambda: re.search(r"dead +larry", window.screen.text), "shown without larry")
+        assert "seen by gary" in window.screen.text
+        assert "DISCONNECTED" not in window.screen.text
+        window.process.terminate()
+        window.until(lambda: window.process.poll() is not None, "ended")
+    finally:
+        window.close()
 
-            def is_denied() -> bool:
-                cars = lanes.call("larry", "office", {})["gates"][-1]["cars"]
-                return bool(cars) and cars[0].get("reason") == "already_inside"
 
-            until(is_denied, "the driver is shown")
-            lanes.call("larry", "let_in", {"plate": DRIVER, "gate": SIDE_GATE})
-            until(lambda: lanes.pulses, "the relay has its pulse")
-            larry = cluster.processes["larry"]
-            assert office.task.endswith(f"kill -9 {larry.pid}")
-            larry.kill()
-            larry.wait()
-            lanes.restart_killed(after_s=0)
-            assert office.link.startswith(lanes.call("larry", "office", {})["members"][0]["office"])
+def browse(url: str, body: object = None) -> tuple[int, str, bytes]:
+    """The status, the last URL and the body."""
+    headers = {"Parkingd-Page": "1", "Content-Type": "application/json"}
+    request = Request(url, None if body is None else json.dumps(body).encode(), headers)
+    try:
+        with build_opener(ProxyHandler({})).open(request) as response:
+            return response.status, response.url, response.read()
+    except HTTPError as error:
+        with error:
+            return error.code, url, error.read()
+
+
+def test_a_link_signs_the_visitor_in_once_and_his_office_survives_any_kill() -> None:
+    with LocalCluster(flags_of(10)) as cluster, closing(Lanes(cluster)) as lanes, lanes.relay:
+        lanes.start(*NAMES)
+        lanes.apply_devices()
+        with closing(DemoOffice(cluster, lanes, print)) as office:
+            office.issue_tickets(["KA-PI 310"])
+            link = office.proxy.link
+            for path in ("", "v1/office", "0123456789abcdef/v1/office"):
+                assert browse(f"{link.rpartition('/')[0]}/{path}")[0] == 404
+            assert browse(f"http://127.0.0.1:{lanes.office_ports()[0]}/v1/office")[0] == 401
+            page = browse(link)[1]
+            assert browse(link)[0] == 404
+
+            def last_car(gate: int) -> dict[str, Any]:
+                gates = json.loads(browse(f"{page}v1/office")[2])["gates"]
+                return next(iter(gates[gate - 1]["cars"]), {})
+
+            until(lambda: last_car(GATES).get("reason") == "unknown_plate", "the driver waits")
+            assert browse(f"{page}v1/sign_out", {})[0] == 200
+            assert browse(f"{page}v1/office")[0] == 401
+            assert browse(office.proxy.link)[1] == page
+            lanes.root()
+            lanes.kill("larry")
+            assert browse(f"{page}v1/let_in", {"plate": DRIVER, "gate": GATES})[0] == 200
+            for process in cluster.processes.values():
+                process.kill()
+                process.wait()
+            misread = Movement("KA-PI 310", True, 1, 0, bytes(range(16)))
+            assert lanes.move(misread)["decision"] == "admitted"
+            until(lambda: last_car(1).get("read_as") == "KAPI31O", "the misreading is shown")
 
 
 @pytest.mark.parametrize(("term", "is_shown"), [("xterm", True), ("dumb", False), ("", False)])
@@ -226,6 +268,7 @@ def show_of(nodes: FakeNodes, waits: int = 100_000, seconds: float | None = None
     park = DAYS["ulm"]
     steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
     show = Show(nodes, FakeDashboard(waits), kill_every_s=20.0)
+    nodes.import_cars(opening_of(steps))
     show.open(opening_of(steps))
     show.run(arrivals_of(steps), 300.0, seconds)
     return show
@@ -250,14 +293,18 @@ def test_the_demo_ends_at_its_time_limit_or_when_the_user_quits() -> None:
     assert left.summary().endswith("one root on all three: the root")
 
 
-def test_the_day_before_has_as_many_exits_as_entries_and_ends_now() -> None:
+@pytest.mark.parametrize("hour", range(24))
+def test_the_past_peaks_by_day_and_leads_to_the_cars_of_the_morning(hour: int) -> None:
     park = DAYS["ulm"]
-    steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=2))
-    past = past_of(steps)
+    readings = read_day(DATA / park.file, park.spaces)
+    today = list(steps_of(readings, seed=1))
+    past = past_of(steps_of(readings, seed=2), today)
     assert [each.ago_s for each in past] == sorted((each.ago_s for each in past), reverse=True)
-    assert past[0].ago_s <= 86_400
-    assert past[-1].ago_s < 3_600
-    assert sum(1 if each.movement.enters else -1 for each in past) == 0
+    inside = list(accumulate(1 if each.movement.enters else -1 for each in past))
+    assert inside[-1] == len(opening_of(today))
+    now_ms = (480_000 + hour) * 3_600_000
+    local_s = (now_ms + offset_at(morning_zone(now_ms), now_ms).ms) / 1_000
+    assert 10 <= (local_s - past[inside.index(max(inside))].ago_s) / 3_600 % 24 <= 16
     assert len({each.movement.request for each in past}) == len(past)
 
 

@@ -118,7 +118,7 @@ class Listener:
     def __init__(self, path: Path, interval_s: float, timeout_s: float) -> None:
         self.messages: list[Message] = []
         self.woken = threading.Event()
-        self.feed = Feed(path, interval_s, timeout_s, self.woken.set)
+        self.feed = Feed(lambda: path, interval_s, timeout_s, self.woken.set)
 
     def heard(self, kind: type[Message], count: int = 1) -> Callable[[], bool]:
         def has() -> bool:
@@ -327,7 +327,7 @@ def test_a_slow_digest_does_not_delay_polls(path: Path) -> None:
 
 def test_an_exception_in_a_thread_is_raised_by_take(path: Path) -> None:
     with scripted(path):
-        feed = Feed(path, 0.05, 1.0, lambda: None)
+        feed = Feed(lambda: path, 0.05, 1.0, lambda: None)
         hook = threading.excepthook
         raised = threading.Event()
 

@@ -201,7 +201,8 @@ def test_a_disconnection_keeps_the_last_frame_and_shows_its_time() -> None:
     lines = [each.plain.rstrip() for each in frame.lines]
     assert "DISCONNECTED" in lines[0]
     assert lines[1].startswith(f"no daemon since {clock(NOW.wall_ms)}, 12s ago: gary stopped")
-    assert lines[3:-1] == drawn(demo_model())[3:-1]
+    live = drawn(demo_model())
+    assert (lines[3:5], lines[-4:-1]) == (live[3:5], live[-4:-1])
 
 
 def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
@@ -425,3 +426,18 @@ def test_groups_with_reserved_spaces_are_shown_beside_the_bar() -> None:
     shown = text(replace(quiet(), lot=lot), Size(120, 40))
     assert "3 of 100 spaces free" in shown
     assert "58 free, 3 for all  season 12/80" in shown
+
+
+@pytest.mark.parametrize("model", [demo_model(), after(demo_model(), Lost(NOW, "gary stopped"))])
+def test_a_silent_daemon_leaves_no_state_that_looks_current(model: Model) -> None:
+    later = Moment(NOW.mono_s + 12, NOW.wall_ms + 12_000)
+    words = " ".join(each.plain for each in compose(model, Ui(), SMALL, later).lines[2:]).split()
+    assert "unknown" in words
+    assert not {"alive", "suspect", "served", "equal", "now"} & set(words)
+
+
+@pytest.mark.parametrize("name", ["North, out", "Market Street, north"])
+def test_a_small_window_shows_whole_gate_names(name: str) -> None:
+    model = demo_model()
+    lines = drawn(replace(model, gates=tuple(replace(it, name=name) for it in model.gates)))
+    assert any(f"{name} served    larry" in each for each in lines)
