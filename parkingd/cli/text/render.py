@@ -276,13 +276,13 @@ def _formatted(field: str, value: object) -> str:
 
 def _is_shown(field: str, value: object) -> bool:
     """Whether a table has a line for this field of a single object."""
-    if field.partition(".")[0] in _HIDDEN or field.endswith(".warnings"):
+    if field.partition(".")[0] in _HIDDEN or field.endswith((".warnings", "time_zone_rule")):
         return False
     if field == "versions" and isinstance(value, list):
         return len(value) > 1
     if field.endswith(("gate_names", "kept", "groups")):
         return bool(value)
-    if field.endswith("free_for_all"):
+    if field.endswith(("free_for_all", "time_zone")):
         return value is not None
     return field not in ("closed", "created", "alike") or value not in ([], ())
 
