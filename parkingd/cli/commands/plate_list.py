@@ -29,15 +29,14 @@ from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
 from parkingd.protocol.api.list_arguments import LIFTS_DENIAL, TAKES_AWAY
 from parkingd.protocol.api.outcomes import ErrorCode
-from parkingd.system.time_zones import stored_zone
+from parkingd.system.time_zones import stored_zone, use_zone
 
 
 def run_list(session: Session) -> int:
     """Run the command and return the exit status."""
     given = session.args
     if given.zone:  # Dates are in that zone too.
-        os.environ["TZ"] = stored_zone(given.zone, os.environ).rpartition(" ")[2]
-        time.tzset()
+        use_zone(stored_zone(given.zone, os.environ))
     match given.action:
         case "add":
             return session.emit(session.call("list_add", _entry_fields(session)))

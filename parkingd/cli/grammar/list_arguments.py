@@ -35,8 +35,8 @@ _TERM_FLAGS: Final = {
     ),
     "--zone": (
         "ZONE",
-        "the time zone of the days, hours and dates, such as Europe/Berlin; default: that of this"
-        " machine",
+        "the time zone of the days, hours and dates, such as Europe/Berlin; default: that of the"
+        " car park, or else of this machine",
     ),
     "--permit": (
         "NAME",

@@ -46,6 +46,11 @@ def test_a_file_changes_only_what_it_mentions_and_only_once(text: str, after: li
     assert planned(text, A1=after).summary() == {"changes": [], "unchanged": 1}
 
 
+def test_this_years_file_leaves_a_renewal_alone() -> None:
+    (renewed,) = planned("plate,from,until\nA1,2027-01-01,2027-12-31", A1=[SEASON]).writes
+    assert planned("plate,until\nA1,2026-12-31", A1=list(renewed.after)).summary()["changes"] == []
+
+
 def test_an_empty_cell_clears_and_the_loss_is_named_first() -> None:
     text = "plate,note\n" + "".join(f"B{it},\n" for it in range(30)) + "A1,\n"
     first, *_, last = change_lines(planned(text, A1=[SEASON]).summary())
