@@ -24,6 +24,11 @@ import { listingText } from "./plate-form.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 
+/** @param {import("../api/documents.js").ListedPlate} listed */
+export function periodsText(listed) {
+  return [listed, ...listed.later].map(listingText).join("; ");
+}
+
 export function backLink() {
   return h("a.button.quiet.wide", { href: href("gates") }, icon("back"), t("car.back"));
 }
@@ -71,7 +76,7 @@ export function carView(text) {
   const standing = [
     stay && (stay.probably_gone ? t("car.not_counted") : duration(secondsSince(stay.since))),
     stays.length > 1 && t("car.conflict", { count: stays.length }),
-    found.value && !isUnread(plate) && (listed ? listingText(listed) : t("car.not_listed")),
+    found.value && !isUnread(plate) && (listed ? periodsText(listed) : t("car.not_listed")),
   ];
   // The actions depend on these answers, and must not move once they are shown.
   const isSettled = [past, found, unmatched].every(({ value, error }) => value || error);

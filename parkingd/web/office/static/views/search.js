@@ -11,7 +11,7 @@ import { t } from "../text/translate.js";
 import { spacedPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
-import { listingText } from "./plate-form.js";
+import { periodsText } from "./car.js";
 
 /** @typedef {import("../api/documents.js").Found} Found */
 
@@ -123,7 +123,7 @@ function result({ plate, text, match, last, listed, inside_since: since, probabl
   const seen = last && passage(last);
   const standing = since
     ? t(isGone ? "car.gone_since" : "car.inside_since", { since: moment(since) })
-    : listed && listingText(listed);
+    : listed && periodsText(listed);
   return h(
     "a.result",
     { key: plate, href: href("car", plate), onclick: clear },
