@@ -51,7 +51,7 @@ def test_the_eight_jobs_survive_the_death_of_a_node(tmp_path: Path) -> None:
         assert desk.violations() == []
 
         with job(desk):  # Find the car, and see why it was denied.
-            search(desk, "lm 48", "QXLM482")
+            search(desk, "lm 48", "QX LM 482")
             desk.sees("It counts as inside", ".story")
         with job(desk):
             desk.click("Let it in at North, in", times=2)
@@ -59,7 +59,7 @@ def test_the_eight_jobs_survive_the_death_of_a_node(tmp_path: Path) -> None:
             until(lambda: lot.pulses_at(1), "the barrier is up")
             assert lot.pulses_at(1) == 1
         with job(desk):
-            search(desk, "9o5", "QYT9O51")
+            search(desk, "9o5", "QY T 9O51")
             desk.click("Correct the plate")
             desk.type("plate", "QY T 9051")
             desk.click("Correct")

@@ -93,7 +93,7 @@ def test_every_view_is_accessible_and_fits_the_screen(
             desk.until("!document.querySelector('dialog')", "the dialog is closed")
     desk.press("/")
     desk.type("search", "QX")
-    desk.sees("QXLM482", ".results")
+    desk.sees("QX LM 482", ".results")
     check("search")
     desk.evaluate("document.querySelector('.account').click()")
     desk.click("Abmelden" if language == "de" else "Sign out")
@@ -109,7 +109,7 @@ def test_a_press_applies_to_the_car_that_was_shown_when_it_began(
         lot.last.read("list", "add", plate, "--deny")
     until(lambda: lot.last.ctl("digest").status == 0, "all nodes have the list")
     lot.arrive("FIRST 1", 1)
-    desk.sees("FIRST1", ".last-car")
+    desk.sees("FIRST 1", ".last-car")
     place = desk.place_of("Let this car in")
     desk.mouse("mousePressed", place)
     lot.arrive("SECOND 2", 1)
@@ -117,7 +117,8 @@ def test_a_press_applies_to_the_car_that_was_shown_when_it_began(
     before = desk.evaluate(answers)
     desk.until(f"{answers} > {before} + 1", "the page has been refreshed")
     desk.mouse("mouseReleased", place)
-    desk.sees("FIRST1 has been let in")
+    desk.click("Let in anyway")
+    desk.sees("FIRST 1 has been let in")
     assert "SECOND2" not in lot.daemons[0].plates()
 
 
