@@ -48,7 +48,7 @@ def test_tickets_and_reports_use_the_zone(node: Daemon, tmp_path: Path) -> None:
     assert node.read("set", "time-zone", ZONE)["warnings"][0].endswith("another time zone: 1")
     assert node.read("report", "--by", "day")["items"][0]["begins"].endswith("T00:00+05:45")
     report = fetch(node.address("api"), "/v1/report?by=day", None, headers)
-    assert b"T00:00+05:45" in report.body
+    assert "T00:00+05:45" in report.text
     with parkingd.connect(control=f"ipc://{node.control}") as park:
         assert str(park.report("day").items[0].begins).endswith("00:00+05:45")
         assert time.tzname == own_zone
