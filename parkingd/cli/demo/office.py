@@ -24,7 +24,7 @@ from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
-GATE_NAMES: Final = ("North", "Market", "River", "Side entrance")
+GATE_NAMES: Final = ("North", "Market", "River", "Side gate")
 DRIVER, READ_AS = "QZ-NZ 7197", "QZ-NZ 7191"
 ACCOUNT: Final = "visitor"
 
