@@ -14,6 +14,7 @@ from tests.support.polling import until
 from tests.system.office.attended_lot import attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
+from tests.unit.formats.lists.test_workbook import workbook
 
 pytestmark = [
     pytest.mark.timeout(300),
@@ -113,3 +114,49 @@ def test_a_car_that_is_probably_gone_is_found_only_by_the_search(tmp_path: Path)
         assert "QXLM482" not in desk.text()
         search(desk, "lm 48", "QXLM482")
         desk.sees("Probably gone", ".car")
+
+
+def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Path) -> None:
+    yesterday, last, first, end = (
+        str(datetime.now().astimezone().date() + timedelta(days=it)) for it in (-1, 20, 21, 385)
+    )
+    tickets, renewal = tmp_path / "tickets.xlsx", tmp_path / "renewal.csv"
+    sheet = [["Plate", "Name", "Valid until"], ["QZ-NZ 7197", "Example Ltd", last]]
+    tickets.write_bytes(workbook(sheet).getvalue())
+    renewal.write_text(f"Plate,Valid from,Valid until\nQZNZ7197,{first},{end}\n")
+    with attended_lot(tmp_path) as lot, Desk() as desk:
+        lot.last.read("set", "admit", "known")
+        lot.last.read("track", "QZNZ7197", 1, "--time", f"{yesterday}T08:00")
+        lot.last.read("exit", "QZNZ7197", 2, "--time", f"{yesterday}T14:00")
+        desk.look_like(1440, 900)
+        lot.sign_in(desk, "day-desk", "attendant")
+        desk.click("Known plates")
+        for file, previewed, listed in (
+            (tickets, "Added: 1", "Example Ltd"),
+            (renewal, "Changed: 1", "Then: "),
+        ):
+            desk.click("Import")
+            desk.choose_file(file)
+            desk.click("Preview")
+            desk.sees(previewed, "dialog")
+            desk.click("Import")
+            desk.until("!document.querySelector('dialog')", "the import is done")
+            desk.sees(listed, "table")
+
+        lot.arrive("QZNZ7I97", 1)
+        desk.until("document.title.includes('QZNZ7I97')", "the title names the driver")
+        desk.click("Waiting at North, in")
+        desk.sees("Valid now")
+        desk.click("Let in as QZNZ7197")
+        until(lambda: lot.pulses_at(1), "the barrier is up")
+        until(lambda: lot.last.plates() == ["QZNZ7197"], "the holder is inside")
+        desk.until("!document.title.includes('QZNZ7I97')", "nobody waits")
+
+        desk.click("Passages")
+        desk.place_of("Show")
+        for name, time in (("from", "13:45"), ("until", "14:15")):
+            desk.evaluate(f"document.querySelector('[name={name}]').value = '{yesterday}T{time}'")
+        desk.click("Show")
+        for text in ("North, out", "14:00", "Example Ltd"):
+            desk.sees(text, "tbody tr:only-child")
+        assert (desk.faults(), desk.refusals()) == ([], [])

@@ -33,6 +33,7 @@ VIEWS = {
     "car=QXLM482": ".offer:nth-last-child(2) button",
     "car=NOSUCH1": None,
     "inside": None,
+    "passages": None,
     "plates": "td button",
     "week": None,
     "week=2020-01-06": None,
