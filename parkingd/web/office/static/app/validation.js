@@ -9,7 +9,7 @@ import { t } from "../text/translate.js";
  */
 export function focusRefusedField(reason) {
   for (const name of [...(reason.match(/(?<=^|: )\w+/g) ?? []), "value"]) {
-    const [input, twin] = document.querySelectorAll(`form .field [name="${name}"]`);
+    const [input, twin] = document.querySelectorAll(`dialog .field [name="${name}"]`);
     if (!(input instanceof HTMLElement)) continue;
     input.closest("details")?.setAttribute("open", "");
     if (!twin) input.focus();
@@ -23,7 +23,7 @@ function complaint({ validity, type, min, max, minLength }) {
   if (validity.valueMissing && !validity.badInput) return t("invalid.missing");
   if (validity.tooShort) return t("invalid.short", { count: minLength });
   if (validity.patternMismatch) return t("invalid.pattern");
-  if (type !== "number") return t(type === "date" ? "invalid.date" : "invalid.other");
+  if (type !== "number") return t(type.startsWith("date") ? "invalid.date" : "invalid.other");
   if (validity.rangeUnderflow) return t("invalid.low", { min: Number(min) });
   return validity.rangeOverflow ? t("invalid.high", { max: Number(max) }) : t("invalid.number");
 }

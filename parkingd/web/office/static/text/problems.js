@@ -59,7 +59,7 @@ export function remarks(warnings) {
  */
 export function errorText({ status, code, message, hint }, label) {
   if (status === 0 && message) return message; // The page has worded it.
-  const text = translated(message) ?? lookUp(`error.${code}`);
+  const text = translated(message) || (label && translated(hint)) || lookUp(`error.${code}`);
   if (text) return label ? `${label}: ${text}` : text;
   const general = t(code === "usage" ? "invalid.other" : "error.other");
   const [reason, advice] = [message.replace(/^\w+_\w+: (\w+: )?/, ""), hint].map(plainEnglish);

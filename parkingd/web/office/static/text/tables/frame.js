@@ -54,8 +54,8 @@ export const FRAME = {
   // The status line
   "status.title": { en: "State of the system", de: "Zustand der Anlage" },
   "status.fine": {
-    en: "No warnings. One machine is running.|No warnings. All {count} machines are running.",
-    de: "Keine Warnungen. Ein Rechner läuft.|Keine Warnungen. Alle {count} Rechner laufen.",
+    en: "No warnings. One machine is running.|No warnings. {count} machines are running.",
+    de: "Keine Warnungen. Ein Rechner läuft.|Keine Warnungen. {count} Rechner laufen.",
   },
   "status.waiting": {
     en: "Waiting at {gate}: {plate}|{count} drivers wait. {gate}: {plate}",

@@ -12,7 +12,7 @@ export const PROBLEMS = {
   "invalid.high": { en: "At most {max}.", de: "Höchstens {max}." },
 
   // Parts of the node's sentences. The first that matches applies.
-  "said:is not an integer from {min} to {max}": {
+  "said:an integer from {min} to {max}": {
     en: "Enter a whole number from {min} to {max}.",
     de: "Geben Sie eine ganze Zahl von {min} bis {max} ein.",
   },
@@ -20,6 +20,12 @@ export const PROBLEMS = {
     en: "At most {max} characters.",
     de: "Höchstens {max} Zeichen.",
   },
+  "said:HOST:PORT, as {example}, and no URL": {
+    en: "Write it like {example}.",
+    de: "Schreiben Sie etwa {example}.",
+  },
+  "said:add a word, as in": { en: "A number is not enough.", de: "Eine Zahl genügt nicht." },
+  "said:use a new name": { en: "This name is taken.", de: "Dieser Name ist schon vergeben." },
   "said:: days:": { en: "Write days like Mon-Fri.", de: "Schreiben Sie Tage wie Mo-Fr." },
   "said:: hours:": {
     en: "Write hours like 08:00-18:00.",
@@ -286,8 +292,8 @@ export const PROBLEMS = {
     de: "Dieser Rechner erreicht den einladenden Rechner nicht.",
   },
   "warning.peer_rejected": {
-    en: "The secret or the cluster name differs at {names}.",
-    de: "Das Geheimnis oder der Clustername weicht ab bei {names}.",
+    en: "{names} has another secret, or belongs to another car park.",
+    de: "{names} hat ein anderes Geheimnis oder gehört zu einer anderen Anlage.",
   },
   "warning.one_way_link": {
     en: "This machine does not hear {name}. Check the network.",
