@@ -81,7 +81,7 @@ class OfficeVerbs:
             body_of = partial(self._search_body, query, found)
             run_in_steps(
                 self._queries.search_texts(asked.text),
-                lambda named: self._reply(handle, "SearchResult", partial(body_of, named)),
+                lambda named: self._reply(handle, "SearchResult", partial(body_of, named or {})),
             )
 
         if key:

@@ -106,3 +106,9 @@ def test_a_picture_ends_with_its_permission_or_its_time(
     (lane := Lane()).send(parts(CROP)).began_ms -= age_ms
     lane.permission = permission
     assert lane.shown() is None
+
+
+def test_an_error_in_the_extraction_loses_only_the_picture(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("parkingd.formats.cameras.pictures.boundary_of", lambda _: 1 / 0)
+    (lane := Lane()).send(parts(CROP))
+    assert lane.shown() is None
