@@ -1,7 +1,7 @@
 /** Events of the journal in plain words. */
 
 import { office, session } from "../api/queries.js";
-import { clock, date, duration, formatted, localMs, moment } from "./format.js";
+import { clock, date, duration, moment, translatedDays } from "./format.js";
 import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
@@ -141,16 +141,10 @@ export function entryText(entry) {
   const values = {
     until: until ? dayOrMoment(until, -1) : "",
     from: from ? dayOrMoment(from, 0) : "",
-    times: `${days.replace(/[a-z]{3}/g, weekday)} ${hours}`.trim(),
+    times: `${translatedDays(days)} ${hours}`.trim(),
   };
   const inside = entry.is_inside && t("entry.inside");
   return joined(lookUp(`entry.${state}`, values), inside, entry.holder, entry.reason);
-}
-
-/** @param {string} day As the node names it. The year 2024 began on a Monday. */
-function weekday(day) {
-  const number = "montuewedthufrisatsun".indexOf(day) / 3 + 1;
-  return number < 1 ? day : formatted(localMs(`2024-01-0${number}`, "12:00"), { weekday: "short" });
 }
 
 /**

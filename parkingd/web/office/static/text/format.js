@@ -156,3 +156,9 @@ export function ago(time) {
   if (seconds < 5) return t("time.now");
   return seconds < 3600 ? t("time.ago", { duration: duration(seconds) }) : moment(time);
 }
+
+/** The weekdays of a ticket, such as `mon-fri`, in the language of the page. */
+export function translatedDays(days = "") {
+  const own = t("plates.weekdays").split(" ");
+  return days.replace(/\w+/g, (day) => own["montuewedthufrisatsun".indexOf(day) / 3] ?? day);
+}

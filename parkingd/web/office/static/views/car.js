@@ -15,7 +15,7 @@ import {
   secondsSince,
 } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { mayChange, plateLink, spacedPlate } from "../widgets/controls.js";
+import { mayChange, plateLink, shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
@@ -84,7 +84,7 @@ export function carView(text) {
     h(
       "header.card.car",
       {},
-      h("h1.plate.large", {}, spacedPlate(own ?? { plate })),
+      h("h1.plate.large", {}, shownPlate(own ?? { plate })),
       h(
         "div",
         {},

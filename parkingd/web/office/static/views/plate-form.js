@@ -4,7 +4,7 @@ import { change, get } from "../api/client.js";
 import { nowMs, office, query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
-import { addDays, date, localDate, localMs, zoneName } from "../text/format.js";
+import { addDays, date, localDate, localMs, translatedDays, zoneName } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { button, choice, field, plateField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -13,8 +13,6 @@ import { banner } from "../widgets/panels.js";
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 /** @typedef {Omit<ListedPlate, "plate" | "later">} Period */
 /** @typedef {import("../app/state.js").Values} Values */
-
-const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /**
  * An entry that ends at midnight is valid through the day before.
@@ -27,11 +25,6 @@ function lastValidMs(until) {
 /** @param {Period} entry */
 export function hasExpired({ until }) {
   return until !== null && Date.parse(until) <= nowMs();
-}
-
-function translatedDays(days = "") {
-  const own = t("plates.weekdays").split(" ");
-  return days.replace(/\w+/g, (day) => own[WEEKDAYS.indexOf(day)] ?? day);
 }
 
 /** @param {Period} entry */

@@ -8,7 +8,7 @@ import { href, state, update } from "../app/state.js";
 import { passage } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { spacedPlate } from "../widgets/controls.js";
+import { shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
 import { periodsText } from "./car.js";
@@ -127,7 +127,7 @@ function result({ plate, text, match, last, listed, inside_since: since, probabl
   return h(
     "a.result",
     { key: plate, href: href("car", plate), onclick: clear },
-    h("span.plate", {}, spacedPlate({ plate, text })),
+    h("span.plate", {}, shownPlate({ plate, text })),
     h(
       "span.small",
       {},

@@ -42,16 +42,11 @@ export function actionButton(id, label, action, attributes = {}) {
 }
 
 /**
- * A plate with a gap between letters and digits, which also shows an O that should be a 0.
+ * A plate without added gaps, which could suggest another spelling than that on the car.
  * @param {{plate?: string, text?: string | null}} car
  */
-export function spacedPlate(car) {
-  const groups = plateText(car).split(/(?<=\d)(?=\p{L})|(?<=\p{L})(?=\d)/u);
-  return h(
-    "bdi.groups",
-    {},
-    groups.map((group) => h("span", {}, group)),
-  );
+export function shownPlate(car) {
+  return h("bdi", {}, plateText(car));
 }
 
 /**
@@ -64,7 +59,7 @@ export function plateLink({ plate, text }, style = "plate") {
   return h(
     "a",
     { key: plate, class: style, href: href("car", plate) },
-    spacedPlate({ plate, text }),
+    shownPlate({ plate, text }),
   );
 }
 

@@ -23,7 +23,8 @@ import { banner } from "./panels.js";
 
 /** @param {Dialog} dialog */
 export function openDialog(dialog) {
-  update({ dialog: { ...dialog, id: crypto.randomUUID(), values: {}, error: "" } });
+  const fresh = { id: crypto.randomUUID(), values: {}, error: "" };
+  update({ dialog: Object.assign(Object.create(dialog), fresh) }); // A copy would freeze its getters.
 }
 
 /** @param {OpenDialog} dialog */

@@ -182,6 +182,34 @@ export const SETUP = {
     en: "Enter the password again.",
     de: "Geben Sie das Passwort neu ein.",
   },
+  "said:copies at several nodes may count twice": {
+    en: "A message that is sent to several machines may count twice.",
+    de: "Eine Meldung, die an mehrere Rechner geht, kann doppelt zählen.",
+  },
+  "said:only the owner of the gate records a message": {
+    en: "The messages have no id, so a car can be missed when a machine fails.",
+    de: "Die Meldungen haben keine ID. Beim Ausfall eines Rechners kann ein Fahrzeug fehlen.",
+  },
+  "said:a car that comes in does not open the barrier": {
+    en: "A camera only counts cars, and does not open its barrier.",
+    de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
+  },
+  "said:takes the same messages as": {
+    en: "Two sources take the same messages.",
+    de: "Zwei Quellen verwenden dieselben Meldungen.",
+  },
+  "said:has the same relay as": {
+    en: "Two devices have the same relay.",
+    de: "Zwei Geräte verwenden dasselbe Relais.",
+  },
+  "said:a command that toggles": {
+    en: "A command that toggles can close the arm on a car.",
+    de: "Ein Umschaltbefehl kann die Schranke über einem Fahrzeug schließen.",
+  },
+  "said:a topic needs a broker": {
+    en: "A topic needs a broker. Add the MQTT broker first.",
+    de: "Ein Topic braucht einen Broker. Richten Sie zuerst den MQTT-Broker ein.",
+  },
   "said:the first camera sets": {
     en: "With the first camera, the settings change to allow for misread and missed cars.",
     de: "Mit der ersten Kamera werden die Einstellungen an Lesefehler und verpasste Fahrzeuge angepasst.",
