@@ -104,7 +104,8 @@ def add_list(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--reason",
         metavar="TEXT",
-        help="a note that list shows, and that enter returns when it denies the car; default: none",
+        help="a note that list shows, and that enter returns for a denied plate, except to the role"
+        " lane; default: none",
     )
     parser.add_argument(
         "--ending",

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from parkingd.core.plates.normalization import differs_from_key
 from parkingd.formats.documents.document_values import ENVELOPE
 from parkingd.formats.documents.printable import printable
-from parkingd.protocol.api.event_types import RECOUNTED
+from parkingd.protocol.api.event_types import DENIED, RECOUNTED
 
 _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}
@@ -24,6 +25,9 @@ def detail_of(event: Mapping[str, Any]) -> str:
     rest = {key: value for key, value in event.items() if key not in _FIELDS}
     if event.get("type") != RECOUNTED:
         rest.pop("more", None)  # Only programs that count cars need it.
+    text, plate = str(rest.get("text")), str(event.get("plate"))
+    if event.get("type") == DENIED and not differs_from_key(text, plate):
+        rest.pop("text", None)  # It has only the separators that the plate lacks.
     if isinstance(detail := rest.get("detail"), Mapping):
         rest = {key: value for key, value in rest.items() if key != "detail"} | dict(detail)
     return ", ".join(

@@ -147,8 +147,10 @@ def losses(before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int) -> Lo
     edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}
     for at, until in pairwise(sorted(edges) if before else ()):
         old, new = before[governing(before, at)], after[governing(after, at)]
+        if at < old.start:
+            continue
         is_kept = new.start <= at < new.end and new.is_denied == old.is_denied
-        if old.start <= at < old.end and not is_kept:
+        if at < old.end and not is_kept:
             lost_ms[old.is_denied] += until - at
         for name in ("holder", "group", "reason", *_LIMITS):
             was, now = getattr(old, name), getattr(new, name)

@@ -57,6 +57,7 @@ class Choices(NamedTuple):
         for text in columns:
             field, _, column = text.partition("=")
             field, column = re.sub("[_ ]", "-", folded(field)), column.strip()
+            field = {"note": "reason", "name": "holder"}.get(field, field)
             if field not in (*known.fields, IGNORE) or not column:
                 raise UsageError(
                     f"--column takes FIELD=COLUMN, not {text!r}",

@@ -751,7 +751,7 @@ def _rule(rule: registers.Rule) -> Verb:
     elif isinstance(values, registers.HostAddresses):
         type_ = types.SHARED_ADDRESS
     elif isinstance(values, NamedZones):
-        type_ = types.ZONE
+        type_ = types.ZONE._replace(length_min=1, example="UTC")
     elif values is not None:
         type_ = Choice(tuple(values))
     value = required(name, type_, rule.about_value, "value")
