@@ -160,7 +160,7 @@ def test_the_shared_past_is_filtered_and_paged_at_every_entrance(gary: Daemon) -
     for number in (1, 2, 3):
         gary.read("track", "PAST1", 1)
         gary.read("exit", "PAST1", 2)
-        gary.ctl("enter", "PAST9", 1 + number % 2)
+        gary.ctl("enter", "PAST9", number)
     api, found, after = Api(gary, "read"), [], ""
     for _ in range(2):
         status, page = api.ask("GET", f"/v1/past?plate=past-1&limit=4{after}")
@@ -170,7 +170,7 @@ def test_the_shared_past_is_filtered_and_paged_at_every_entrance(gary: Daemon) -
     assert page["next"] is None
     assert [it["type"] for it in found] == ["exited", "entered"] * 3
     denials = api.ask("GET", "/v1/past?plate=PAST9&types=denied&gate=2")[1]["items"]
-    assert [(it["gate"], it.keys() & {"seq", "dot"}) for it in denials] == [(2, set())] * 2
+    assert [(it["gate"], it.keys() & {"seq", "dot"}) for it in denials] == [(2, set())]
     for query in ("after=1", "order=up", "limit=0", "wait=1", "only_copies=true"):
         assert api.ask("GET", f"/v1/past?{query}")[0] == 400
     assert Api(gary, "lane").ask("GET", "/v1/past")[0] == 403

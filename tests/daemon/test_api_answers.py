@@ -223,7 +223,7 @@ def test_the_response_of_every_path_fits_the_openapi_document(
         "plate": "ZQXЖ 9", "gate": 1, "old": "ZQXЖ 9", "new": "ZQX8", "spaces": 90, "gates": 4,
         "group": "staff", "percent": 95, "mode": "auto", "name": "mary", "valid_s": 60,
         "conditions": "ready", "older_than": LONG_AGO, "host": "127.0.0.1",
-        "port": gary.port, "address": "none",
+        "port": gary.port, "address": "none", "time_zone": "Europe/Berlin",
     }  # fmt: skip
     special = {
         "enter": {"plate": "ZQX77"},

@@ -153,7 +153,7 @@ def test_a_relay_gets_its_pulse_with_each_kind_of_trust(form: Form, tmp_path: Pa
         form.fill(BARRIER, **keys, trust="tls")
         form.apply()
         desk.click("Test the connection")
-        desk.sees(fingerprint, "main .banner")
+        desk.sees(fingerprint, "main .card .banner")
         desk.look_like(320, 1400)
         assert desk.flaws("offer") == []
         desk.click("Use this fingerprint")

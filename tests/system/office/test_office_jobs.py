@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from tests.support.polling import until
+from tests.support.workbooks import workbook
 from tests.system.office.attended_lot import attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
-from tests.unit.formats.lists.test_workbook import workbook
 
 pytestmark = [
     pytest.mark.timeout(300),

@@ -51,6 +51,7 @@ def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
     root = tmp_path_factory.mktemp("office")
     with attended_lot(root) as running:
         busy_day(running, root)
+        running.last.read("set", "time-zone", "Europe/Berlin")
         yield running
 
 
@@ -213,7 +214,7 @@ def test_an_operator_changes_a_device_a_setting_and_the_access(
     desk.click("User")
     desk.type("user", "lane")
     desk.click("Preview")
-    desk.sees("gates.2: changed")
+    desk.sees("North, out: changed")
     assert desk.text().count(": changed") == 1
     desk.click("Apply")
     desk.sees("The devices have been saved")

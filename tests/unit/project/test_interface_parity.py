@@ -46,6 +46,7 @@ COUNTERPARTS = {
     "log --limit": "journal.newest log.limit",
     "log --shared": "past past",
     "log --gate": "past.gate past.gate",
+    "log --manual": "past.manual past.manual",
     "log --local": "journal.plate log.plate",
     "log --type": "journal.types log.types",
     "remove --all": "remove_all remove_all",

@@ -221,6 +221,11 @@ def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> No
     assert bad.reason.startswith(reason)
 
 
+def test_name_and_note_are_other_words_for_holder_and_reason() -> None:
+    (row,) = plates("plate,a,b\nA1,Example Ltd,bay 12\n", "name=a", "note=b")
+    assert (row.terms.holder, row.reason) == ("Example Ltd", "bay 12")
+
+
 def test_ambiguous_dates_need_the_dates_option() -> None:
     text = "plate,until\nA1,01/02/2027\n"
     with pytest.raises(UsageError, match="whether the day or the month"):

@@ -6,8 +6,6 @@ import pytest
 
 from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.formats.documents.disclosure import without_other_plates
-from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.commands import (
     AskToEnter,
     BackOut,
@@ -35,6 +33,7 @@ from parkingd.protocol.api.outcomes import (
     Lot,
 )
 from parkingd.protocol.wire.messages import Passage
+from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, decision, serves, wait_until
 
@@ -43,23 +42,6 @@ SHARED = Terms(permit="P7")
 
 def put(box: Box, plate: str, terms: Terms = NO_TERMS, **fields: object) -> Change:
     return box.ask(ListPlate(ListRow(1, plate, terms=terms)._replace(**fields)), Change)
-
-
-def lot_with(*names: str, **rules: str | int) -> list[Box]:
-    boxes = Stage().found(*names)
-    for key, value in {"reread": 0, **rules}.items():
-        boxes[0].ask(SetRule(key, value, None), Change)
-    return boxes
-
-
-def enter(box: Box, plate: str, gate: int | None = None, request: bytes | None = None) -> Decision:
-    handle = ask_in(box, plate, gate or min(serves(box)), request)
-    wait_until(box.stage, lambda: box.answer(handle) is not None)
-    return decision(box, handle)
-
-
-def seen_by_a_lane(outcome: Decision | Entry | Exit) -> str:
-    return str(without_other_plates(to_document(outcome)[1]))
 
 
 # --- known plates only ---------------------------------------------------------------------------

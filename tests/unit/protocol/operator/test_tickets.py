@@ -22,7 +22,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.list_arguments import ListRow, entry_row
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
 from parkingd.protocol.replication.recovery import _listing
-from tests.unit.protocol.admission.test_permits import enter, lot_with, seen_by_a_lane
+from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
 
 DAY = 86_400_000
 PLATE = "KA314"
@@ -91,6 +91,12 @@ def test_a_replacing_write_names_what_is_lost():
         "the request takes away 70 days of access, the holder 'Example Ltd', the group 'season',"
         " the reason 'bay 12', the permit 'P17' from KA314",
     )
+
+
+def test_an_earlier_period_takes_nothing_from_one_that_has_not_begun():
+    (a,) = lot_with("a")
+    add(a, 30, 385, **FACTS)
+    assert add(a, end=20).warnings == ()
 
 
 def test_a_merging_write_changes_only_what_it_mentions():
