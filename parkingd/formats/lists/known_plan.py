@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 from functools import cache, partial, reduce
 from typing import NamedTuple
@@ -86,21 +86,24 @@ class ImportPlan:
         self.left_out.sort()
         self.warnings += [start + shortened(plates) for start, plates in self._named.items()]
 
-    def summary(self) -> Document:
+    def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """``changes``, of which those that take something away come first, and ``unchanged``."""
-        changes = [
+        changed = (it for it in (*self.dropped.values(), *self.writes) if it.before != it.after)
+        judged = [
+            (not it.after or any(losses(it.before, it.after, self._now_ms)), it) for it in changed
+        ]
+        changes = (
             {
                 "plate": plate,
                 "change": "changed" if before and after else "added" if after else "removed",
-                "takes_away": not after or any(losses(before, after, self._now_ms)),
+                "takes_away": takes_away,
                 "before": list(map(period_item, before)),
                 "after": list(map(period_item, after)),
             }
-            for plate, before, after, _ in (*self.dropped.values(), *self.writes)
-            if before != after
-        ]
-        changes.sort(key=lambda it: not it["takes_away"])
-        return {"changes": changes, "unchanged": sum(it.before == it.after for it in self.writes)}
+            for takes_away, (plate, before, after, _) in sorted(judged, key=lambda it: not it[0])
+        )
+        unchanged = sum(it.before == it.after for it in self.writes)
+        return {"changes": collect(changes), "unchanged": unchanged}
 
     def _same_car(self, key: str) -> list[str]:
         return [it for it in self._keys_by_text[without_region(key)] if may_be_same_car(it, key)]
@@ -165,7 +168,11 @@ class ImportPlan:
             kept = (it for it in periods[1:] if it.start in starts or not self._is_replaced(it))
             periods = [*periods[:1], *kept]
         for row in rows:
-            keeps = self._file.unmentioned[row.line] + ("zone",) * (not row.terms.zone)
+            keeps = self._file.unmentioned[row.line]
+            keeps_hours = "hours" in keeps and any(it.hours for it in periods)
+            # The days and hours of a file are in its own zone, which is local time by default.
+            has_zone = row.terms.zone or (row.terms.is_weekly and not keeps_hours)
+            keeps = (*(it for it in keeps if it != "zone"), *["zone"] * (not has_zone))
             periods = written(periods, self._with_zone(row.ticket), keeps, self._now_ms)
         return list(map(self._with_zone, periods))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import json
 from base64 import b64decode
 
 from parkingd.client.control.client import Trouble
@@ -26,7 +27,10 @@ def list_preview(
     deny: bool,
     replace: bool,
 ) -> Document | Trouble:
-    """``file`` is in base64. Raises UsageError if the file as a whole is unreadable."""
+    """``file`` is in base64. Raises UsageError if the file as a whole is unreadable.
+
+    The documents of a full list take over 100 MB. So the present list is held as text, and
+    ``items`` and ``changes`` are iterators."""
     try:
         content = b64decode(file, validate=True)
     except ValueError:
@@ -37,7 +41,8 @@ def list_preview(
         raise UsageError("replace needs a group", "name the group that becomes equal to the file")
     defaults, flagged = PlateRow(0, "", None, None, group, None), frozenset(["group"] * bool(group))
     options = ReadOptions(name, None, dates, choices, deny, defaults, flagged, guesses_holder=True)
-    if isinstance(present := ask("list", {}), Trouble):
+    pages: list[str] = []
+    if isinstance(present := ask("list", {}, lambda it: pages.append(json.dumps(it))), Trouble):
         return present
     body: Document = {"items": [], "left_out": [], "columns": {}, "unused": [], "warnings": []}
     body |= {"offered": {}, "removals": [], "changes": [], "unchanged": 0}
@@ -47,11 +52,12 @@ def list_preview(
         answers = [answer._asdict() for answer in unclear.answers]
         body["question"] = {"reason": str(unclear), "answers": answers}
     else:
-        plan = ImportPlan(known, present["items"], now_ms, group if replace else None)
-        body = plan.summary() | {
-            "items": [
+        entries = (it for _ in range(len(pages)) for it in json.loads(pages.pop(0)))
+        plan = ImportPlan(known, entries, now_ms, group if replace else None)
+        body = plan.summary(iter) | {
+            "items": (
                 {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after
-            ],
+            ),
             "removals": [{"plate": key, "period": ms and rfc3339(ms)} for key, ms in plan.removals],
             "left_out": [row._asdict() for row in plan.left_out],
             "offered": known.offered,

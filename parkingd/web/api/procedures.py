@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Iterator, Mapping
+from itertools import islice
 from typing import Any, Final
 
 from parkingd.client.control.client import Trouble
@@ -134,6 +135,21 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
     return answers.wrap("EventList", body)
 
 
+def _json_pieces(found: Document) -> Iterator[str]:
+    """The text of a document in which iterators stand for long lists."""
+    for index, (key, value) in enumerate(sorted(found.items())):
+        yield f'{", " if index else "{"}"{key}": '
+        if isinstance(value, Iterator):
+            start = "["
+            while items := list(islice(value, 500)):
+                yield start + json.dumps(items, sort_keys=True)[1:-1]
+                start = ", "
+            yield "[]" if start == "[" else "]"
+        else:
+            yield json.dumps(value, sort_keys=True)
+    yield "}\n"
+
+
 class LongBody:
     """The body of one response, which is built and sent in pieces."""
 
@@ -151,6 +167,9 @@ class LongBody:
 
     def as_json(self, found: Document) -> Response:
         """A 200 response with this document, and with the items that were added."""
+        if any(isinstance(it, Iterator) for it in found.values()):
+            self._pieces = [it.encode() for it in _json_pieces(found)]
+            return self.response(JSON)
         if not self._pieces:
             return document(found)
         head, start, tail = document(found).body.partition(b'"items": [')
