@@ -35,3 +35,25 @@ def test_tickets_are_renewed_exported_and_replaced(cluster: Cluster, tmp_path: P
     file.write_text(exported)
     gary.read(*importing)
     assert gary.ctl("list", "export").out == exported
+
+
+@pytest.mark.slow
+def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    gary, file = cluster.start("gary"), tmp_path / "season.csv"
+    importing = ("list", "import", str(file), "--hours", "7-19")
+    file.write_text("".join(f"A{it}\n" for it in range(300)))
+    gary.read("list", "import", str(file), "--until", "2090-12-31")
+    assert (
+        gary.read("list", "import", str(file), "--from", "2091-01-01", "--until", "2091-12-31")[
+            "accepted"
+        ]
+        == 300
+    )
+    gary.read(*importing, "--zone", "UTC")
+    gary.read("set", "time-zone", "Europe/Berlin")
+    gary.read(*importing)
+    assert {(it["zone"], len(it["later"])) for it in gary.read("list")["items"]} == {
+        ("Europe/Berlin", 1)
+    }

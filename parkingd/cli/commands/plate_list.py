@@ -221,7 +221,8 @@ def _remove_all(session: Session, plan: ImportPlan) -> Trouble | None:
 def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
     """Send each plate within one request. Returns the error that stopped the import, if any."""
     plates = ((it, _wire_rows(plan, it)) for it in plan.writes)
-    for batch in in_batches(plates, lambda it: (" " * ROW_BYTES).join(map(texts_of, it[1]))):
+    most = max((len(it.after) for it in plan.writes), default=1)
+    for batch in in_batches(plates, lambda it: (" " * ROW_BYTES).join(map(texts_of, it[1])), most):
         answer = session.call_batch("list_rows", {"rows": [it for _, own in batch for it in own]})
         if isinstance(answer, Trouble):
             return answer

@@ -28,6 +28,8 @@ def _difference(before: list[Document], after: list[Document]) -> str:
         texts = [local_time(it[field] or "none").removesuffix(":00.000") for it in periods]
         return " then ".join(texts if len(set(texts)) > 1 else texts[:1])
 
+    if before and before == after[: len(before)]:
+        return f"a later period is added: {_difference([], after[len(before) :])}"
     parts = []
     for field in LIST_COLUMNS[1:]:
         old, new = values(before, field), values(after, field)

@@ -75,10 +75,13 @@ def outdated(periods: Sequence[Ticket], now_ms: int) -> int:
 
 def replaces(new: Ticket, old: Ticket, now_ms: int) -> bool:
     """Whether a period that is written now takes the place of another. Only a period that has begun
-    replaces the present one. A future one is replaced if either contains the other, or if it would
-    cut short a period of the opposite access."""
+    replaces the present one. A future one is replaced if the two mostly overlap, if either contains
+    the other, or if it would cut short a period of the opposite access."""
     if old.start <= now_ms:
         return new.start <= now_ms
+    overlap = min(new.end, old.end) - max(new.start, old.start)
+    if 2 * overlap > max(new.end - new.start, old.end - old.start):
+        return True
     if new.start > old.start:
         return new.end <= old.end
     is_contrary = new.is_denied != old.is_denied and new.end > old.start

@@ -229,12 +229,13 @@ RowT = TypeVar("RowT", bound=SentRow)
 
 
 def in_batches(
-    rows: Iterable[RowT], text_of: Callable[[RowT], Any] = _plate_of
+    rows: Iterable[RowT], text_of: Callable[[RowT], Any] = _plate_of, rows_each: int = 1
 ) -> Iterator[list[RowT]]:
-    """Split rows into batches that fit one request. ``text_of`` concatenates a row's strings."""
+    """Split rows into batches that fit one request. ``text_of`` concatenates a row's strings.
+    ``rows_each``: each row is sent as up to this many."""
     rows = iter(rows)
     batch: list[RowT] = []
-    while batch := batch + list(islice(rows, IMPORT_ROWS_MAX - len(batch))):
+    while batch := batch + list(islice(rows, max(1, IMPORT_ROWS_MAX // rows_each) - len(batch))):
         texts = list(map(text_of, batch))
         count = len(batch)
         if ROW_BYTES * count + _size_of("".join(texts)) > BATCH_BYTES_MAX:

@@ -74,6 +74,9 @@ def _span(entry: Listing) -> tuple[int, float]:
 def _survives(old: Listing, new: Listing, written_ms: int) -> bool:
     """Whether two entries are separate periods."""
     (old_start, old_end), (start, end) = _span(old), _span(new)
+    shared = min(end, old_end) - max(start, old_start)
+    if written_ms < old_start and shared > max(end - start, old_end - old_start) / 2:
+        return False
     if old_start < start:
         return written_ms < start and (old_start <= written_ms or old_end < end)
     is_compatible = end <= old_start or old.access == new.access

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import os
+
 import pytest
 
 from parkingd.cli.text.list_changes import change_lines
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import period_item
 from parkingd.formats.lists import known_plan
 from parkingd.formats.lists.known_plan import ImportPlan
 from parkingd.formats.lists.records import BadRow, SkippedRow
+from parkingd.system.time_zones import stored_zone
 from tests.unit.formats.lists.reading import NOW_MS, known, local_ms
 
 END_MS, NEXT_END_MS = local_ms("2027-01-01"), local_ms("2028-01-01")
+LOCAL_ZONE = zone_name(stored_zone("", os.environ))
 SEASON = Ticket(False, END_MS, "season", "bay 12", None, "sat", "", "Japan", "P17", "Flat 12")
 RENEWAL = SEASON._replace(from_ms=END_MS, until_ms=NEXT_END_MS, reason="bay 13")
 BLOCK = Ticket(True, group="season")
@@ -33,7 +38,7 @@ def planned(text: str, replaced: str | None = None, **listed: list[Ticket]) -> I
     [
         ("A1", [SEASON]),
         ("plate,until\nA1,2027-12-31", [SEASON._replace(until_ms=NEXT_END_MS)]),
-        ("plate,days\nA1,sun", [SEASON._replace(days="sun")]),
+        ("plate,days\nA1,sun", [SEASON._replace(days="sun", zone=LOCAL_ZONE)]),
         ("plate,from,until,note\nA1,2027-01-01,2027-12-31,bay 13", [SEASON, RENEWAL]),
         (
             "plate,from,until,note\nA1,2027-01-01,2027-12-31,bay 13\nA1,,2025-12-31,old",

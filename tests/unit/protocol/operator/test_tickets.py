@@ -99,6 +99,14 @@ def test_an_earlier_period_takes_nothing_from_one_that_has_not_begun():
     assert add(a, end=20).warnings == ()
 
 
+@pytest.mark.parametrize(("shift", "periods"), [(-1, 1), (1, 1), (29, 2)])
+def test_a_slightly_shifted_future_period_corrects_the_first(shift, periods):
+    (a,) = lot_with("a")
+    add(a, 30, 60)
+    add(a, 30 + shift, 60 + shift)
+    assert len(a.node.state.plate_list.entries) == periods
+
+
 def test_a_merging_write_changes_only_what_it_mentions():
     (a,) = lot_with("a")
     add(a, end=20, **FACTS)
