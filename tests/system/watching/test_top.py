@@ -196,7 +196,7 @@ def test_a_killed_daemon_leaves_its_last_frame_and_a_new_one_is_found(cluster: C
     with dashboard(cluster, gary) as window:
         window.until_shown("1/100", "4 served")
         gary.end(signal.SIGKILL)
-        window.until_shown("DISCONNECTED", "no daemon since", "1/100", "4 served")
+        window.until_shown("DISCONNECTED", "no daemon since", "1/100", "4 unknown")
         cluster.start("gary")
         window.until(lambda: "DISCONNECTED" not in window.screen.text, "it is found again")
         window.until_shown("1/100", "4 served")
