@@ -75,10 +75,13 @@ def test_only_a_whole_jpeg_or_png_is_kept() -> None:
     assert lane.shown() == CROP
 
 
-def test_no_body_raises() -> None:
+def test_no_body_raises(monkeypatch: pytest.MonkeyPatch) -> None:
+    errors: list[Exception] = []
+    monkeypatch.setattr("parkingd.control.steps.fail_request", lambda _, it: errors.append(it))
     words = [*b'/9j/ iVBORw0KGg %2F % \\ \\n A = " &#13;'.split(), b"\n\n\xff\xd8\xff", b"\n--"]
     for rng in map(Random, range(150)):
         Lane().send(("", b"".join(rng.choices([*words, b"A" * 16_380], k=rng.randrange(12)))))
+    assert errors == []
 
 
 def test_a_picture_is_shown_only_with_its_own_car() -> None:
