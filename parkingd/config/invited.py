@@ -6,6 +6,7 @@ from typing import Final
 
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT, OPTIONS
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.peers.discovery.addresses import is_loopback
 from parkingd.protocol.wire.messages import Address
 
@@ -13,9 +14,13 @@ SHARED_KEYS: Final = ("api", "office", "ops", "admission", "etcd", "journal_days
 """The settings that should be equal on all machines of a car park."""
 
 
-def shared_settings(config: Config) -> dict[str, str]:
-    """Those of `SHARED_KEYS` that are set, as the values of their variables."""
-    return {key: _text(getattr(config, key)) for key in SHARED_KEYS if _is_set(config, key)}
+def shared_settings(config: Config, address: str = NO_ADDRESS) -> dict[str, str]:
+    """Those of `SHARED_KEYS` that are set, as the values of their variables, and the shared
+    address, which `install` checks before it joins."""
+    shared = {} if address == NO_ADDRESS else {ADDRESS: address}
+    return shared | {
+        key: _text(getattr(config, key)) for key in SHARED_KEYS if _is_set(config, key)
+    }
 
 
 def own_files(config: Config) -> tuple[str, ...]:

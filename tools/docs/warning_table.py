@@ -41,6 +41,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "plates_are": "plates are",
     "reason": "...",
     "replica": "00000000000000ab",
+    "shared": "10.0.0.100",
     "size_mb": 50,
     "spaces_are": "spaces are",
     "value": 400,

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import re
+import select
+import socket
 import sys
+import time
 from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
@@ -14,13 +17,41 @@ from parkingd.cli.install.machine import ETC, UNITS, File, Step, run, shipped
 from parkingd.config import Config
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.errors import ConfigError
-from parkingd.peers.discovery.addresses import advertised_addresses
+from parkingd.peers.discovery.addresses import holds
 
 UNIT: Final = "parkingd-address.service"
 KEEPALIVED_CONF: Final = ETC / "keepalived.conf"
 ROUTES: Final = Path("/proc/net/route")
 SET_UP_BY_HAND: Final = Path("/etc/keepalived/keepalived.conf")
 PROGRAMS: Final = (Path("/usr/sbin/keepalived"), Path("/usr/bin/curl"))
+ADAPTERS: Final = Path("/sys/class/net")
+
+_IFF_NOARP: Final = 0x80
+_ETH_P_ARP: Final = 0x0806
+_ARP_REQUEST: Final = bytes.fromhex("0001 0800 06 04 0001")
+PROBES, PROBE_S = 3, 0.4
+
+
+def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) -> None:
+    """Raise ConfigError if the address would not work. ``is_given``: by --address; otherwise this
+    may be a member that takes no cameras. ``may_be_held``: by another machine of the car park."""
+    if address == NO_ADDRESS:
+        return
+    try:
+        keepalived_conf(address, config)
+    except ConfigError:
+        if is_given:
+            raise
+        return
+    if (missing := missing_programs()) and not _names(SET_UP_BY_HAND, address):
+        what = f"this machine needs {' and '.join(missing)} to take the shared address {address}"
+        hint = f"run `sudo apt install {' '.join(missing)}`, and this command again"
+        raise ConfigError(what, hint)
+    if not (may_be_held or _is_shared(address)) and (device := _user_of(IPv4Address(address))):
+        raise ConfigError(
+            f"the address {address} is in use by the device {device}",
+            "give --address a free one; if that is a machine of your car park, use --join instead",
+        )
 
 
 def keepalived_conf(address: str, config: Config) -> str:
@@ -30,7 +61,7 @@ def keepalived_conf(address: str, config: Config) -> str:
     if api is None or api.host not in ("0.0.0.0", "::") or not api.port:
         what = f"this node does not take cameras at the shared address {address}"
         raise ConfigError(what, "run `parkingd install --api 0.0.0.0:9745`")
-    if address in advertised_addresses(None) and not _is_shared(address):
+    if holds(address) and not _is_shared(address):
         raise ConfigError(f"{address} is this machine's own address", "give a free address")
     scheme = "-k https" if config.api_cert else "http"
     text = re.sub(r"(?m)^ *#.*\n", "", shipped("keepalived.conf"))
@@ -38,7 +69,7 @@ def keepalived_conf(address: str, config: Config) -> str:
         "http://127.0.0.1:9745": f"{scheme}://127.0.0.1:{api.port}",
         "interface eth0": f"interface {_interface(IPv4Address(address))}",
         "virtual_router_id 44": f"virtual_router_id {IPv4Address(address).packed[-1] or 255}",
-        "10.0.0.100/32": f"{address}/32",
+        "10.0.0.100": address,
     }.items():
         text = text.replace(example, value)
     return f"# Written by `parkingd install` from the setting `address`.\n{text}"
@@ -101,4 +132,23 @@ def _interface(address: IPv4Address) -> str:
             f"the shared address {address} is in no network of this machine",
             "give --address a free address of the cameras' network",
         )
-    return min(found)[2]
+    name = min(found)[2]
+    if int((ADAPTERS / name / "flags").read_text(encoding="ascii"), 16) & _IFF_NOARP:
+        what = f"the shared address {address} cannot move on {name}, which has no ARP"
+        raise ConfigError(what, "give --address a free address of an Ethernet network")
+    return name
+
+
+def _user_of(address: IPv4Address) -> str | None:
+    """The hardware address that answers an ARP probe (RFC 5227), as even a firewalled host does."""
+    link = (_interface(address), _ETH_P_ARP)
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as probe:
+        probe.bind(link)
+        request = _ARP_REQUEST + probe.getsockname()[4] + bytes(10) + address.packed
+        for _ in range(PROBES):
+            probe.sendto(request, (*link, 0, 0, b"\xff" * 6))
+            until_s = time.monotonic() + PROBE_S
+            while select.select([probe], [], [], max(0, until_s - time.monotonic()))[0]:
+                if (packet := probe.recv(64))[14:18] == address.packed:
+                    return packet[8:14].hex(":")
+    return None

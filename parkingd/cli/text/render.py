@@ -255,7 +255,7 @@ def _cell(field: str, value: object) -> str:
 def _object_table(document: Document, colour: bool) -> Iterator[str]:
     fields = [
         (field, _formatted(field, value))
-        for field, value in _flat(document, whole=("thresholds", "gate_names", "kept"))
+        for field, value in _flat(document, whole=("thresholds", "gate_names", "kept", "failover"))
         if _is_shown(field, value) and (field, value) != ("listed", document.get("inside"))
     ]
     if verdict := document.get("verdict"):
@@ -280,7 +280,7 @@ def _is_shown(field: str, value: object) -> bool:
         return False
     if field == "versions" and isinstance(value, list):
         return len(value) > 1
-    if field.endswith(("gate_names", "kept", "groups")):
+    if field.endswith(("gate_names", "kept", "groups", "failover")):
         return bool(value)
     if field.endswith(("free_for_all", "time_zone")):
         return value is not None
@@ -385,6 +385,7 @@ def _versions(groups: Sequence[Document]) -> str:
 
 
 _FORMATTERS: Final[Mapping[str, Callable[[Any], str]]] = {
+    "failover": lambda it: shortened(printable(f"{it['state']}: {it['text']}")),
     "gates.owned": _gate_numbers,
     "gates.unowned": _unowned,
     "gates.contested": _contested,

@@ -29,6 +29,7 @@ _CHECK_OF_CODE: Final = {
     "certificates": "^certificate_|^reload_",
     "cameras": "^camera_",
     "barriers": "^barrier_|^device_",
+    "address": "^address_",
     "backup": "^backup_",
     "members": "member|isolated|peer|inviter|link|port_|^name_|mismatch|snapshot|tombstones",
     "node": "descriptors|quorum|^engine_",

@@ -22,6 +22,7 @@ import socket
 import struct
 import sys
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -51,6 +52,7 @@ _SIOCGIFFLAGS: Final = 0x8913
 _SIOCGIFADDR: Final = 0x8915
 _IFREQ_BYTES: Final = 40
 _IFF_UP: Final = 0x1
+_IFF_RUNNING: Final = 0x40
 
 _IF_INET6: Final = Path("/proc/self/net/if_inet6")
 """With the mount option ``subset=pid`` there is no /proc/net."""
@@ -159,6 +161,24 @@ def is_loopback(host: str) -> bool:
     return ipaddress.ip_address(host).is_loopback
 
 
+def holds(address: str) -> bool:
+    """Whether this machine has the IPv4 address. `bind` cannot tell under ``ip_nonlocal_bind``."""
+    with socket.socket(type=socket.SOCK_DGRAM) as probe, suppress(OSError):
+        probe.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton(address))
+        return True
+    return False
+
+
+def has_link_to(address: str) -> bool:
+    """Whether the IPv4 address is in an attached network whose adapter has not lost its carrier."""
+    with socket.socket(type=socket.SOCK_DGRAM) as probe, suppress(OSError):
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_DONTROUTE, 1)
+        probe.connect((address, _PORT_DISCARD))
+        unplugged = {*_interface_addresses_ipv4()} - {*_interface_addresses_ipv4(_IFF_RUNNING)}
+        return probe.getsockname()[0] not in unplugged
+    return False
+
+
 def _is_virtual(interface: str) -> bool:
     return interface.startswith(_VIRTUAL_PREFIXES)
 
@@ -173,8 +193,8 @@ def _source_towards(family: socket.AddressFamily, target: str) -> str | None:
         return None
 
 
-def _interface_addresses_ipv4() -> list[str]:
-    """The first IPv4 address of each interface that is up (Linux ioctl numbers)."""
+def _interface_addresses_ipv4(flag: int = _IFF_UP) -> list[str]:
+    """The first IPv4 address of each interface with this flag (Linux ioctl numbers)."""
     found: list[str] = []
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         for _, name in socket.if_nameindex():
@@ -188,7 +208,7 @@ def _interface_addresses_ipv4() -> list[str]:
                 if error.errno in (errno.EADDRNOTAVAIL, errno.ENODEV, errno.ENXIO):
                     continue  # The interface has no IPv4 address, or was unplugged just now.
                 break
-            if struct.unpack_from("=H", flags, 16)[0] & _IFF_UP:
+            if struct.unpack_from("=H", flags, 16)[0] & flag:
                 found.append(socket.inet_ntoa(answer[20:24]))
     return found
 

@@ -187,6 +187,28 @@ class DeviceContact(NamedTuple):
     """How far the device's clock is ahead."""
     ignored: str = ""
     """The key of `device_refusals.IGNORED`, if the message has a car that was ignored."""
+    target: str = ""
+    """The address of this machine at which the message arrived; empty for MQTT."""
+    is_direct: bool = False
+    """Whether the URL has that address, and not a host name or the address of a proxy."""
+
+
+class KeepalivedAsked(NamedTuple):
+    """A program on this machine has asked whether the node should hold the shared address."""
+
+    address: str
+    """The address that it manages; empty if it does not say."""
+    problem: str
+    """Why the node should not; empty if it should."""
+
+
+class MachineChecked(NamedTuple):
+    """The addresses of this machine, and its relation to the shared address."""
+
+    hosts: tuple[str, ...]
+    is_ready: bool
+    holds_address: bool
+    has_link: bool
 
 
 @dataclass(frozen=True, slots=True)

@@ -296,6 +296,26 @@ class WarningKind(Enum):
         "far more exits than before at camera {name} match no car inside",
         "Check the lens and the aim of this camera, and of the cameras at the entrances.",
         "Fewer than a fifth of its recent exits are unmatched.")
+    CAMERA_NO_STANDBY = (_WARNING,
+        "camera {name} depends on one machine, because {reason}",
+        "Let it post to the [shared address](howto-shared-address.md) or to two machines, and give "
+        "its table to all nodes with `parkingd-ctl devices apply`.",
+        "Its latest message would also have reached another machine.")
+    ADDRESS_UNHELD = (_CRITICAL,
+        "no machine holds the shared address {shared} ({reason})",
+        "Cameras need a token: `parkingd-ctl token add camera lane`. On each machine, check the "
+        "cable, and run `parkingd install`, which [sets up keepalived](howto-shared-address.md).",
+        "A machine holds the address, or the setting is `none`.")
+    ADDRESS_NO_STANDBY = (_WARNING,
+        "no other machine can take over the shared address {shared} ({reason})",
+        "On that machine, check the cable, and run `parkingd install`, which [sets up "
+        "keepalived](howto-shared-address.md) for the current address.",
+        "A second machine could take the address.")
+    ADDRESS_CONTESTED = (_WARNING,
+        "several machines hold the shared address {shared}: {nodes}",
+        "Let firewalls and switches pass VRRP (IP protocol 112, to 224.0.0.18) between them, and "
+        "check that only keepalived assigns the address.",
+        "One machine holds the address.")
     BARRIER_FAILED = (_WARNING,
         "the barrier of gate {gate} fails at {nodes}, because {reason}",
         "The barrier opens as long as one node can switch it. `devices test N` tries "

@@ -150,7 +150,9 @@ class Contacts:
     def _accepted(
         self, device: _Device, state: DeviceState, contact: DeviceContact, wall_ms: int
     ) -> DeviceState:
-        state = state._replace(accepted_ms=wall_ms)
+        state = state._replace(
+            accepted_ms=wall_ms, target=contact.target, is_direct=contact.is_direct
+        )
         if cause := contact.ignored:
             readings = 1 + sum(it.readings for it in state.ignored if it.cause == cause)
             others = (it for it in state.ignored if it.cause != cause)

@@ -30,6 +30,8 @@ ENDPOINTS_MAX: Final = DEVICE_REPORTS_MAX // 2
 
 OFFICE_SLOT: Final = DEVICE_REPORTS_MAX - ENDPOINTS_MAX
 """The last of those slots has the address of the node's office."""
+MACHINE_SLOT: Final = OFFICE_SLOT + 1
+"""See `failover`."""
 
 OK: Final = "ok"
 FAILED: Final = "failed"
@@ -49,7 +51,7 @@ class Endpoints:
     ) -> None:
         """Report the result of this node's latest contact with an endpoint."""
         if name not in self._slots:
-            if len(self._slots) >= ENDPOINTS_MAX - 1:
+            if len(self._slots) >= DEVICE_REPORTS_MAX - 1 - MACHINE_SLOT:
                 return
             taken = set(self._slots.values())
             self._slots[name] = next(n for n in count(DEVICE_REPORTS_MAX - 1, -1) if n not in taken)

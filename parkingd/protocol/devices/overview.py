@@ -34,11 +34,11 @@ class Overview:
     def __init__(self, shared: NodeContext, exchange: ReportExchange, endpoints: Endpoints) -> None:
         self._endpoints = endpoints
         self._shared = shared
-        self._exchange = exchange
+        self.exchange = exchange
 
     def has_cameras(self) -> bool:
         """Whether the lot has a camera, replicated or in the file of a node."""
-        shared, states = self._shared, (it.report.state for it in self._exchange.current_reports())
+        shared, states = self._shared, (it.report.state for it in self.exchange.current_reports())
         devices = shared.replica.state.metadata.devices
         local = (it for it in states if it.is_configured and it.name not in devices.cameras)
         return (
@@ -71,14 +71,14 @@ class Overview:
 
     def _devices(self, kind: str) -> list[list[Held]]:
         """The reports of each device, the most recently heard first."""
-        held = [it for it in self._exchange.current_reports() if it.report.state.kind == kind]
+        held = [it for it in self.exchange.current_reports() if it.report.state.kind == kind]
         held.sort(key=lambda it: (-it.report.state.heard_ms, it.report.node))
         configured = {it.report.state.name for it in held if it.report.state.is_configured}
         devices: dict[tuple[bool, str, str], list[Held]] = {}
         for each in held:
             state = each.report.state
             if not (
-                state.is_configured or (state.is_open and self._exchange.is_current(each.report))
+                state.is_configured or (state.is_open and self.exchange.is_current(each.report))
             ):
                 continue
             is_stranger = state.name not in configured
@@ -97,7 +97,7 @@ class Overview:
             state = _STATES[warning.kind]
         elif not nodes:
             state = "unknown"
-        elif not self._exchange.is_current(latest):
+        elif not self.exchange.is_current(latest):
             state = "unreachable"
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
@@ -124,14 +124,14 @@ class Overview:
 
     def _quality(self, reports: list[Held]) -> Quality:
         """Every node counts all cars, so the one that has missed fewest is right."""
-        current = (it.report for it in reports if self._exchange.is_current(it.report))
+        current = (it.report for it in reports if self.exchange.is_current(it.report))
         return max((it.state.quality for it in current), default=Quality())
 
     def _warnings(self, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
         """The warnings about one device, the most urgent first."""
         latest = reports[0].report
         name = latest.state.name
-        current = (it.report.state for it in reports if self._exchange.is_current(it.report))
+        current = (it.report.state for it in reports if self.exchange.is_current(it.report))
         if next((it.is_offline for it in current), False):
             yield WarningKind.CAMERA_OFFLINE.of(name=name)
         for report in self._refusals(reports):
@@ -148,12 +148,12 @@ class Overview:
         quiet_ms = now.mono_ms - max(held.heard_ms for held in reports)
         if interval_ms and quiet_ms > _silence_ms(interval_ms):
             member = self._shared.members.get(latest.node)
-            if self._exchange.is_current(latest, now) or (member is not None and member.has_ended):
+            if self.exchange.is_current(latest, now) or (member is not None and member.has_ended):
                 yield WarningKind.CAMERA_SILENT.of(name=name)
         if (kind := _WORSE.get(self._quality(reports).worse)) is not None:
             yield kind.of(name=name)
         offset_s = round((_clock_offset_ms(reports) or 0) / 1000)
-        if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self._exchange.is_current(latest):
+        if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self.exchange.is_current(latest):
             way = "fast" if offset_s > 0 else "slow"
             yield WarningKind.CAMERA_CLOCK.of(name=name, count=abs(offset_s), way=way)
 
@@ -161,7 +161,7 @@ class Overview:
         """The reports whose refusal needs action, unless the device has moved to another node."""
         for report in (held.report for held in reports):
             cause = CAUSES.get(report.state.cause)  # A later version may know more causes.
-            if not (cause and report.state.needs_action and self._exchange.is_current(report)):
+            if not (cause and report.state.needs_action and self.exchange.is_current(report)):
                 continue
             needs_car = cause.is_about_content
             others = (held.report.state for held in reports if held.report is not report)

@@ -96,7 +96,7 @@ DEVICE_STATE: Final = layout(
     plate=PROSE, message=text(DEVICE_MESSAGE_BYTES_MAX), refused_ms=WALL_MS, cause=CODE,
     detail=PROSE, refused_sender=PROSE, has_token=BOOLEAN, is_open=BOOLEAN, needs_action=BOOLEAN,
     ignored=table((CODE, SEQ, WALL_MS), messages.Ignored._make, IGNORED_CAUSES_MAX),
-    quality=nested(QUALITY), is_offline=BOOLEAN,
+    quality=nested(QUALITY), is_offline=BOOLEAN, target=PROSE, is_direct=BOOLEAN,
 )  # fmt: skip
 
 LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {

@@ -608,6 +608,9 @@ class DeviceState(NamedTuple):
     ignored: tuple[Ignored, ...] = ()
     quality: Quality = Quality()
     is_offline: bool = False
+    target: str = ""
+    is_direct: bool = False
+    """These two are of the last accepted `DeviceContact`."""
 
 
 class DeviceReport(NamedTuple):

@@ -44,6 +44,7 @@ class Channel:
         self.socket = TimedSocket(accepted)
         self.is_private = False
         """Whether the connection is encrypted, or stays on this machine."""
+        self.local_host = ""
         self._offered = tls
         self._loop = asyncio.get_running_loop()
         self.heard_s = self._loop.time()
@@ -59,6 +60,7 @@ class Channel:
         with contextlib.suppress(AttributeError, OSError):  # Not every system has this option.
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
         local, context = _local_address(self.socket), self._offered
+        self.local_host = str(local)
         if callable(context):
             first = await self._receive(OPENING_BYTES, socket.MSG_PEEK)
             context = context(str(local)) if first[:1] == TLS_HANDSHAKE[:1] else None

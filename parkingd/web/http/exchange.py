@@ -112,7 +112,14 @@ class Exchange:
         self._must_close = "content-length" in headers and "transfer-encoding" in headers
         target = _ABSOLUTE.sub("/", head.target.decode("ascii"))
         method, is_private = head.method.decode("ascii"), self._channel.is_private
-        request = Request(method, target, headers, host=host, is_private=is_private)
+        request = Request(
+            method,
+            target,
+            headers,
+            host=host,
+            is_private=is_private,
+            local_host=self._channel.local_host,
+        )
         if request.body_length == 0:
             self._next_event()  # The end of the message.
         return request

@@ -35,6 +35,8 @@ class Request:
     """The IP address of the client."""
     is_private: bool = field(default=False, compare=False)
     """Whether the connection is encrypted, or stays on this machine."""
+    local_host: str = field(default="", compare=False)
+    """The IP address to which the client has connected."""
 
     @property
     def path(self) -> str:

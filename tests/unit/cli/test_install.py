@@ -38,7 +38,11 @@ def config_of(**flags: str) -> Config:
 def routes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "route").write_text(ROUTES)
     monkeypatch.setattr(shared_address, "ROUTES", tmp_path / "route")
-    monkeypatch.setattr(shared_address, "advertised_addresses", lambda _: ("10.0.5.1",))
+    monkeypatch.setattr(shared_address, "holds", "10.0.5.1".__eq__)
+    monkeypatch.setattr(shared_address, "ADAPTERS", tmp_path)
+    for name, flags in (("lan0", "0x1003"), ("wan0", "0x91")):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "flags").write_text(flags)
 
 
 @pytest.mark.usefixtures("routes")
@@ -46,7 +50,7 @@ def test_keepalived_gets_the_adapter_the_port_and_the_scheme_of_this_node() -> N
     conf = shared_address.keepalived_conf("10.0.5.77", config_of(api="0.0.0.0:8000", api_cert="/c"))
     lines = {line.strip() for line in conf.splitlines()}
     assert lines >= {"interface lan0", "virtual_router_id 77", "10.0.5.77/32", "nopreempt"}
-    assert "-k https://127.0.0.1:8000/readyz/cameras" in conf
+    assert "-k https://127.0.0.1:8000/readyz/cameras?address=10.0.5.77" in conf
 
 
 @pytest.mark.usefixtures("routes")
@@ -56,6 +60,7 @@ def test_keepalived_gets_the_adapter_the_port_and_the_scheme_of_this_node() -> N
         ("192.168.0.5", "0.0.0.0:9745", "in no network"),
         ("10.255.255.255", "0.0.0.0:9745", "in no network"),
         ("10.0.5.1", "0.0.0.0:9745", "own address"),
+        ("10.1.0.7", "0.0.0.0:9745", "cannot move on wan0"),
         ("10.0.5.77", "9745", "does not take cameras"),
         ("10.0.5.77", "10.0.5.1:9745", "does not take cameras"),
     ],

@@ -61,6 +61,7 @@ from parkingd.protocol.cluster.membership.failure_detector import FailureDetecto
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.outbox import STORAGE_WARNING
 from parkingd.protocol.devices.export import exported, exported_tables
+from parkingd.protocol.devices.failover import Failover
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.operator.queries.count_warnings import CountWarnings
@@ -120,6 +121,7 @@ class Reports:
         self._majority = majority
         self._count_warnings = CountWarnings()
         self._dropped = DroppedSettings(shared)
+        self.failover = Failover(shared, attendance, devices.exchange)
         self._started_ms = now.mono_ms
 
     def answer(self, command: Report, now: Now) -> Outcome | Iterator[Outcome]:
@@ -369,6 +371,7 @@ class Reports:
             yield WarningKind.DISK_FAILING.of()
         yield from self._member_warnings(now)
         yield from self._devices.warnings(now)
+        yield from self.failover.warnings(now)
         if shared.has_lot:
             yield from self._gates.warnings(rows, now)
             yield from self._lot_warnings(now)

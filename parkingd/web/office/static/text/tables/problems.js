@@ -363,6 +363,22 @@ export const PROBLEMS = {
     en: "A file with tokens or a certificate is unusable. Tell your operator.",
     de: "Eine Datei mit Token oder einem Zertifikat ist unbrauchbar. Informieren Sie den Betreiber.",
   },
+  "warning.camera_no_standby": {
+    en: "The camera {name} depends on one machine. Tell your operator.",
+    de: "Die Kamera {name} hängt von einem einzigen Rechner ab. Informieren Sie den Betreiber.",
+  },
+  "warning.address_unheld": {
+    en: "Cameras reach no machine at {shared}. Tell your operator.",
+    de: "Kameras erreichen unter {shared} keinen Rechner. Informieren Sie den Betreiber.",
+  },
+  "warning.address_no_standby": {
+    en: "No other machine can take over the address {shared}. Tell your operator.",
+    de: "Kein anderer Rechner kann die Adresse {shared} übernehmen. Informieren Sie den Betreiber.",
+  },
+  "warning.address_contested": {
+    en: "Several machines use the address {shared}. Tell your operator.",
+    de: "Mehrere Rechner verwenden die Adresse {shared}. Informieren Sie den Betreiber.",
+  },
   "warning.camera_misconfigured": {
     en: "A camera is not set up correctly. Tell your operator.",
     de: "Eine Kamera ist nicht richtig eingerichtet. Informieren Sie den Betreiber.",
