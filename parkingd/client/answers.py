@@ -559,6 +559,28 @@ class EndpointList(ListAnswer[EndpointRow]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class RecipientRow:
+    """A recipient of notifications, and the last attempt to reach it. Its URL is never shown."""
+
+    name: str
+    service: str
+    warnings: bool
+    blocked: bool
+    marked: str
+    state: str
+    node: str | None
+    tried: datetime | None
+    reason: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RecipientList(ListAnswer[RecipientRow]):
+    """The recipients of notifications."""
+
+    items: tuple[RecipientRow, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Setting:
     """One setting of the lot, and its last change."""
 

@@ -44,6 +44,7 @@ from parkingd.client.answers import (
     Office,
     PastCar,
     PlateList,
+    RecipientList,
     Report,
     Revocation,
     SearchResult,
@@ -399,6 +400,36 @@ class Requests:
     def device_check(self, gate: int) -> EndpointList:
         """Let every node read the barrier of a gate, without switching it."""
         return self._ask(EndpointList, "device_check", gate=gate)
+
+    @_request
+    def recipients(self) -> RecipientList:
+        """The recipients of notifications, each with the result of its last delivery."""
+        return self._ask(RecipientList, "recipients")
+
+    @_request
+    def notify_add(
+        self,
+        name: str,
+        url: str,
+        *,
+        blocked: bool = False,
+        marked: str = "",
+        only_plates: bool = False,
+        heartbeat: bool = False,
+    ) -> Change:
+        """Add or replace a recipient. The options are those of ``parkingd-ctl notify add``."""
+        plates = {"blocked": blocked, "marked": marked, "only_plates": only_plates}
+        return self._once(Change, "notify_add", name=name, url=url, heartbeat=heartbeat, **plates)
+
+    @_request
+    def notify_test(self, name: str) -> RecipientList:
+        """Send a test message from this node. The only item has the result."""
+        return self._once(RecipientList, "notify_test", name=name)
+
+    @_request
+    def notify_remove(self, name: str) -> Change:
+        """Remove a recipient."""
+        return self._ask(Change, "notify_remove", name=name)
 
     @_request
     def name_gate(

@@ -46,6 +46,7 @@ from parkingd.daemon.submission import Submitter
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.devices.barriers.service import BarrierService
 from parkingd.devices.feed import DeviceFeed
+from parkingd.devices.notifications.service import NotificationService
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.peers.discovery.search import Search
 from parkingd.peers.secrets.credential_files import CredentialFiles
@@ -244,11 +245,16 @@ class Daemon:
         self._device_feed.report_cameras()
 
     def _open_control(self, cleanup: contextlib.AsyncExitStack) -> None:
+        self._notifications = NotificationService(
+            self._config.name, lambda: self._services.site().title, self._device_feed, self._observe
+        )
+        cleanup.push_async_callback(self._notifications.close)
         self._submitter = Submitter(
             self._config,
             self._driver,
             access=self._access,
             devices=self._device_feed,
+            notifications=self._notifications,
             network=self._transport.counters,
             manager=self._manager,
             shutdown=self._shutdown,
@@ -321,6 +327,7 @@ class Daemon:
             tally=tally,
             etcd=etcd,
             order=lambda order: barriers.submit(order, feed.devices),
+            notify=self._notifications.submit,
             encode=self._frames.encode,
             show=self._show,
         )

@@ -13,6 +13,7 @@ from parkingd.protocol.api.effects import (
     DeviceOrder,
     Disconnect,
     Effects,
+    Notify,
     Persist,
     Probe,
     Publish,
@@ -57,6 +58,7 @@ class EffectExecutor:
         tally: Tally | None,
         etcd: Etcd | None,
         order: Callable[[DeviceOrder], None],
+        notify: Callable[[Notify], None],
         encode: Callable[[Message], bytes],
         show: Show | None,
     ) -> None:
@@ -70,6 +72,7 @@ class EffectExecutor:
         self._tally = tally
         self._etcd = etcd
         self._order = order
+        self._notify = notify
         self._encode = encode
         self._show = show
 
@@ -121,7 +124,9 @@ class EffectExecutor:
             transport.reply(outgoing.to, frame)
 
     def _report(self, effects: Effects) -> None:
-        """Send notices to the log, and new journal lines to journal readers and ``show``."""
+        """Pass on the notifications, the notices for the log, and the new journal lines."""
+        for notification in effects.notifications:
+            self._notify(notification)
         for notice in effects.notices:
             extra = {"values": dict(notice.values), "limit_key": notice.limit_key}
             _log.log(notice.level.value, notice.event, extra=extra)

@@ -13,11 +13,13 @@ from parkingd.daemon.driver import NodeDriver
 from parkingd.daemon.ending import Shutdown
 from parkingd.daemon.execution import OWN_HANDLE
 from parkingd.devices.feed import DeviceFeed
+from parkingd.devices.notifications.service import NotificationService
 from parkingd.errors import UsageError
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.access_commands import AccessCommand
 from parkingd.protocol.api.commands import ApplyDevices, Command, Direct, Leave, ReadStatus, Track
 from parkingd.protocol.api.effects import Reply
+from parkingd.protocol.api.notify_commands import AddRecipient
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.system.clock import read_now
 from parkingd.system.request_errors import fail_request
@@ -34,6 +36,7 @@ class Submitter:
         *,
         access: AccessFeed,
         devices: DeviceFeed,
+        notifications: NotificationService,
         network: Counters,
         manager: ServiceManager,
         shutdown: Shutdown,
@@ -44,6 +47,7 @@ class Submitter:
         self._node = driver.node
         self._access = access
         self._devices = devices
+        self._notifications = notifications
         self._network = network
         self._manager = manager
         self._shutdown = shutdown
@@ -73,6 +77,9 @@ class Submitter:
             self._tracks.append((handle, command, until_ms))
             return
         self._submit_tracks()
+        if type(command) is AddRecipient:
+            self._notifications.prepare(command, lambda it: self._on_checked(handle, it, until_ms))
+            return
         try:
             if type(command) is ApplyDevices:
                 command = self._devices.prepare(command)
@@ -82,6 +89,12 @@ class Submitter:
             self.control.reply(handle, Failure(ErrorCode.USAGE, str(error), error.hint))
             return
         self._submit(handle, command, until_ms, read_now(), arrived_ms)
+
+    def _on_checked(self, handle: int, result: Command | Failure, until_ms: int) -> None:
+        if isinstance(result, Failure):
+            self.control.reply(handle, result)
+        else:
+            self.submit(handle, result, until_ms - read_now().mono_ms)
 
     def _on_abandoned(self, handles: set[int]) -> None:
         self._submit_tracks()

@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from parkingd.core.lot.devices import NO_DEVICES, Devices, Endpoint
+from parkingd.core.lot.devices import NO_DEVICES, Devices, Endpoint, Recipient
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.devices.file import read_file
 from parkingd.errors import ConfigError, UsageError
@@ -86,7 +86,8 @@ class DeviceFeed:
             raise UsageError(str(error), error.hint) from None
 
     @cached_property
-    def _sealer(self) -> Sealer:
+    def sealer(self) -> Sealer:
+        """Made at its first use, because it writes a file."""
         return Sealer(self._cluster_secret, self._data_dir)
 
     def _seal(self, password: str, device: Endpoint) -> tuple[str, str]:
@@ -95,18 +96,19 @@ class DeviceFeed:
         for it in sorted(known, key=lambda it: it.name != device.name):
             if it.password == password:
                 return it.secret, ""
-        return device.secret, self._sealer.seal(password, device)
+        return device.secret, self.sealer.seal(password, device)
 
     def _unseal(
         self, device: Endpoint, texts: Mapping[str, str], faults: list[ConfigError]
     ) -> str | None:
-        found = self._sealer.unseal(texts.get(device.secret, ""), device)
+        found = self.sealer.unseal(texts.get(device.secret, ""), device)
         if found is None:
             what = f"the password of {device.name} is not sealed under this node's cookie"
-            faults.append(ConfigError(what, "give it again with `parkingd-ctl devices apply`"))
+            command = "notify add" if isinstance(device, Recipient) else "devices apply"
+            faults.append(ConfigError(what, f"give it again with `parkingd-ctl {command}`"))
             return None
         if not found.is_current:
-            self._resealed[device.secret] = self._sealer.seal(found.password, device)
+            self._resealed[device.secret] = self.sealer.seal(found.password, device)
         return found.password
 
     def _reseal(self) -> None:

@@ -240,6 +240,7 @@ def test_the_response_of_every_path_fits_the_openapi_document(
         "let_in": {"plate": "ZQX44"},
         "try_camera": {"name": "yard", "message": "plate=A1&gate=1&way=in"},
         "devices_apply": devices,
+        "notify_add": {"url": "json://127.0.0.1:1"},
         "device_check": {"gate": 4},
         "pulse_gate": {"gate": 4},
         "set_group_spaces": {"spaces": 5},

@@ -11,6 +11,7 @@ from pathlib import Path
 from parkingd.control.server import ControlServer
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
+from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.commands import (
     ApplyDevices,
     AskToEnter,
@@ -90,6 +91,8 @@ from parkingd.protocol.api.outcomes import (
     MemberRow,
     Outcome,
     PlateList,
+    RecipientList,
+    RecipientRow,
     RefusalRow,
     RowFailure,
     SettingList,
@@ -220,6 +223,11 @@ class FakeNode:
             case ExportDevices():
                 table = DeviceTable("gates.1", '{"direction":"in"}', has_password=False)
                 return (DeviceFile('[gates.1]\ndirection = "in"\n', (table,)),)
+            case notify.ReadRecipients() | notify.CheckRecipient():
+                phone = RecipientRow("phone", "ntfy", True, False, "", "ok", "gary", NOON_MS, "")
+                return (RecipientList((phone,)),)
+            case notify.AddRecipient() | notify.RemoveRecipient():
+                return (Change((), (), (), "the recipient phone is changed"),)
             case CheckDevice(gate=gate):
                 checked = EndpointRow(f"gates.{gate}.barrier", "gary", "ok", "", NOON_MS)
                 return (EndpointList((checked,)),)

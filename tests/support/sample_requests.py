@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from random import Random
 
+from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api import access_commands as access
+from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.commands import (
     ApplyDevices,
     AskToEnter,
@@ -115,6 +117,14 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
     ("name_gate", {"gate": 3, "name": " Nord  1 ", "request": ID}, NameGate(3, "Nord 1", ID)),
     ("let_in", {"plate": "A1", "gate": 3, "request": ID}, LetIn("A1", 3, ID)),
     ("pulse_gate", {"gate": 3, "reason": "why", "request": ID}, PulseGate(3, ID, "why")),
+    ("recipients", {}, notify.ReadRecipients()),
+    (
+        "notify_add",
+        {"name": "phone", "url": "ntfys://topic"},
+        notify.AddRecipient(Recipient(name="phone", kind="", password="ntfys://topic")),
+    ),
+    ("notify_test", {"name": "phone"}, notify.CheckRecipient("phone")),
+    ("notify_remove", {"name": "phone"}, notify.RemoveRecipient("phone")),
     ("device_check", {"gate": 3}, CheckDevice(3)),
     ("name_gate", {"gate": 3, "name": "", "reason": "why"}, NameGate(3, "", None, "why")),
     ("set_reread_seconds", {"reread_seconds": 20}, SetRule("reread", 20, None)),

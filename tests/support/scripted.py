@@ -266,7 +266,7 @@ class Box:
             self.end, self.runs = effects.end, False
         elif self.commits and (self.disk.queued or effects.past):
             self.persist()
-        for order in effects.barriers if self.on_order else ():
+        for order in effects.barriers + effects.notifications if self.on_order else ():
             self.on_order(self, order)
         if self.reaches_etcd:
             self.answer_consults()

@@ -28,6 +28,7 @@ _COMMANDS = {
     "let_in": "let-in",
     "list_rows": "list import",
     "name_gate": "set gate-name",
+    "recipients": "notify",
     "pulse_gate": "gate pulse",
     "set_almost_full": "set almost-full",
     "set_group_spaces": "set spaces --group",

@@ -17,6 +17,7 @@ from parkingd.cli.grammar import (
     file_arguments,
     list_arguments,
     lot_arguments,
+    notify_arguments,
     terminal_arguments,
 )
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
@@ -223,6 +224,20 @@ COMMANDS: Final = {
         "List the peer addresses tried, with the results.",
         ("discover", "discover -o tsv"),
         verb="discover",
+    ),
+    "notify": CommandHelp(
+        "[add|remove|test ...]",
+        "Show, set or test who is told of a fault.",
+        (
+            "notify",
+            "notify add mail mailtos://USER:PASSWORD@example.com",
+            "notify add phone ntfys://TOPIC --blocked --marked guest",
+            "notify add monitor https://example.com/ping/ID --heartbeat",
+            "notify test",
+            "notify remove mail",
+        ),
+        notify_arguments.add_notify,
+        notify_arguments.check_notify,
     ),
     "tokens": CommandHelp(
         "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"

@@ -26,6 +26,7 @@ TIMEOUT_S_MAX: Final = 86_400.0
 LONGER_TIMEOUTS_S: Final[Mapping[str, float]] = {
     "wait": 30.0,
     "leave": 15.0,
+    **dict.fromkeys(("notify", "notify_add", "notify_test"), 30.0),
     "backup": 60.0,
     "report": 30.0,
 }

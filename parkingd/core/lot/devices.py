@@ -160,6 +160,18 @@ class Broker(Endpoint):
     """Home Assistant's discovery prefix; empty: no discovery."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Recipient(Endpoint):
+    """Who gets notifications. Its `kind` names the service, and its `password` is the whole URL."""
+
+    host: str = ""
+    port: int = 0
+    warnings: bool = True
+    blocked: bool = False
+    marked: str = ""
+    """The word that marks a known plate, in its group or its note."""
+
+
 @dataclass(frozen=True, slots=True)
 class Lane:
     """The devices of one gate."""
@@ -181,6 +193,8 @@ class Devices:
     mqtt: Broker | None = None
     signs: Mapping[str, Display | Relay] = field(default_factory=dict)
     """A relay drives a FULL lamp."""
+    recipients: tuple[Recipient, ...] = ()
+    """They are not part of the file: see `recipients`."""
 
     @property
     def has_cameras(self) -> bool:
@@ -227,6 +241,7 @@ class Devices:
             self.cameras,
             self.mqtt and opened(self.mqtt),
             {name: opened(sign) for name, sign in self.signs.items()},
+            tuple(map(opened, self.recipients)),
         )
 
     def __or__(self, other: Devices) -> Devices:

@@ -35,6 +35,8 @@ LEVEL_OF_TICKETS: Final = 4
 """Nodes of a lower level drop the holder of a known plate, and use only its last period."""
 LEVEL_OF_TIME_ZONE: Final = 4
 """Nodes of a lower level use the time zone of their machine."""
+LEVEL_OF_NOTIFICATIONS: Final = 4
+"""Nodes of a lower level store the recipients, but neither send nor report their warnings."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 1_024

@@ -8,6 +8,7 @@ So the metadata is a set of events, and is stored, sent in snapshots and hashed 
 
 from __future__ import annotations
 
+from dataclasses import replace
 from hashlib import blake2b
 from typing import Final, TypeAlias
 
@@ -30,6 +31,7 @@ from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.lot.groups import group_key, group_of
 from parkingd.core.lot.hand_count import ESTIMATING, HAND_COUNT_KEYS, HandCount
+from parkingd.core.lot.recipients import NOTIFIED, recipients_in
 from parkingd.core.lot.registers import (
     ACTION,
     ADMIT,
@@ -129,6 +131,8 @@ class LotMetadata:
         self._recounts: dict[str, int] = {}
         self.hand_count = HandCount()
         self.texts = Texts()
+        self.notified: dict[str, str] = {}
+        """The registers of `recipients.NOTIFIED`; read only."""
         self.access: dict[str, Event] = {}
         """The registers of tokens and accounts; read only."""
         self.access_changed = 0
@@ -192,6 +196,8 @@ class LotMetadata:
             case Setting(key=name) if is_access_key(name):
                 self.access[name] = event
                 self.access_changed += 1
+            case Setting(key=name, value=str(text)) if name.startswith(NOTIFIED):
+                self.notified[name] = text
             case Setting(key=name, value=value):
                 self._set(name, value)
                 self.settings_changed += 1
@@ -327,7 +333,8 @@ class LotMetadata:
         """The devices. This is the same object until a table or a password changes."""
         texts = self.texts.whole()
         if texts is not self._devices[0]:
-            self._devices = (texts, devices_in(texts))
+            recipients = tuple(recipients_in(texts))
+            self._devices = (texts, replace(devices_in(texts), recipients=recipients))
         return self._devices[1]
 
     @property

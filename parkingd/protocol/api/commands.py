@@ -24,11 +24,13 @@ from parkingd.core.lot.access import READ as READ
 from parkingd.core.lot.access import ROLES as ROLES
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, LEVEL_OF_TIME_ZONE
+from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as access
 from parkingd.protocol.api import arguments as types
+from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.access_commands import AccessChange, AccessRead, Attributed
 from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
 from parkingd.protocol.api.list_arguments import (
@@ -562,6 +564,8 @@ Write: TypeAlias = (
     | SetLot
     | ListChange
     | ApplyDevices
+    | notify.AddRecipient
+    | notify.RemoveRecipient
     | ForgetPlate
     | ForgetMember
     | AccessChange
@@ -582,6 +586,8 @@ Command: TypeAlias = (
     | ReadCameras
     | ReadDevices
     | CheckDevice
+    | notify.ReadRecipients
+    | notify.CheckRecipient
     | ReadCandidates
     | WaitFor
     | Leave
@@ -877,6 +883,22 @@ VERBS: Final = {verb.name: verb for verb in (
          changes=True),
     Verb("devices_export", ExportDevices, "The devices as a file, without passwords", "DeviceFile",
          _OPERATORS),
+
+    # Notifications.
+    Verb("recipients", notify.ReadRecipients, "The recipients of notifications", "RecipientList",
+         _READERS, needs_quorum=False),
+    Verb("notify_add", notify.AddRecipient, "Add or replace a recipient of notifications", "Change",
+         _OPERATORS,
+         (_NAME, required("url", nonempty_text(URL_LENGTH_MAX), "An Apprise URL"),
+          Argument("blocked", types.FLAG, "Also report blocked plates"),
+          Argument("marked", types.DISPLAY_NAME, "Also plates with this word in group or note"),
+          Argument("only_plates", types.FLAG, "Send no warnings"),
+          Argument("heartbeat", types.FLAG, "Only call this HTTP URL while the car park works")),
+         changes=True, needs_quorum=False, prepare=notify.prepare_add, is_secret=True),
+    Verb("notify_test", notify.CheckRecipient, "Send a test message from this node",
+         "RecipientList", _OPERATORS, (_NAME,), changes=True, needs_quorum=False),
+    Verb("notify_remove", notify.RemoveRecipient, "Remove a recipient of notifications", "Change",
+         _OPERATORS, (_NAME,), changes=True, needs_quorum=False),
 
     # The list of known plates.
     Verb("list", ReadList, "The list of known plates", "PlateList", _READERS, (_GROUP,)),

@@ -247,6 +247,18 @@ class SignOrder(NamedTuple):
     """As in `Pulse`."""
 
 
+class Notify(NamedTuple):
+    """Send one message or heartbeat. One `facts.Notified` follows."""
+
+    number: int
+    secret: str
+    """That of the recipient."""
+    tone: str
+    """``warning``, ``success`` or ``info``."""
+    paragraphs: tuple[tuple[str, str], ...]
+    """A headline and its detail."""
+
+
 BarrierOrder: TypeAlias = Pulse | CheckBarrier
 DeviceOrder: TypeAlias = BarrierOrder | SignOrder
 
@@ -264,3 +276,4 @@ class Effects(NamedTuple):
     consult: Consult | None = None
     barriers: tuple[DeviceOrder, ...] = ()
     past: tuple[PastJob, ...] = ()
+    notifications: tuple[Notify, ...] = ()

@@ -520,6 +520,30 @@ class EndpointList:
 
 
 @dataclass(frozen=True, slots=True)
+class RecipientRow:
+    """A recipient of notifications, and the last attempt to reach it. Its URL is never shown."""
+
+    name: str
+    service: str
+    """Such as ``E-Mail``, or ``heartbeat``."""
+    warnings: bool
+    blocked: bool
+    marked: str
+    state: str
+    """``ok``, ``failed``, or ``unknown`` if no running node has tried it."""
+    node: str | None
+    tried: WallMs | None
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class RecipientList:
+    """The recipients of notifications."""
+
+    items: tuple[RecipientRow, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class SettingChange:
     """One setting: its old and its new value."""
 
@@ -766,6 +790,7 @@ Outcome: TypeAlias = (
     | DeviceChangeList
     | DeviceFile
     | EndpointList
+    | RecipientList
     | SettingList
     | Token
     | TokenList
@@ -791,6 +816,12 @@ CANCELLED: Final = Failure(
     "the request was cancelled because its client may have given up: it may have had an effect",
     "retry with the same request id",
 )
+
+
+def no_recipient(name: str) -> Failure:
+    """The response to a request for a recipient that does not exist."""
+    hint = "`parkingd-ctl notify` lists them"
+    return Failure(ErrorCode.USAGE, f"there is no recipient {name}", hint)
 
 
 def no_barrier(gate: int) -> Failure:

@@ -14,6 +14,7 @@ from parkingd.protocol.api.effects import (
     Effects,
     Level,
     Notice,
+    Notify,
     Outgoing,
     PastJob,
     Persist,
@@ -71,6 +72,9 @@ class Outbox:
         self.consult: Consult | None = None
         self.barriers: list[DeviceOrder] = []
         self.past: list[PastJob] = []
+        self.notifications: list[Notify] = []
+        self.warned: set[str] = set()
+        """The events and values that were logged as warnings, until `WarningMonitor` clears it."""
 
     @property
     def is_any(self) -> bool:
@@ -83,6 +87,7 @@ class Outbox:
             or self.consult
             or self.barriers
             or self.past
+            or self.notifications
             or self.end
         )
 
@@ -105,6 +110,8 @@ class Outbox:
     ) -> None:
         """Emit a log entry. ``limit_key``: see `Notice`."""
         self.notices.append(Notice(level, event, tuple(values.items()), limit_key))
+        if level in (Level.WARNING, Level.ERROR):
+            self.warned.update((event, *map(str, values.values())))
 
     def take(self, batch: Persist | None) -> Effects:
         """Take all pending effects, with the batch that must be submitted to the disk first."""
@@ -117,13 +124,14 @@ class Outbox:
         persist = (batch,) if batch is not None else ()
         if outgoing:
             self.outgoing = []
-        if not (rest or self.past):
+        if not (rest or self.past or self.notifications):
             return Effects(persist, tuple(outgoing), end=self.end)
         replies, notices, occurrences = self.replies, self.notices, self.occurrences
         self.replies, self.notices, self.occurrences = [], [], []
         consult, self.consult = self.consult, None
         barriers, self.barriers = self.barriers, []
         past, self.past = self.past, []
+        notifications, self.notifications = self.notifications, []
         return Effects(
             persist,
             tuple(outgoing),
@@ -134,6 +142,7 @@ class Outbox:
             consult,
             tuple(barriers),
             tuple(past),
+            tuple(notifications),
         )
 
 

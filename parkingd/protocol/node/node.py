@@ -58,6 +58,7 @@ from parkingd.protocol.api.facts import (
     LocalBarriers,
     LookUp,
     MachineWarnings,
+    Notified,
     OfficeOpened,
     OwnAddressChanged,
     PastDone,
@@ -69,6 +70,7 @@ from parkingd.protocol.api.facts import (
     StorageSlow,
 )
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.notify_commands import CheckRecipient, ReadRecipients
 from parkingd.protocol.api.outcomes import TOO_LATE, EndpointRow
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.late_requests import IsLate, LateRequests
@@ -183,7 +185,7 @@ class Node:
         self._device_exchange, self._device_contacts = parts.device_exchange, parts.device_contacts
         self._device_overview, self._signs = parts.device_overview, parts.signs
         self._endpoints, self._lanes = parts.endpoints, parts.lanes
-        self._past = parts.past
+        self._past, self._notifier = parts.past, parts.notifier
         self._access = parts.access
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
@@ -554,6 +556,10 @@ class Node:
                 self._shared.outbox.reply(handle, self._device_overview.cameras(name, now))
             case ReadDevices():
                 self._shared.outbox.reply(handle, self._device_overview.devices(now))
+            case ReadRecipients():
+                self._shared.outbox.reply(handle, self._notifier.listing(now))
+            case CheckRecipient(name=name):
+                self._notifier.test(handle, name, deadline_ms, now)
             case ReadCandidates():
                 self._shared.outbox.reply(handle, self._peering.table.listed(now))
             case WaitFor():
@@ -628,6 +634,8 @@ class Node:
             case EndpointChecked():
                 self._endpoints.note(*fact, now)
                 self._signs.on_answer(fact, now)
+            case Notified():
+                self._notifier.on_result(fact, now)
             case ActionTaken():
                 self._access.actions.add(fact, now)
             case ConnectionFailed():
@@ -660,6 +668,7 @@ class Node:
         lines = shared.journal.persisted(token)
         shared.outbox.occurrences += lines
         self._past.push.on_durable(lines, now)
+        self._notifier.arrivals.on_lines(lines, now)
         self._replication.publish_durable(now)
         shared.replies.release()
         self._entering.should_retry = True
@@ -804,7 +813,7 @@ class Node:
             self._device_exchange.tick(now)
             self._shared.journal.summarize_denials(now)
             self._past.tick(now)
-            self._warning_monitor.poll(now)
+            self._notifier.tick(self._warning_monitor.poll(now), now)
 
     # --- pauses --------------------------------------------------------------------------
 

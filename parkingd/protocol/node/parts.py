@@ -29,6 +29,7 @@ from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
 from parkingd.protocol.lanes.lanes import Lanes
+from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.office import OfficeQueries
@@ -92,6 +93,7 @@ class Parts:
     endpoints: Endpoints
     lanes: Lanes
     signs: Signs
+    notifier: Notifier
     gate_rows: GateRows
     reports: Reports
     office: OfficeQueries

@@ -37,6 +37,7 @@ from parkingd.protocol.lanes.lanes import Lanes
 from parkingd.protocol.node.parts import Parts
 from parkingd.protocol.node.reactions import Reactions
 from parkingd.protocol.node.readiness import Readiness
+from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.office import OfficeQueries
@@ -209,6 +210,9 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     )
     parts.warning_monitor = WarningMonitor(
         shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
+    )
+    parts.notifier = Notifier(
+        shared, parts.device_exchange, readiness.is_ready, readiness.may_mint_unprompted, now
     )
     parts.roots = Roots(shared, attendance.states)
 

@@ -66,12 +66,12 @@ def apply_devices(
         warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
     if not command.dry_run:
         for name, sealed in content.passwords.items():
-            _write(shared, name, sealed, "", now)
+            write_text(shared, name, sealed, "", now)
         for name, _, what in changes:
             reason = shortened(command.reason or what)
-            _write(shared, name, text_of(new[name]) if name in new else "", reason, now)
-        if content.tables is not None and not shared.absent_nodes():
-            _erase_unused_passwords(shared, now)
+            write_text(shared, name, text_of(new[name]) if name in new else "", reason, now)
+        if content.tables is not None:
+            erase_unused_passwords(shared, now)
     return DeviceChangeList(changes, command.dry_run, warnings, removed)
 
 
@@ -103,18 +103,20 @@ def _set_camera_defaults(
     return tuple(said)
 
 
-def _erase_unused_passwords(shared: NodeContext, now: Now) -> None:
+def erase_unused_passwords(shared: NodeContext, now: Now) -> None:
+    """Erase the passwords that no text names, if all nodes are heard."""
     metadata = shared.replica.state.metadata
     texts = metadata.texts.whole()
-    for name in texts:
+    for name in () if shared.absent_nodes() else texts:
         if name.startswith(PASSWORDS) and not any(name in table for table in texts.values()):
             pieces = metadata.texts.erasures(name)
-            _write(shared, name, "", "", now)
+            write_text(shared, name, "", "", now)
             for piece in pieces:
                 shared.replica.mint(Setting(*piece, None), shared.event_time_ms(now))
 
 
-def _write(shared: NodeContext, name: str, text: str, reason: str, now: Now) -> None:
+def write_text(shared: NodeContext, name: str, text: str, reason: str, now: Now) -> None:
+    """Mint the registers of a text. An empty one is removed."""
     *pieces, head = shared.replica.state.metadata.texts.writes(name, text, shared.replica_id)
     for body in (*(Setting(*it, None) for it in pieces), Setting(*head, None, reason)):
         shared.replica.mint(body, shared.event_time_ms(now))

@@ -45,6 +45,7 @@ from parkingd.protocol.api.commands import (
     required_level,
     uses_level_3_rules,
 )
+from parkingd.protocol.api.notify_commands import AddRecipient, RemoveRecipient
 from parkingd.protocol.api.outcomes import (
     TOO_LATE,
     Failure,
@@ -66,6 +67,7 @@ from parkingd.protocol.operator.known_plates import KnownPlates
 from parkingd.protocol.operator.lot_settings import LotSettings
 from parkingd.protocol.operator.queries.repairs import Repairs
 from parkingd.protocol.operator.queries.reports import Reports
+from parkingd.protocol.operator.recipient_settings import change_recipient
 from parkingd.protocol.readings.passage_recording import PassageRecording
 from parkingd.protocol.readings.recording import Recording
 from parkingd.protocol.readings.rereads import Rereads
@@ -303,6 +305,8 @@ class Intake:
             return self._record(command, now)
         if isinstance(command, AccessChange):
             return self._access.changes.perform(command, now)
+        if isinstance(command, AddRecipient | RemoveRecipient):
+            return change_recipient(self._shared, command, now)
         if isinstance(command, ApplyDevices):
             return apply_devices(self._shared, command, now, has_cameras=self._has_cameras())
         if isinstance(command, SetLot):

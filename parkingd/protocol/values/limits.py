@@ -113,6 +113,9 @@ TOKEN_FILE_BYTES_MAX: Final = 15_000
 DEVICE_FILE_BYTES_MAX: Final = 60_000
 """The file of `devices apply` is one request. It has room for about 250 lanes."""
 
+CAMERA_REPORTS_MAX: Final = 436
+"""Those of them that are about cameras."""
+
 DEVICE_MESSAGE_BYTES_MAX: Final = 2 * 1024
 """The part of a device's last message that is kept and shown."""
 

@@ -3,7 +3,8 @@
 Warnings are derived from the state, so no event announces them. The monitor polls once a second and
 compares the result with the previous one; a shorter condition may get no line. A warning that
 returns within `DEBOUNCE_MS` has not ended, so a clock that oscillates around its limit cannot fill
-the disk. A notice gets one line and has no end.
+the disk. A notice gets one line and has no end. A new warning is also logged, unless the part that
+raised it has done so.
 
 Once a minute the monitor also expires the journal lines that are past their retention.
 """
@@ -27,16 +28,6 @@ DEBOUNCE_MS: Final = 10_000
 EXPIRY_MS: Final = 60_000
 """Interval between expiries of old journal lines. A line may outlive its retention by this much."""
 
-_LOGGED: Final = (
-    WarningKind.MEMBER_MISSING,
-    WarningKind.MEMBER_OUTDATED,
-    WarningKind.CONFIGURATION_OVERRIDDEN,
-    WarningKind.CAMERA_OFFLINE,
-    WarningKind.CAMERA_SILENT,
-    WarningKind.CAMERA_CLOCK,
-)
-"""The kinds that the monitor also writes to the log, because no other part does."""
-
 
 class WarningMonitor:
     """Polls the warnings and gates of one node."""
@@ -59,14 +50,15 @@ class WarningMonitor:
         """Gate without an owner at the last poll -> whether the journal has a line about it."""
         self._next_expiry_ms = now.mono_ms
 
-    def poll(self, now: Now) -> None:
-        """Journal the changes since the last poll. `Node` calls this about once a second."""
+    def poll(self, now: Now) -> list[NodeWarning]:
+        """Journal the changes since the last poll, a second ago, and return the warnings."""
         rows = self._gates.rows(now)
-        self._check_warnings(rows, now)
+        warnings = self._check_warnings(rows, now)
         if self._shared.has_lot:
             self._check_gates(rows, now)
         if now.mono_ms >= self._next_expiry_ms:
             self._expire_lines(now)
+        return warnings
 
     def _expire_lines(self, now: Now) -> None:
         """Expiry waits for the copies that are being stored, which would bring old lines back."""
@@ -76,20 +68,23 @@ class WarningMonitor:
             time_ms = max(shared.clock.expiry_time_ms(now), shared.clock_offsets.certain_ms)
             shared.journal.forget(max(0, time_ms - shared.settings.journal_ms))
 
-    def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
+    def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> list[NodeWarning]:
         shared = self._shared
         shared.expire_warnings(now)
         if anomalies := shared.replica.state.stays.anomalies:
             shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
             anomalies.clear()
-        for warning in list(self._reports.warnings(rows, now)):
+        warnings = list(self._reports.warnings(rows, now))
+        logged = set(shared.outbox.warned)
+        for warning in warnings:
             key = (warning.kind, warning.subject)
             is_notice = warning.kind.severity is Severity.INFO
             if is_notice:
                 shared.clear_warnings(warning.kind)
             if key not in self._warnings:
                 shared.journal.note_warning("notice" if is_notice else "warning", warning, now)
-                if warning.kind in _LOGGED:
+                is_due = not is_notice or warning.kind is WarningKind.CONFIGURATION_OVERRIDDEN
+                if is_due and logged.isdisjoint((warning.kind.code, warning.text)):
                     level = Level.INFO if is_notice else Level.WARNING
                     shared.outbox.notice(level, warning.kind.code, reason=warning.text)
             self._warnings[key] = (warning, now.mono_ms)
@@ -98,6 +93,8 @@ class WarningMonitor:
                 del self._warnings[seen]
                 if warning.kind.severity > Severity.INFO:
                     shared.journal.note_warning("warning_ended", warning, now)
+        shared.outbox.warned.clear()
+        return warnings
 
     def _check_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
         journal = self._shared.journal

@@ -41,6 +41,7 @@ def test_only_verbs_about_nodes_files_devices_and_access_run_without_a_quorum() 
         *("invite", "join", "forget_member", "leave"),
         *("office", "search", "pulse_gate", "machine"),
         *("past", "backup", "counts", "journal", "try_camera", "devices", "device_check"),
+        *("recipients", "notify_add", "notify_test", "notify_remove"),
         *("tokens", "token_add", "token_adopt", "token_remove", "access_confirm"),
         *("users", "user_add", "user_link", "user_remove", "set_password", "sign_out"),
     }

@@ -19,7 +19,8 @@ TABLE = {
     "read lane attendant operator": "lot gates status version",
     "lane operator": "enter track exit back_out try_camera",
     "read attendant operator": """
-        vehicles where similar export conflicts unmatched settings devices cameras list list_export
+        vehicles where similar export conflicts unmatched settings devices
+        recipients cameras list list_export
         journal events past report members discover digest wait office search doctor""",
     "attendant operator": """
         correct correct_to_exit remove set_inside set_mode pulse_gate list_add list_rows
@@ -27,6 +28,7 @@ TABLE = {
     "operator": """
         import_rows remove_all forget_plate set_spaces set_group_spaces set_gates set_almost_full
         set_full name_gate devices_apply devices_export device_check invite join forget_member leave
+        notify_add notify_test notify_remove
         tokens token_add token_adopt token_remove users user_add user_link user_remove
         access_confirm """
     + " ".join(f"set_{rule.name.replace('-', '_')}" for rule in RULES.values()),

@@ -1,0 +1,56 @@
+"""`notify`, with its actions `add`, `remove` and `test`."""
+
+from __future__ import annotations
+
+import getpass
+import sys
+
+from parkingd.cli.grammar.notify_arguments import OPTIONS
+from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
+from parkingd.client.control.client import Trouble
+from parkingd.core.lot.recipients import URL_LENGTH_MAX
+from parkingd.errors import UsageError
+from parkingd.formats.lists.source_file import read_text
+
+
+def notify(session: Session) -> int:
+    """Run the action."""
+    given = session.args
+    if given.action is None:
+        return session.emit(session.call("recipients", {}))
+    if given.action == "test":
+        return _test(session)
+    args = {"name": given.recipient}
+    if given.action == "add":
+        url = _read_url() if given.url in (None, "-") else given.url
+        args |= {"url": url} | {it: vars(given)[it] for it in OPTIONS}
+    status = session.emit(session.call(f"notify_{given.action}", args))
+    if given.action == "add" and status == EXIT_DONE and not session.wants_json:
+        session.note("untested", session.with_target("`parkingd-ctl notify test` tries it"))
+    return status
+
+
+def _read_url() -> str:
+    try:
+        is_typed = sys.stdin is not None and sys.stdin.isatty()
+        url = (
+            getpass.getpass("URL (not shown): ") if is_typed else read_text("-", 4 * URL_LENGTH_MAX)
+        )
+    except EOFError:
+        url = ""
+    if not url.strip():
+        raise UsageError("the URL is missing", "give it as an argument, or on standard input")
+    return url.strip()
+
+
+def _test(session: Session) -> int:
+    """Returns `EXIT_NO` unless there is a recipient, and each has accepted its message."""
+    if isinstance(listed := session.call("recipients", {}), Trouble):
+        return session.fail(listed)
+    given, rows = session.args.recipient, []
+    for name in [given] if given else [it["name"] for it in listed["items"]]:
+        if isinstance(answer := session.call_batch("notify_test", {"name": name}), Trouble):
+            return session.fail(answer)
+        rows += answer["items"]
+    session.emit(listed | {"items": rows})
+    return EXIT_DONE if {it["state"] for it in rows} == {"ok"} else EXIT_NO

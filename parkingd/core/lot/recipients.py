@@ -1,0 +1,37 @@
+"""The recipients of notifications. Each is one text (`texts`), in JSON, under ``notify.NAME``.
+
+Its URL is stored and sealed like the password of a device.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Final
+
+from parkingd.core.lot.devices import Recipient
+
+NOTIFY: Final = "notify."
+NOTIFIED: Final = "N"
+"""The key prefix of the registers of `notifications.ledger`."""
+HEARTBEAT: Final = "heartbeat"
+"""The kind of a recipient that gets a periodic HTTP request, and no messages."""
+RECIPIENTS_MAX: Final = 12
+URL_LENGTH_MAX: Final = 2_000
+
+_FIELDS: Final = {"kind": str, "secret": str, "warnings": bool, "blocked": bool, "marked": str}
+
+
+def stored_form(recipient: Recipient) -> str:
+    """The text of a recipient."""
+    return json.dumps({key: getattr(recipient, key) for key in _FIELDS})
+
+
+def recipients_in(texts: Mapping[str, str]) -> Iterator[Recipient]:
+    """The valid recipients among the texts of a lot."""
+    for name in (it for it in texts if it.startswith(NOTIFY)):
+        with suppress(ValueError, TypeError, KeyError, RecursionError):
+            table = json.loads(texts[name])
+            fields = {key: type_(table[key]) for key, type_ in _FIELDS.items()}
+            yield Recipient(name=name.removeprefix(NOTIFY), **fields)

@@ -1,0 +1,1 @@
+"""Delivers the notifications that the node orders."""

@@ -1,0 +1,141 @@
+"""Words the messages, and runs one `worker` process for each delivery and each check of a URL."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import re
+import secrets
+import signal
+import sys
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from dataclasses import replace
+from subprocess import DEVNULL, PIPE
+from typing import Final
+
+from parkingd.core.lot.device_tables import PASSWORDS
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.recipients import HEARTBEAT
+from parkingd.devices.feed import DeviceFeed
+from parkingd.formats.documents.printable import printable
+from parkingd.protocol.api.effects import Notify
+from parkingd.protocol.api.facts import Fact, Notified
+from parkingd.protocol.api.notify_commands import AddRecipient
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
+
+TIMEOUT_S: Final = 25
+WORKERS_MAX: Final = 2
+"""Each takes about 55 MB. With one, a service that hangs would delay the others."""
+TITLE_LENGTH_MAX: Final = 120
+
+_EXAMPLES: Final = (
+    "examples are mailtos://USER:PASSWORD@example.com, ntfys://TOPIC, and jsons://HOST/PATH for a "
+    "webhook; see docs/howto-notifications.md"
+)
+
+
+def message_of(order: Notify, car_park: str, node: str) -> dict[str, str]:
+    """The title has the first headline, without the command that it may advise."""
+    car_park = "parkingd" if car_park == "default" else car_park
+    first = re.sub(r": [^:]*`.*", "", order.paragraphs[0][0]) if order.paragraphs else ""
+    more = f" (and {len(order.paragraphs) - 1} more)" if order.paragraphs[1:] else ""
+    paragraphs = ("\n".join(map(_plain, filter(None, it))) for it in order.paragraphs)
+    return {
+        "title": _plain(f"{car_park}: {first}")[:TITLE_LENGTH_MAX] + more,
+        "body": "\n\n".join([*paragraphs, f"Sent by {node}."]),
+        "tone": order.tone,
+    }
+
+
+def _plain(text: str) -> str:
+    """Apprise escapes HTML and Markdown. A zero-width space keeps a chat from seeing a mention."""
+    return re.sub(r"(?<!\w)@|@(?=everyone|here)|<(?=[!#])", "\\g<0>\u200b", printable(text))
+
+
+class NotificationService:
+    """Runs on the event loop."""
+
+    def __init__(
+        self, node: str, title: Callable[[], str], feed: DeviceFeed, observe: Callable[[Fact], None]
+    ) -> None:
+        """``title`` returns the name of the car park."""
+        self._node = node
+        self._title = title
+        self._feed = feed
+        self._observe = observe
+        self._workers = asyncio.Semaphore(WORKERS_MAX)
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    def submit(self, order: Notify) -> None:
+        """Deliver in the background, and report `Notified`."""
+        to = next((it for it in self._feed.devices.recipients if it.secret == order.secret), None)
+        message = message_of(order, self._title(), self._node)
+
+        async def deliver() -> None:
+            error = "this node cannot unseal the URL"
+            if to is not None and to.password:
+                _, error = await self._run(to, message)
+            self._observe(Notified(order.number, error))
+
+        self._start(deliver())
+
+    def prepare(
+        self, command: AddRecipient, done: Callable[[AddRecipient | Failure], None]
+    ) -> None:
+        """Check the URL in the background, and pass on the command with the URL sealed."""
+        given = command.recipient
+
+        async def check() -> None:
+            service, error = await self._run(given, None)
+            if error:
+                hint = "it begins with https:// or http://" if given.kind else _EXAMPLES
+                done(Failure(ErrorCode.USAGE, f"the URL cannot be used: {error}", hint))
+                return
+            secret = f"{PASSWORDS}.{secrets.token_hex(8)}"
+            new = replace(given, kind=given.kind or service, secret=secret, password=None)
+            sealed = self._feed.sealer.seal(given.password or "", new)
+            done(replace(command, recipient=new, sealed=sealed))
+
+        self._start(check())
+
+    async def close(self) -> None:
+        """End the deliveries."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    def _start(self, work: Coroutine[None, None, None]) -> None:
+        self._tasks.add(task := asyncio.create_task(work))
+        task.add_done_callback(self._tasks.discard)
+
+    async def _run(self, to: Recipient, message: dict[str, str] | None) -> tuple[str, str]:
+        """Returns the name of the service, and the error if there is one."""
+        job = {
+            "url": to.password,
+            "is_heartbeat": to.kind == HEARTBEAT,
+            "message": message,
+            "timeout_s": TIMEOUT_S,
+        }
+        command = (sys.executable, "-P", "-m", f"{__package__}.worker")
+        environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+        async with self._workers:
+            try:
+                process = await asyncio.create_subprocess_exec(
+                    *command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment
+                )
+            except OSError as failure:
+                return "", f"cannot start {sys.executable}: {failure.strerror}"
+            try:
+                output, _ = await process.communicate(json.dumps(job).encode())
+            finally:
+                with suppress(ProcessLookupError):
+                    process.kill()
+                await process.wait()
+        with suppress(ValueError):
+            service, error = json.loads(output)
+            return service, printable(error)
+        if process.returncode == -signal.SIGALRM:
+            return "", f"no response within {TIMEOUT_S} s"
+        return "", f"the sending process has ended with status {process.returncode}"

@@ -1,0 +1,55 @@
+"""The commands about the recipients of notifications."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.recipients import HEARTBEAT
+from parkingd.errors import UsageError
+from parkingd.protocol.api.access_commands import Attributed
+
+
+@dataclass(frozen=True, slots=True)
+class AddRecipient(Attributed):
+    """Add or replace a recipient. The daemon checks its URL, and turns it into ``sealed``."""
+
+    recipient: Recipient
+    sealed: str = field(default="", repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class RemoveRecipient(Attributed):
+    """Remove a recipient."""
+
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class CheckRecipient:
+    """Send a test message from this node."""
+
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class ReadRecipients:
+    """Read the recipients, with the result of the last delivery."""
+
+
+def prepare_add(given: dict[str, object]) -> dict[str, object]:
+    """The fields of `AddRecipient`. Raises UsageError."""
+    blocked, marked = bool(given["blocked"]), str(given["marked"] or "").strip()
+    if given["heartbeat"] and (blocked or marked):
+        raise UsageError("a heartbeat reports no plates", "add a second recipient for them")
+    if given["only_plates"] and not (blocked or marked):
+        raise UsageError("this recipient would get nothing", "ask for blocked or marked plates")
+    recipient = Recipient(
+        name=str(given["name"]),
+        kind=HEARTBEAT if given["heartbeat"] else "",
+        password=str(given["url"]).strip(),
+        warnings=not (given["heartbeat"] or given["only_plates"]),
+        blocked=blocked,
+        marked=marked,
+    )
+    return {"recipient": recipient}
