@@ -386,7 +386,7 @@ COMMANDS: Final = {
     ),
     "forget": CommandHelp(
         "PLATE",
-        "Erase a plate from the history on every node.",
+        "Erase a plate on every node, but not in backups.",
         ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
         car_arguments.add_plate,
         verb="forget_plate",
@@ -445,8 +445,8 @@ COMMANDS: Final = {
     "backup": CommandHelp(
         "FILE",
         "Copy this node's database while it runs.",
-        ("backup /var/backups/gary.db",),
-        argument("file", metavar="FILE", help="the new file to write, on the daemon's machine"),
+        ("backup gary.db", "backup - > gary.db"),
+        argument("file", metavar="FILE", help="the new file to write; - is standard output"),
     ),
     "top": CommandHelp(
         "",

@@ -473,9 +473,12 @@ class Leave(Attributed):
 
 
 class Backup(NamedTuple):
-    """Copy the database to this absolute path."""
+    """Copy the database to this absolute path. Without one, return a part of a copy."""
 
-    path: str
+    path: str | None
+    copy: str | None = None
+    """From the previous part; None makes a new copy."""
+    offset: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -1000,8 +1003,9 @@ VERBS: Final = {verb.name: verb for verb in (
          changes=True, needs_quorum=False),
     Verb("leave", Leave, "Hand over the gates and stop the daemon of this node", "Left", _OPERATORS,
          changes=True, needs_quorum=False, names_node=True),
-    Verb("backup", Backup, "Copy the database to a file on the machine of the node", "Backup", (),
-         (required("path", types.ABSOLUTE_PATH),), changes=True, needs_quorum=False),
+    Verb("backup", Backup, "Copy the database to the client in parts, or to a file", "Backup", (),
+         (Argument("path", types.ABSOLUTE_PATH), Argument("copy", nonempty_text(NAME_LENGTH_MAX)),
+          Argument("offset", Number(0, 2**53), default=0)), changes=True, needs_quorum=False),
 )}  # fmt: skip
 
 VERB_OF_COMMAND: Final = {verb.command: verb for verb in VERBS.values()}
