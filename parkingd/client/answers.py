@@ -395,6 +395,8 @@ class Status(Answer):
     warning_remedies: tuple[str, ...] = ()
     verdict: Verdict | None = None
     past: PastState | None = None
+    failover: Verdict | None = None
+    address_roles: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -23,6 +23,7 @@ from parkingd.config.invited import own_files, shared_settings
 from parkingd.control.calls import NodeCalls
 from parkingd.control.daemon_verbs import DaemonVerbs
 from parkingd.control.office_verbs import OfficeVerbs
+from parkingd.core.lot.registers import ADDRESS
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.assembly import (
     Endpoint,
@@ -407,7 +408,7 @@ class Daemon:
             advertised_at(self._config, self._machine.network, self._port)[:ADDRESSES_MAX],
             self._cookie.text,
             int(time.time()) + valid_s,
-            shared_settings(self._config),
+            shared_settings(self._config, str(self._node.state.metadata.rule(ADDRESS))),
             own_files(self._config),
         )
 

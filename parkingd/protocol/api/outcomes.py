@@ -324,6 +324,11 @@ class Status:
     """None: the daemon is older than version 0.3.0."""
     past: PastState | None = None
     """None: as for ``verdict``."""
+    failover: Verdict | None = None
+    """Whether each lane would survive the loss of any one machine: its state is ``yes``, ``no`` or
+    ``unknown``. None: the daemon has version 0.3.0 or an older one."""
+    address_roles: Annotated[tuple[tuple[str, str], ...], Form.OBJECT] = ()
+    """With a shared address, each member as ``holder``, ``standby``, ``unable`` or ``unknown``."""
 
 
 @dataclass(frozen=True, slots=True)

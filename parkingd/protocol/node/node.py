@@ -54,9 +54,11 @@ from parkingd.protocol.api.facts import (
     DiscoveryReady,
     EndpointChecked,
     Fact,
+    KeepalivedAsked,
     LinkFailure,
     LocalBarriers,
     LookUp,
+    MachineChecked,
     MachineWarnings,
     Notified,
     OfficeOpened,
@@ -627,6 +629,8 @@ class Node:
                 self._device_contacts.configure(fact, now)
             case DeviceContact():
                 self._device_contacts.on_contact(fact, now)
+            case KeepalivedAsked() | MachineChecked():
+                self._reports.failover.observe(fact, now)
             case LocalBarriers() | BarrierAnswered():
                 self._lanes.observe(fact, now)
             case OfficeOpened(url=url):
