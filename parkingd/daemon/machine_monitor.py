@@ -16,12 +16,13 @@ from typing import Final
 
 from parkingd.config import Config
 from parkingd.config.camera_checks import brokerless_faults, camera_faults
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.daemon.assembly import advertised_at
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.peers.discovery.addresses import own_network
-from parkingd.protocol.api.facts import Fact, MachineWarnings, OwnAddressChanged
+from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
+from parkingd.protocol.api.facts import Fact, MachineChecked, MachineWarnings, OwnAddressChanged
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
 from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
@@ -70,6 +71,7 @@ class MachineMonitor:
         """Run the checks until the task is cancelled."""
         while True:
             self._check_cameras(node, tokens)
+            self._check_address(node)
             self._check_disk()
             self._check_backups(node)
             await asyncio.sleep(CHECK_S)
@@ -100,6 +102,14 @@ class MachineMonitor:
             faults += brokerless_faults(self._config)
         kind = WarningKind.CAMERA_MISCONFIGURED
         self._report((kind,), tuple(kind.of(reason=str(it), hint=it.hint) for it in faults))
+
+    def _check_address(self, node: Node) -> None:
+        address = str(node.state.metadata.rule(ADDRESS))
+        with contextlib.suppress(OSError):  # No descriptor is left.
+            found = (
+                (False, False) if address == NO_ADDRESS else (holds(address), has_link_to(address))
+            )
+            self._observe(MachineChecked(advertised_addresses(None), node.is_ready(), *found))
 
     def _check_descriptors(self) -> None:
         kind = WarningKind.FEW_DESCRIPTORS

@@ -19,10 +19,10 @@ from parkingd.client.doctor.findings import CRITICAL, NOTE, OK, UNKNOWN, UPGRADE
 from parkingd.client.operations.asking import Ask
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system.clock import wall_ms
-from parkingd.system.permissions import require_own_address
 
 Readings: TypeAlias = Mapping[str, Document]
 """Verb -> its answer. A verb that the node has not answered is missing."""
@@ -35,6 +35,8 @@ CONNECT_S: Final = 1.0
 Result: TypeAlias = tuple[str, str, str, str]
 """The state, code, text and remedy of a `Finding`."""
 Results: TypeAlias = Iterator[Result]
+
+_OLD_DAEMON: Final = UNKNOWN, "old_daemon", "this version of the daemon does not report it", UPGRADE
 
 
 def read(ask: Ask) -> Readings | Trouble:
@@ -83,7 +85,7 @@ def _ok(text: str) -> Result:
 
 def _unanswered(status: Document, verb: str) -> Result:
     if "warning_codes" not in status:
-        return UNKNOWN, "old_daemon", "this version of the daemon does not report it", UPGRADE
+        return _OLD_DAEMON
     return WARNING, "unanswered", f"the node has not answered `{verb}`", "Run this check again."
 
 
@@ -204,6 +206,14 @@ def _address(readings: Readings) -> Results:
         yield WARNING, "address_unserved", f"this node has no API to serve {host}", remedy
     else:
         yield _try_address(host, port)
+    status = readings["status"]
+    if not any(findings.check_of(it) == "address" for it in status["warning_codes"]):
+        for name, role in status.get("address_roles", {}).items():
+            if role == "standby":
+                yield _ok(f"{name} could take it over")
+            elif role == "unable":
+                remedy = "If it should, check its cable, and run `parkingd install` there."
+                yield NOTE, "address_unable", f"{name} cannot take {host}", remedy
 
 
 def _try_address(host: str, port: int) -> Result:
@@ -218,11 +228,23 @@ def _try_address(host: str, port: int) -> Result:
             "`systemctl status parkingd-address` (docs/howto-shared-address.md)."
         )
         return CRITICAL, "address_unreachable", text, remedy
-    try:
-        require_own_address(host)
-    except OSError:
-        return _ok(f"{host} answers, and another machine holds it")
-    return _ok(f"{host} answers, and this machine holds it")
+    return _ok(f"{host} answers, and {'this' if holds(host) else 'another'} machine holds it")
+
+
+def _failover(readings: Readings) -> Results:
+    """The mistakes behind a "no" are warnings of the other checks."""
+    remedy = "See what a lane needs in docs/howto-doctor.md."
+    match readings["status"].get("failover"):
+        case {"state": "yes", "text": text}:
+            yield _ok(text)
+        case {"state": "no", "text": text}:
+            text = f"a lane would not survive the loss of a machine: {text}"
+            yield NOTE, "no_failover", text, remedy
+        case {"text": text}:
+            text = f"a lane may not survive the loss of a machine: {text}"
+            yield UNKNOWN, "failover_unknown", text, remedy
+        case _:
+            yield _OLD_DAEMON
 
 
 def _backup(readings: Readings) -> Results:
@@ -263,6 +285,7 @@ _CHECKS: Final[Mapping[str, tuple[str, Callable[[Readings], Results]]]] = {
     "cameras": ("cameras devices", _cameras),
     "barriers": ("devices", _barriers),
     "address": ("machine settings", _address),
+    "failover": ("status", _failover),
     "backup": ("machine", _backup),
     "past": ("machine", _past),
 }

@@ -310,6 +310,8 @@ Fact: TypeAlias = (
     | MachineWarnings
     | DevicesConfigured
     | DeviceContact
+    | KeepalivedAsked
+    | MachineChecked
     | LocalBarriers
     | BarrierAnswered
     | EndpointChecked

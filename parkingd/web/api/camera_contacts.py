@@ -16,6 +16,7 @@ from parkingd.formats.cameras.bodies import Text
 from parkingd.formats.cameras.excerpt import message_excerpt, path_excerpt
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import DeviceContact, Fact
+from parkingd.protocol.wire.messages import host_and_port
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request
@@ -47,8 +48,10 @@ class CameraContacts:
         self._challenges: dict[tuple[str, str], list[asyncio.TimerHandle]] = {}
         """(sender, path) -> the timers of its requests without a token, oldest first."""
 
-    def on_message(self, contact: DeviceContact, text: Text) -> None:
+    def on_message(self, request: Request, contact: DeviceContact, text: Text) -> None:
         """Report a message that was read, with its text."""
+        target, (named, _) = request.local_host, host_and_port(request.headers.get("host", ""))
+        contact = contact._replace(target=target, is_direct=named == target)
         self._observe(contact._replace(message=message_excerpt(text, self._tokens.is_token)))
 
     def on_token(self, request: Request) -> None:

@@ -7,12 +7,15 @@ node that can still record something gives the address up only for one that can 
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from http import HTTPStatus
 from typing import Final, Protocol
 
+from parkingd.core.lot.registers import HostAddresses
 from parkingd.peers.discovery.addresses import is_loopback
+from parkingd.protocol.api.facts import Fact, KeepalivedAsked
 from parkingd.web.api.tokens import Tokens
-from parkingd.web.http.messages import Response
+from parkingd.web.http.messages import Request, Response
 
 READY_PATH: Final = "/readyz/cameras"
 """It needs no token."""
@@ -37,7 +40,9 @@ class NodeHealth(Protocol):
         """Whether the node has its lot and has caught up."""
 
 
-def camera_readiness(node: NodeHealth, host: str, tokens: Tokens) -> Response:
+def camera_readiness(
+    request: Request, node: NodeHealth, host: str, tokens: Tokens, observe: Callable[[Fact], None]
+) -> Response:
     """``ok``, or status 503 with the first problem. ``host``: where the API listens."""
     checks = (
         (not is_loopback(host), f"the API listens only on {host}"),
@@ -47,6 +52,9 @@ def camera_readiness(node: NodeHealth, host: str, tokens: Tokens) -> Response:
         (node.can_record, "the disk is failing, and no other node can take its requests"),
         (not node.lacks_quorum_of_others, "the node reaches no etcd quorum, and another node does"),
     )
-    problem = next((text for is_met, text in checks if not is_met), None)
-    status = HTTPStatus.OK if problem is None else HTTPStatus.SERVICE_UNAVAILABLE
+    problem = next((text for is_met, text in checks if not is_met), "")
+    if request.host.removeprefix("::ffff:") == request.local_host:
+        address = request.query.removeprefix("address=")
+        observe(KeepalivedAsked(address if address in HostAddresses() else "", problem))
+    status = HTTPStatus.SERVICE_UNAVAILABLE if problem else HTTPStatus.OK
     return Response(status, f"{problem or 'ok'}\n".encode())

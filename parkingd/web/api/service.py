@@ -106,7 +106,7 @@ class ApiService:
         self._cameras = CameraEndpoint(self._lane_answers, cameras)
         self._contacts = CameraContacts(cameras, tokens, observe)
         self._tokens = tokens
-        self._health = health
+        self._health, self._observe = health, observe
         self._pictures = pictures or Pictures()
         self._server = HttpServer(
             address,
@@ -152,7 +152,9 @@ class ApiService:
             return self._wrong_method(request) or Response(200, self._description, JSON)
         if path == READY_PATH and self._health is not None:
             host = self.address.host
-            return self._wrong_method(request) or camera_readiness(self._health, host, self._tokens)
+            return self._wrong_method(request) or camera_readiness(
+                request, self._health, host, self._tokens, self._observe
+            )
         if path not in PATHS:
             self._contacts.on_unknown_path(request)
         if isinstance(caller := self._caller(request), Trouble):
@@ -309,7 +311,7 @@ class ApiService:
         response, contact = await self._cameras.take(readers, request, body, by)
         text = body.shown or request.query.encode()
         # The camera gets its response first.
-        asyncio.get_running_loop().call_soon(self._contacts.on_message, contact, text)
+        asyncio.get_running_loop().call_soon(self._contacts.on_message, request, contact, text)
         return response
 
     async def _poll(self, request: Request, args: dict[str, object]) -> Document | Trouble:

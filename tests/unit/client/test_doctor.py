@@ -38,6 +38,14 @@ def test_the_shared_address_must_accept_a_connection() -> None:
         ]
 
 
+@pytest.mark.parametrize(
+    ("answer", "state"), [("yes", "ok"), ("no", "note"), ("unknown", "unknown"), (None, "unknown")]
+)
+def test_only_a_yes_to_failover_is_ok(answer: str | None, state: str) -> None:
+    status = STATUS | {"failover": answer and {"state": answer, "text": "..."}}
+    assert [it for it, _ in found("failover", status=status)] == [state]
+
+
 def test_a_check_without_its_answer_is_not_ok() -> None:
     assert found("backup") == [("warning", "unanswered")]
 

@@ -181,6 +181,8 @@ class Reports:
             tuple(warning.remedy for warning in warnings),
             verdict,
             past,
+            self.failover.verdict(now),
+            self.failover.roles(now),
         )
 
     def _versions(self) -> tuple[VersionNodes, ...]:

@@ -7,12 +7,15 @@ from pathlib import Path
 from parkingd.protocol.api.commands import Leave, Track
 from parkingd.web.api.camera_readiness import camera_readiness
 from parkingd.web.api.tokens import Tokens
+from parkingd.web.http.messages import Request
 from tests.support.scripted import Box, Stage
 
 
 def verdict(box: Box, folder: Path, host: str = "0.0.0.0", role: str = "lane") -> tuple[int, str]:
     (folder / "tokens").write_text(f"{role} {'x' * 32}\n")
-    response = camera_readiness(box.node, host, Tokens(folder / "tokens"))
+    response = camera_readiness(
+        Request("GET", "/", {}), box.node, host, Tokens(folder / "tokens"), box.observe
+    )
     return response.status, response.body.decode().strip()
 
 
@@ -21,6 +24,17 @@ def test_a_node_that_no_camera_can_post_to_is_not_ready(stage: Stage, tmp_path: 
     assert verdict(a, tmp_path) == (200, "ok")
     assert verdict(a, tmp_path, host="127.0.0.1") == (503, "the API listens only on 127.0.0.1")
     assert verdict(a, tmp_path, role="read")[0] == 503
+
+
+def test_only_a_request_from_this_machine_counts_as_keepalived(
+    stage: Stage, tmp_path: Path
+) -> None:
+    (a,), facts = stage.found("a"), []
+    (tmp_path / "tokens").write_text(f"lane {'x' * 32}\n")
+    for host, address in (("10.0.0.9", "10.0.0.7"), ("::1", "10.0.0.100"), ("::1", "x" * 999)):
+        request = Request("GET", f"/?address={address}", {}, host=host, local_host="::1")
+        camera_readiness(request, a.node, "::", Tokens(tmp_path / "tokens"), facts.append)
+    assert facts == [("10.0.0.100", ""), ("", "")]
 
 
 def test_a_failing_disk_counts_only_if_no_member_can_record(stage: Stage, tmp_path: Path) -> None:
