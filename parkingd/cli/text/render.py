@@ -90,6 +90,7 @@ _LINE_KINDS: Final[Mapping[str, str]] = {
 _EMPTY: Final[Mapping[str, str]] = {
     "CameraList": "(none: no node has a table [cameras.NAME]; see docs/howto-camera.md)",
     "DeviceList": "(none: `parkingd-ctl devices apply FILE` sets them)",
+    "RecipientList": "(none: `parkingd-ctl notify add NAME URL` adds one)",
     "TokenList": "(none: `parkingd-ctl token add NAME ROLE` adds one)",
     "UserList": "(none: `parkingd-ctl user add NAME ROLE` adds one)",
     "ConflictList": "(none: no plate is inside more than once)",

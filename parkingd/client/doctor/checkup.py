@@ -27,7 +27,7 @@ from parkingd.system.clock import wall_ms
 Readings: TypeAlias = Mapping[str, Document]
 """Verb -> its answer. A verb that the node has not answered is missing."""
 
-_VERBS: Final = ("machine", "members", "cameras", "devices", "settings", "gates")
+_VERBS: Final = ("machine", "members", "cameras", "devices", "settings", "gates", "recipients")
 
 CONNECT_S: Final = 1.0
 """The timeout of the connection to the shared address, which is in the same network."""
@@ -261,6 +261,24 @@ def _backup(readings: Readings) -> Results:
         yield _ok(f"the last of {len(times)} in {folder} is from {_minute(times[-1])}")
 
 
+def _notify(readings: Readings) -> Results:
+    if "recipients" not in readings:
+        yield UNKNOWN, "old_daemon", "this daemon does not report who is told of a fault", UPGRADE
+        return
+    rows, add = readings["recipients"]["items"], "parkingd-ctl notify add NAME URL"
+    for it in (it for it in rows if it["state"] == "failed"):
+        text = f"{it['node']} could not notify {it['name']}: {it['reason']}"
+        yield WARNING, "delivery_failed", text, "Correct that, and run `parkingd-ctl notify test`."
+    if not (told := [it["name"] for it in rows if it["warnings"]]):
+        remedy = f"Run `{add}` (docs/howto-notifications.md)."
+        yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy
+        return
+    yield _ok(f"warnings go to {', '.join(told)}")
+    if not any(it["service"] == "heartbeat" for it in rows):
+        remedy = f"Give the URL of an outside monitor to `{add} --heartbeat`."
+        yield NOTE, "no_heartbeat", "nobody would be told if all machines failed", remedy
+
+
 def _past(readings: Readings) -> Results:
     past = readings["status"]["past"]
     if past["complete"]:
@@ -287,6 +305,7 @@ _CHECKS: Final[Mapping[str, tuple[str, Callable[[Readings], Results]]]] = {
     "address": ("machine settings", _address),
     "failover": ("status", _failover),
     "backup": ("machine", _backup),
+    "notify": ("status", _notify),
     "past": ("machine", _past),
 }
 """Check -> the verbs without whose answers it cannot be made, and its function."""

@@ -30,6 +30,7 @@ _CHECK_OF_CODE: Final = {
     "cameras": "^camera_",
     "barriers": "^barrier_|^device_",
     "address": "^address_",
+    "notify": "^notification_",
     "backup": "^backup_",
     "members": "member|isolated|peer|inviter|link|port_|^name_|mismatch|snapshot|tombstones",
     "node": "descriptors|quorum|^engine_",

@@ -294,6 +294,13 @@ class ActionTaken(NamedTuple):
     by: str
 
 
+class Notified(NamedTuple):
+    """The result of the `effects.Notify` with this number."""
+
+    number: int
+    error: str = ""
+
+
 Fact: TypeAlias = (
     Persisted
     | StorageFailed
@@ -317,6 +324,7 @@ Fact: TypeAlias = (
     | EndpointChecked
     | OfficeOpened
     | ActionTaken
+    | Notified
     | Consulted
     | ConsultFailed
 )

@@ -325,6 +325,11 @@ class WarningKind(Enum):
         "{name} fails at {nodes}, because {reason}",
         "`parkingd-ctl devices` shows the details of the sign or the MQTT broker.",
         "The node reaches the device again.")
+    NOTIFICATION_FAILED = (_WARNING,
+        "notifications to {name} fail: `parkingd-ctl notify` shows why",
+        "Check the internet connection of the machines, and [the URL](howto-notifications.md). "
+        "A warning that began and ended meanwhile is only in `parkingd-ctl log`.",
+        "A retry or a test succeeds, or the recipient is replaced or removed.")
     MEMBER_OUTDATED = (_WARNING,
         "{name} runs version {version}, which is too old to be a member: upgrade it",
         "Stop that node, and upgrade it. Until then its cars are missing here, and its "

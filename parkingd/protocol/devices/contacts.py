@@ -25,11 +25,10 @@ from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.devices.endpoints import ENDPOINTS_MAX
 from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.devices.rhythm import Rhythm
-from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
+from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState, Ignored
 
@@ -84,7 +83,7 @@ class Contacts:
                 slot = self._configured.pop((kind, name)).slot
                 self._exchange.put(slot, DeviceState(kind, "", False), now)
         taken = {device.slot for device in self._configured.values()}
-        slots = range(STRANGERS_MAX, DEVICE_REPORTS_MAX - ENDPOINTS_MAX)
+        slots = range(STRANGERS_MAX, CAMERA_REPORTS_MAX)
         free = (it for it in slots if it not in taken)
         for name in fact.names:
             if (fact.kind, name) not in self._configured and (slot := next(free, 0)):
@@ -95,7 +94,7 @@ class Contacts:
         """Update the report of the device."""
         device = self._configured.get((contact.kind, contact.name))
         if device is None and contact.cause is None:
-            return  # The device is beyond `DEVICE_REPORTS_MAX`.
+            return  # The device is beyond `CAMERA_REPORTS_MAX`.
         device = device or self._stranger(contact, now)
         wall_ms = self._shared.clock.cluster_time_ms(now)
         state = self._exchange.own(device.slot)._replace(heard_ms=wall_ms, sender=contact.sender)

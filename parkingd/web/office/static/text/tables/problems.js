@@ -387,6 +387,10 @@ export const PROBLEMS = {
     en: "This machine cannot use one of the devices. Tell your operator.",
     de: "Dieser Rechner kann eines der Geräte nicht verwenden. Informieren Sie den Betreiber.",
   },
+  "warning.notification_failed": {
+    en: "Notifications to {name} fail.",
+    de: "Benachrichtigungen an {name} schlagen fehl.",
+  },
   "warning.member_outdated": {
     en: "The machine {name} needs an upgrade, and its cars are missing here until then.",
     de: "Der Rechner {name} braucht ein Update. Bis dahin fehlen hier seine Fahrzeuge.",
