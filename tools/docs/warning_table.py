@@ -19,6 +19,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "commit_ms": 80,
     "count": 2,
     "date": "2027-03-01 12:00 UTC",
+    "days": 300,
     "deaths": 3,
     "events": "events",
     "file": "/var/lib/parkingd/parkingd.db.corrupt-1",

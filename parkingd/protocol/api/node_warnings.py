@@ -335,6 +335,13 @@ class WarningKind(Enum):
         "Stop that node, and upgrade it. Until then its cars are missing here, and its "
         "lanes either admit no car or decide alone, as in a partition.",
         "That node is upgraded, or has been stopped for 15 s.")
+    REPLICA_IDS_LOW = (_WARNING,
+        "at the present rate of starts, the record reaches its limit of {count} replica ids in "
+        "{days} days",
+        "Leave the machines on, or start all of them before the first car comes. Run `parkingd-ctl "
+        "members forget` for a machine that is gone. Give every node a data directory that "
+        "outlives a restart.",
+        "The ids last for more than a year at the rate of the last 90 days.")
     REPLICA_IDS_EXHAUSTED = (_CRITICAL,
         "the record has reached its limit of {count} replica ids, so no node with a new data "
         "directory can join",

@@ -79,6 +79,9 @@ class NodeContext:
         member name -> monotonic milliseconds of the last refusal."""
         self.is_yielding = False
         """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
+        self.may_defer_id = False
+        """The replica id is unconfirmed, and nobody waits for an event yet: see `own_id`. A part
+        that gets a request which needs an event or the owner of a gate clears this."""
         self.process = 0
         """See `Hello.process`."""
         self.whereabouts: dict[str, Whereabouts] = {}

@@ -99,7 +99,7 @@ class Signs:
     def _is_writer(self, sign: Display | Relay) -> bool:
         if not self._is_ready():
             return False
-        if self._is_served(WRITER_GATE):
+        if self._is_served(WRITER_GATE) or self._shared.may_defer_id:  # No gate has an owner yet.
             return True
         claim = self._shared.replica.state.metadata.claim(WRITER_GATE)
         states = {row.node: row.state for row in self._endpoints.rows() if row.name == sign.name}

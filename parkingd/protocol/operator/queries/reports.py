@@ -67,11 +67,11 @@ from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.operator.queries.count_warnings import CountWarnings
 from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from parkingd.protocol.operator.queries.gate_rows import CONTESTED, UNOWNED, GateRows
+from parkingd.protocol.operator.queries.id_supply import supply_warnings
 from parkingd.protocol.operator.queries.log_rows import log_row
 from parkingd.protocol.readings.car_events.plate_keys import key_of
 from parkingd.protocol.readings.car_repairs import invalid_plate
 from parkingd.protocol.replication.exit_marks import MARKS_MS
-from parkingd.protocol.values.limits import ORIGINS_MAX
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from parkingd.protocol.wire.messages import Address
 
@@ -379,8 +379,7 @@ class Reports:
             yield from self._lot_warnings(now)
             yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
-        if len(state.context.vector) >= ORIGINS_MAX:
-            yield WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX)
+        yield from supply_warnings(state.context.vector, shared.clock.cluster_time_ms(now))
         if count := len(state.unknown.events):
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)

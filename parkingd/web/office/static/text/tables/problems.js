@@ -395,6 +395,10 @@ export const PROBLEMS = {
     en: "The machine {name} needs an upgrade, and its cars are missing here until then.",
     de: "Der Rechner {name} braucht ein Update. Bis dahin fehlen hier seine Fahrzeuge.",
   },
+  "warning.replica_ids_low": {
+    en: "The machines are restarted too often. Tell your operator.",
+    de: "Die Rechner werden zu oft neu gestartet. Informieren Sie den Betreiber.",
+  },
   "warning.replica_ids_exhausted": {
     en: "No further machine can join. Tell your operator.",
     de: "Es kann kein weiterer Rechner beitreten. Informieren Sie den Betreiber.",

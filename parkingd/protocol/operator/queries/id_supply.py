@@ -1,0 +1,23 @@
+"""Warns when the record is about to reach its limit of replica ids."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import Final
+
+from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.values.limits import ORIGINS_MAX
+
+RATE_DAYS: Final = 90
+"""The rate is observed over this time, so that a week of experiments causes no warning."""
+
+
+def supply_warnings(ids: Collection[ReplicaId], time_ms: int) -> Iterator[NodeWarning]:
+    """A warning if the ids are used up, or will be within a year. An id begins with its time."""
+    left = ORIGINS_MAX - len(ids)
+    recent = sum(0 <= time_ms // 1000 - (it >> 32) < RATE_DAYS * 86_400 for it in ids)
+    if left <= 0:
+        yield WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX)
+    elif recent and (days := left * RATE_DAYS // recent) <= 365:
+        yield WarningKind.REPLICA_IDS_LOW.of(count=ORIGINS_MAX, days=days)
