@@ -24,10 +24,11 @@ from typing import Final
 
 from parkingd.cli.grammar.daemon_flags import add_settings, given_flags
 from parkingd.cli.install.installation import Installation
-from parkingd.cli.install.machine import require_systemd
+from parkingd.cli.install.machine import LOCK, require_systemd
 from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
 from parkingd.cli.text.flag_parser import Example, FlagParser
+from parkingd.cli.text.queued_output import queued_output
 from parkingd.client import Error
 from parkingd.client.control.target import places
 from parkingd.config.options import BY_KEY, FILE_FLAG, OPTIONS
@@ -40,7 +41,6 @@ from parkingd.system.own_command_line import hide_values
 
 _PIPED: Final = "--request-from-stdin"
 _VARIABLES: Final = ("PARKINGD_", "XDG_STATE_HOME", "HOME")
-_LOCK: Final = Path("/run/parkingd-install.lock")
 _AGAIN: Final = "correct that, and run the command again"
 _DRY_RUN: Final = "Run the checks, print the steps, and change nothing."
 
@@ -182,9 +182,11 @@ def _sudo(words: list[str], request: str | None = None) -> int:
         raise ConfigError(f"`parkingd {words[0]}` needs root, and sudo is not installed", hint)
     # -B: root leaves no files in the environment. -P: it imports nothing from this folder.
     line = ["sudo", "--", sys.executable, "-B", "-P", "-m", "parkingd", *words]
+    signal.signal(signal.SIGINT, lambda *_: None)  # The process of root gets it too, and decides.
     return subprocess.run(line, input=request, text=True).returncode
 
 
+@queued_output()  # A terminal that is closed or paused must not hold up the plan.
 def _perform(prepare: Callable[[], Installation | Removal], *, is_dry_run: bool) -> int:
     os.umask(0o022)
     os.environ["PATH"] = f"{os.environ.get('PATH', '')}:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -203,6 +205,9 @@ def _perform(prepare: Callable[[], Installation | Removal], *, is_dry_run: bool)
                 print("Nothing has to be changed.")
             if not is_dry_run:
                 job.conclude()
+    except KeyboardInterrupt:
+        notes.append("interrupted; run the command again to finish")
+        raise
     except OSError as error:
         raise ConfigError(str(error), _AGAIN) from error
     except Error as error:
@@ -216,7 +221,7 @@ def _perform(prepare: Callable[[], Installation | Removal], *, is_dry_run: bool)
 
 @contextlib.contextmanager
 def _alone() -> Iterator[None]:
-    with open(_LOCK, "wb") as lock:
+    with open(LOCK, "wb") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError as error:

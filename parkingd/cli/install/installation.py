@@ -170,6 +170,7 @@ class Installation:
         if self._format and _database_format() > self._format_max:
             return f"the earlier version cannot read the database's new format: {again}"
         if not self._was_active:
+            run("systemctl", "stop", service.GUARD, check=False)
             run("systemctl", "disable", SERVICE, check=False)
         for file in self._earlier:
             file.write()
@@ -223,6 +224,7 @@ class Installation:
 
 
 def _leave(control: Path) -> None:
+    service.resist_signals()
     with service.connect(control) as park:
         park.leave()
 

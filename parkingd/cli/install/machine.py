@@ -30,6 +30,8 @@ SYSUSERS: Final = Path("/etc/sysusers.d/parkingd.conf")
 UNITS: Final = Path("/usr/local/lib/systemd/system")
 """A unit that was copied to /etc/systemd/system by hand takes precedence, and keeps its changes."""
 DROP_IN: Final = UNITS / f"{SERVICE}.d/00-install.conf"
+LOCK: Final = Path("/run/parkingd-install.lock")
+"""Locked by the process that carries out a plan."""
 
 PRIVATE: Final = 0o640
 """The mode of a file that only root and the service may read."""
@@ -112,9 +114,9 @@ def is_hidden(path: str | Path) -> bool:
 
 
 def run(*words: str | Path, check: bool = True) -> str:
-    """Run a program, and return its output. Raises ConfigError."""
+    """Run a program beyond the reach of Ctrl-C, and return its output. Raises ConfigError."""
     ended = subprocess.run(
-        words, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace"
+        words, input="", capture_output=True, text=True, errors="replace", start_new_session=True
     )
     if check and ended.returncode:
         reason = (ended.stderr or ended.stdout).strip()[-500:]

@@ -1,20 +1,27 @@
-"""Starts, stops and questions the service."""
+"""Starts, stops and questions the service.
+
+Invariant: a service that `stop` has stopped starts again. From then on, this process outlasts the
+signals that it can catch. If it ends before `start` nevertheless, systemd starts the service.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import signal
+import sys
 import time
 from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.cli.install.machine import SERVICE, property_of, run
+from parkingd.cli.install.machine import LOCK, SERVICE, property_of, run
 from parkingd.client import CarPark, Error
 from parkingd.errors import ConfigError
 
 READY_S: Final = 60.0
 POLL_S: Final = 0.25
 LOG_LINES: Final = 15
+GUARD: Final = "parkingd-install-guard.service"
 
 
 def connect(control: Path) -> CarPark:
@@ -27,8 +34,19 @@ def is_active(unit: str = SERVICE) -> bool:
     return property_of(unit, "ActiveState") == "active"
 
 
+def resist_signals() -> None:
+    """Let this process finish its plan."""
+    note = "parkingd: this cannot be interrupted now, because the node would stay stopped"
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT, signal.SIGTSTP):
+        signal.signal(number, lambda *_: print(note, file=sys.stderr))
+
+
 def stop() -> None:
-    """Stop the service, if there is one. Its node hands over its gates."""
+    """Stop the service until `start`, or until `LOCK` is free. Its node hands over its gates."""
+    resist_signals()
+    if not is_active(GUARD):
+        script = f"flock {LOCK} true; systemctl daemon-reload; systemctl start --no-block {SERVICE}"
+        run("systemd-run", "--collect", f"--unit={GUARD}", "sh", "-c", script, check=False)
     run("systemctl", "stop", SERVICE, check=False)
 
 
@@ -42,6 +60,7 @@ def start(control: Path, *, is_joining: bool = False) -> None:
     run("systemctl", "enable", SERVICE)
     since = f"--since=@{time.time():.6f}"
     run("systemctl", "start", "--no-block", SERVICE)
+    run("systemctl", "stop", GUARD, check=False)
     until_s = time.monotonic() + READY_S
     while property_of(SERVICE, "Result") == "success" and time.monotonic() < until_s:
         if control.exists():

@@ -61,6 +61,12 @@ class QueuedStream(io.TextIOBase):
             self._writer.put(self._fd, (lines + end).encode(self._encoding, "backslashreplace"))
         return len(text)
 
+    def flush(self) -> None:
+        """Also queue an incomplete line, such as a prompt."""
+        text, self._partial_line = self._partial_line, ""
+        if text:
+            self._writer.put(self._fd, text.encode(self._encoding, "backslashreplace"))
+
     def fileno(self) -> int:
         """The descriptor of the file behind this stream."""
         return self._fd

@@ -59,6 +59,7 @@ RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv &&
 """  # noqa: E501
 PACKAGE = ".venv/lib/python3*/site-packages/parkingd"
 FILES = "sudo find /etc /opt /usr/local /var/lib /home/tech/.local -name '*parkingd*' | sort"
+SETTINGS = "sudo cat /etc/parkingd/parkingd.toml"
 CAR = (
     "<EventNotificationAlert><eventType>ANPR</eventType>"
     "<ANPR><licensePlate>{}</licensePlate></ANPR></EventNotificationAlert>"
@@ -262,8 +263,30 @@ def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> N
     assert "this is a bug (ValueError)" in failed
     assert "the earlier version and its settings run again" in failed
     assert current() == versions[-1]
-    assert "journal_days" not in one.type("sudo cat /etc/parkingd/parkingd.toml")
+    assert "journal_days" not in one.type(SETTINGS)
     assert plates(one) == {"ABC123"}
+
+
+def test_whatever_ends_an_installation_after_the_stop_leaves_a_running_service(site: Site) -> None:
+    one = site.machine()
+    one.type("cat > interrupt.py", stdin=Path(__file__).with_name("interrupt.py").read_text())
+    one.start_trial("--name gary")
+    one.type("parkingd-ctl track ABC123 1")
+
+    def await_service() -> None:
+        one.type("flock /run/parkingd-install.lock true")
+        until(lambda: one.machine.shown("ActiveState") == "active", "the service runs", START_S)
+        assert plates(one) == {"ABC123"}
+
+    for days, how in enumerate(("close", "close", "ctrl-c", "TERM", "KILL"), 40):
+        one.type(f"python3 interrupt.py {how} parkingd install --journal-days {days}")
+        await_service()
+        assert how == "KILL" or f"days = {days}" in one.type(SETTINGS)
+    one.type("parkingd install --journal-days 50 2>&1 | sed '/- stop/q'")
+    assert "days = 50" in one.type(SETTINGS)
+    one.type("sudo mkdir /etc/parkingd/.parkingd.toml.new")
+    one.refused("parkingd install --journal-days 51")
+    await_service()
 
 
 def test_uninstall_keeps_the_cars_until_they_are_purged(site: Site) -> None:
