@@ -6,6 +6,7 @@ become ready, the files get their earlier content back.
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import shutil
 from collections.abc import Iterator
@@ -53,8 +54,7 @@ class Installation:
         self._config, self._control = settings.config, settings.control
         self._address = request.address
         self.notes = settings.notes
-        if self._address not in (None, NO_ADDRESS):
-            shared_address.keepalived_conf(str(self._address), self._config)
+        self._check_address()
         self._is_take_over = settings.has_record and not self._source.is_service
         self._was_active = service.is_active()
         if (trial := self._source.daemon) is not None:
@@ -210,9 +210,27 @@ class Installation:
         with service.connect(self._control) as park:
             park.wait("synced", timeout=service.READY_S)
 
+    def _check_address(self) -> None:
+        own, roles = NO_ADDRESS, set[str]()
+        with contextlib.suppress(Error):  # No service answers.
+            own = self._stored_address()
+            with service.connect(self._control) as park:
+                roles = set((park.status().address_roles or {}).values())
+        if (invitation := self._settings.invitation) is not None:  # 0.3.0 names no address in it.
+            own = invitation.settings.get(ADDRESS, self._address or own)
+        address = self._address or own
+        may_be_held = address == own and roles != {"unable"}
+        shared_address.check(
+            address, self._config, is_given=bool(self._address), may_be_held=may_be_held
+        )
+
     def _set_address(self) -> None:
         with service.connect(self._control) as park:
             park.set(ADDRESS, str(self._address))
+            if len(park.members().items) > 1:
+                self.notes.append(
+                    "the address has changed: run `parkingd install` on every other machine"
+                )
 
     def _stored_address(self) -> str:
         if service.is_active():
