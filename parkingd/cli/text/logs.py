@@ -19,6 +19,7 @@ from __future__ import annotations
 import json
 import logging
 import os
+import sys
 import time
 import traceback
 from collections import OrderedDict
@@ -34,6 +35,9 @@ LIMIT_KEYS_MAX: Final = 256
 """Unauthenticated peers can cause new keys, so their number is bounded. The key that passed least
 recently is evicted first.
 """
+
+_PRIORITIES: Final = {"DEBUG": "<7>", "WARNING": "<4>", "ERROR": "<3>", "CRITICAL": "<2>"}
+"""journald takes these prefixes off a line: see sd-daemon(3). Its default is info."""
 
 _COLOURS: Final = {"debug": "2", "info": "32", "warning": "33", "error": "31", "critical": "31;1"}
 _QUIET_LIBRARIES: Final = ("zeroconf",)
@@ -75,10 +79,11 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
     terminal = stream.isatty()
     traces = level == "debug"
     handler = logging.StreamHandler(stream)
+    formatter: _EventFormatter = _JsonFormatter(traces=traces)
     if (format or ("text" if terminal else "json")) == "text":
-        handler.setFormatter(_TextFormatter(colour=terminal and _colour_wanted(), traces=traces))
-    else:
-        handler.setFormatter(_JsonFormatter(traces=traces))
+        formatter = _TextFormatter(colour=terminal and _colour_wanted(), traces=traces)
+    formatter.has_priority = is_journal(stream)
+    handler.setFormatter(formatter)
     handler.addFilter(_limit_filter(RateLimit()))
     if isinstance(stream, QueuedStream):
         stream.set_loss_formatter(lambda count: handler.format(_lost_lines_record(count)))
@@ -89,6 +94,20 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
     for library in _QUIET_LIBRARIES:
         logging.getLogger(library).setLevel(logging.WARNING if traces else logging.CRITICAL)
     logging.raiseExceptions = False  # A full disk behind standard error must not cause more output.
+
+
+def is_journal(stream: TextIO) -> bool:
+    """Whether journald reads this stream. A redirected child inherits the variable too."""
+    try:
+        status = os.fstat(stream.fileno())
+    except (OSError, ValueError):
+        return False
+    return os.environ.get("JOURNAL_STREAM") == f"{status.st_dev}:{status.st_ino}"
+
+
+def print_fatal(line: str) -> None:
+    """Write the reason why the process ends to standard error."""
+    print(_PRIORITIES["ERROR"] * is_journal(sys.stderr) + line, file=sys.stderr)
 
 
 def _lost_lines_record(count: int) -> logging.LogRecord:
@@ -120,6 +139,12 @@ class _EventFormatter(logging.Formatter):
     def __init__(self, *, traces: bool) -> None:
         super().__init__()
         self._traces = traces
+        self.has_priority = False
+
+    def format(self, record: logging.LogRecord) -> str:
+        """The line, after its priority if journald reads it."""
+        priority = _PRIORITIES.get(record.levelname, "") if self.has_priority else ""
+        return priority + self.formatMessage(record)
 
     def values(self, record: logging.LogRecord) -> dict[str, object]:
         """All values to show after time, level and event."""
@@ -147,7 +172,7 @@ class _TextFormatter(_EventFormatter):
         super().__init__(traces=traces)
         self._colour = colour
 
-    def format(self, record: logging.LogRecord) -> str:
+    def formatMessage(self, record: logging.LogRecord) -> str:
         """The record as one line."""
         at = datetime.fromtimestamp(record.created, machine_zone())
         level = record.levelname.lower()
@@ -163,7 +188,7 @@ class _TextFormatter(_EventFormatter):
 class _JsonFormatter(_EventFormatter):
     """One JSON object: ts (RFC 3339, UTC), level, event, then the values."""
 
-    def format(self, record: logging.LogRecord) -> str:
+    def formatMessage(self, record: logging.LogRecord) -> str:
         """The record as one line of ASCII."""
         at = datetime.fromtimestamp(record.created, UTC)
         head: dict[str, object] = {
