@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.config.layers import cookie_warnings, environment_layer, file_layer, full_path
-from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, FILE_VARIABLE, OPTIONS
+from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, FILE_VARIABLE, NO_BACKUPS, OPTIONS
 from parkingd.config.values import Settings, Value, quoted
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresholds
 from parkingd.devices.barriers.command import CommandRelay, read_command_relays
@@ -378,6 +378,8 @@ def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
 
 
 def _backup_dir(settings: Settings, ephemeral: bool) -> Path | None:
+    if settings.text("backup_dir") == NO_BACKUPS:
+        return None
     if ephemeral and (given := settings.get("backup_dir")) is not None:
         raise given.invalid("cannot be used with --ephemeral", "leave one of them out")
     return settings.path("backup_dir", is_created=True)

@@ -27,6 +27,8 @@ class Option:
     """A description of the default, for the help."""
 
 
+NO_BACKUPS: Final = "none"
+
 OPTIONS: Final = (
     Option("name", "--name", "PARKINGD_NAME", "NAME", "Identity",
            "Name of this node, unique in its cluster.",
@@ -119,7 +121,8 @@ OPTIONS: Final = (
            "are kept for another 400 days.", "30"),
     Option("backup_dir", "--backup-dir", "PARKINGD_BACKUP_DIR", "DIR", "Files",
            "Directory for a verified backup every day, preferably on another disk. The last seven "
-           "are kept.", "no automatic backups"),
+           f"are kept; {NO_BACKUPS} turns them off.",
+           f"{NO_BACKUPS}; for a service, /var/lib/parkingd/backups"),
     Option("runtime_dir", "--runtime-dir", "PARKINGD_RUNTIME_DIR", "DIR", "Files",
            "Directory of the control socket, shared by the daemons of this machine.",
            "$XDG_RUNTIME_DIR/parkingd, else a private temporary directory"),

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import assert_never
 
 from parkingd import __version__
+from parkingd.control.backup_parts import BackupParts
 from parkingd.control.office_verbs import OfficeVerbs
 from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
@@ -65,6 +66,7 @@ class DaemonVerbs:
         self._past = past
         self._office = office
         self._store = store
+        self._backup_parts = BackupParts(control, store.open_copy)
         self._invite = invite
         self._search = search
         self._cameras = cameras
@@ -97,8 +99,8 @@ class DaemonVerbs:
                 self._office.overview(handle)
             case SearchPlates():
                 self._office.search(handle, verb)
-            case Backup(path=path):
-                self._store.store.backup(Path(path), lambda e: self._backed_up(handle, path, e))
+            case Backup():
+                self._back_up(handle, verb)
             case _:
                 assert_never(verb)
 
@@ -131,6 +133,12 @@ class DaemonVerbs:
             return
         body = trial(readers[verb.name], verb.message, wall_ms() / 1_000)
         self._control.reply_document(handle, "CameraTrial", body)
+
+    def _back_up(self, handle: int, verb: Backup) -> None:
+        if (path := verb.path) is None:
+            self._backup_parts.serve(handle, verb)
+        else:
+            self._store.store.backup(Path(path), lambda e: self._backed_up(handle, path, e))
 
     def _backed_up(self, handle: int, path: str, error: StorageError | None) -> None:
         """Called by the writer thread."""

@@ -12,18 +12,21 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import threading
 from collections.abc import Callable
 from pathlib import Path
 from queue import SimpleQueue
-from typing import Final, TypeVar
+from typing import BinaryIO, Final, TypeVar
 
 from parkingd.errors import LocalError, StorageError
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.facts import Fact, PastDone
 from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
 from parkingd.protocol.values.past import PastAnswer
-from parkingd.storage.disk.data_dir import DataDir
-from parkingd.storage.ephemeral_store import EphemeralStore
+from parkingd.storage.backup.daily_backups import remove_staged, require_space
+from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
+from parkingd.storage.ephemeral_store import EphemeralStore, nothing_to_copy
+from parkingd.storage.state.database import CHECKPOINT_BYTES
 from parkingd.storage.store import SqliteStore
 from parkingd.system.clock import wall_ms
 
@@ -36,6 +39,8 @@ more is lost if the origin loses its disk while the other nodes lose power."""
 
 _PER_EVENT_META: Final = frozenset((META_CONTEXT, META_HYBRID, META_AGREED))
 """The values that change with every event."""
+
+_OUTGOING: Final = f"{DATABASE_FILE}.outgoing"
 
 _T = TypeVar("_T")
 
@@ -60,6 +65,7 @@ class CurrentStore:
         """Delayed batches that have not been passed to the store."""
         self._timer: asyncio.TimerHandle | None = None
         """Flushes the delayed batches."""
+        self._copying = threading.Lock()
         self._own_seq = 0
         """The seq of this node's last own event, as of the last batch."""
 
@@ -80,6 +86,7 @@ class CurrentStore:
         if self._data_dir is None:
             self._store, stored = EphemeralStore.open(wall_ms=wall_ms(), on_fact=self._reported)
         else:
+            remove_staged(self._data_dir.path / _OUTGOING)
             self._store, stored = SqliteStore.open(
                 self._data_dir, wall_ms=wall_ms(), on_fact=self._reported, damage=damage
             )
@@ -129,6 +136,18 @@ class CurrentStore:
             raise StorageError("the daemon stopped before the backup was made") from None
         if (error := results.get()) is not None:
             raise error
+
+    def open_copy(self) -> BinaryIO:
+        """Like `copy_to`, but the backup is an open file without a name. Raises OSError too."""
+        if (data_dir := self._data_dir) is None:
+            raise nothing_to_copy()
+        with self._copying:
+            require_space(data_dir.path, data_dir.database.stat().st_size + CHECKPOINT_BYTES)
+            try:
+                self.copy_to(path := data_dir.path / _OUTGOING)
+                return path.open("rb")
+            finally:
+                remove_staged(path)
 
     def flush(self) -> None:
         """Pass the delayed batches to the store."""

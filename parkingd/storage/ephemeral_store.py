@@ -14,6 +14,11 @@ from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.store import OnCounts, OnFact, OnLines, OnPast
 
 
+def nothing_to_copy() -> StorageError:
+    """The error for a backup."""
+    return StorageError("an ephemeral node keeps nothing on disk", hint="drop --ephemeral")
+
+
 class EphemeralStore:
     """The store of a node that keeps nothing: every batch is done as soon as it is submitted."""
 
@@ -47,7 +52,7 @@ class EphemeralStore:
 
     def backup(self, path: Path, on_done: OnBackup) -> None:
         """There is nothing to copy."""
-        on_done(StorageError("an ephemeral node keeps nothing on disk", hint="drop --ephemeral"))
+        on_done(nothing_to_copy())
 
     def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
         """The journal is in memory only, so there are no lines to read here. ``on_done`` is called

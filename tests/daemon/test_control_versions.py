@@ -88,7 +88,11 @@ def holds(new: Any, old: Any) -> bool:
     return bool(new == old)
 
 
-@pytest.mark.parametrize("command", STORY[:-1], ids=lambda command: command.line[:20])
+REPLAYED = [it for it in STORY[:-1] if not it.line.startswith("backup")]
+"""A replay writes no file: tests/system/upgrade fetches backups from the real releases."""
+
+
+@pytest.mark.parametrize("command", REPLAYED, ids=lambda command: command.line[:20])
 def test_the_current_parkingd_ctl_works_with_a_daemon_of_0_1_0(
     command: Recorded, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -260,7 +260,18 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
 
 
 def _backup(session: Session) -> int:
-    return session.emit(session.call("backup", {"path": str(Path(session.args.file).absolute())}))
+    from parkingd.client.operations.backup import save_backup, unwritten, write_backup
+
+    if session.args.file != "-":
+        return session.emit(save_backup(session.call_batch, Path(session.args.file).absolute()))
+    if session.out.isatty():
+        raise UsageError("a backup is not written to a terminal", "redirect it, or give a file")
+    try:
+        with open(session.out.fileno(), "wb", closefd=False) as out:
+            answer = write_backup(session.call_batch, out)
+    except OSError as error:  # A broken pipe too: a part of a backup is none.
+        answer = unwritten("standard output", error)
+    return session.fail(answer) if isinstance(answer, Trouble) else EXIT_DONE
 
 
 def _doctor(session: Session) -> int:

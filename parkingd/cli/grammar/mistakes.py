@@ -43,7 +43,7 @@ _COMMANDS: Final = {
     "stats statistics": f"`{PROGRAM} report` counts cars by hour or day",
     "config get": f"`{PROGRAM} settings` shows those of the lot; see also parkingd --print-config",
     "connect": f"`{PROGRAM} join HOST` connects this node to another one",
-    "restore": "a backup is restored while the daemon is stopped: see docs/howto-backup.md",
+    "restore": "for a service, run `parkingd install --restore FILE`; see docs/howto-backup.md",
 }
 _SETTINGS: Final = {
     "free cars occupied occupancy taken": _COUNT,

@@ -28,7 +28,7 @@ from parkingd.cli.install.sources import Flags, Request, Source
 from parkingd.config import Config, load_config
 from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
-from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, DEFAULT, OPTIONS
+from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, DEFAULT, NO_BACKUPS, OPTIONS
 from parkingd.config.toml_text import toml_value
 from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
@@ -47,6 +47,7 @@ from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
 
 DEFAULT_PORTS: Final = {"api": "0.0.0.0:9745", "office": "0.0.0.0:9746", "ops": "9744"}
 BACKUPS: Final = Path("/var/backups/parkingd")
+DEFAULT_BACKUPS: Final = DATA / "backups"
 CONNECT_S: Final = 3.0
 
 _PLACES: Final = {"cookie_file": COOKIE, "data_dir": DATA, "runtime_dir": SYSTEM_DIR}
@@ -75,6 +76,7 @@ class Settings:
         self._old = {} if before is None or not source.is_service else _explicit(before)
         self.has_record = bool(config.data_dir and stored_identity(config.data_dir))
         self.control = control_socket_path(SYSTEM_DIR, config.cluster, config.name)
+        self.is_cookie_given = bool(joining or config.cookie or config.cookie_file)
         self._cookie = self._find_cookie()
         self._overridden = environment_layer(source.environ)[0] if source.is_service else {}
         self.values = _explicit(config)
@@ -91,7 +93,11 @@ class Settings:
         """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""
         cookie = File(COOKIE, f"{self._cookie}\n".encode(), PRIVATE)
         files = [*self._copies, *(() if COOKIE.is_symlink() else (cookie,))]
-        if self.values != self._old or not CONFIG.exists():
+        added = {"backup_dir": DEFAULT_BACKUPS}
+        if CONFIG.exists() and self._old != self.values == added | self._old:
+            line = f"backup_dir = {toml_value(DEFAULT_BACKUPS)}\n"
+            files.append(File(CONFIG, (line + CONFIG.read_text("utf-8-sig")).encode(), PRIVATE))
+        elif self.values != self._old or not CONFIG.exists():
             files.append(self.file({}))
         return files
 
@@ -206,6 +212,14 @@ class Settings:
 
     def _backup_dir(self, uid: int) -> Path | None:
         """The folder outside the data directory that the service must be able to write."""
+        if "backup_dir" not in self.values:
+            self.values["backup_dir"] = DEFAULT_BACKUPS
+            self.notes.append(
+                f"daily backups go to {DEFAULT_BACKUPS}, and keep plates for a week; --backup-dir "
+                f"takes a folder on another disk, or {NO_BACKUPS}"
+            )
+        if self._old.get("backup_dir") == DEFAULT_BACKUPS != self.values["backup_dir"]:
+            self.notes.append(f"the backups in {DEFAULT_BACKUPS} stay until you delete them")
         folder = self.config.backup_dir
         if folder is None or folder.is_relative_to(DATA):
             return None
@@ -234,6 +248,8 @@ def _explicit(config: Config) -> dict[str, object]:
             values[option.key] = getattr(config, option.key)
     values |= {"peers": config.peers} if config.peers else {}
     values |= {"advertise": "none"} if config.dials_out_only else {}
+    if "backup_dir" in values:
+        values["backup_dir"] = config.backup_dir or NO_BACKUPS
     values[CAMERAS] = {camera.name: camera.given for camera in config.cameras}
     values[BARRIERS] = {relay.gate: relay.table for relay in config.barriers}
     return values
@@ -259,11 +275,17 @@ def _require_free(key: str, address: Address) -> None:
         ) from error
 
 
+def is_listening(address: Address) -> bool:
+    """Whether this address accepts a connection."""
+    with contextlib.suppress(OSError):
+        socket.create_connection((address.host, address.port), CONNECT_S).close()
+        return True
+    return False
+
+
 def _check_inviter(invitation: Invitation) -> None:
-    for address in invitation.addresses:
-        with contextlib.suppress(OSError):
-            socket.create_connection((address.host, address.port), CONNECT_S).close()
-            return
+    if any(map(is_listening, invitation.addresses)):
+        return
     raise ConfigError(
         f"the inviting node does not answer at {', '.join(map(str, invitation.addresses))}",
         f"check that it runs, and that no firewall blocks its ports (by default {DEFAULT_PORT} and "

@@ -28,7 +28,7 @@ from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.storage.disk.data_dir import DATABASE_FILE, fsync_directory
-from parkingd.storage.disk.files import SPARE_BYTES, remove_database
+from parkingd.storage.disk.files import NO_ROOM_HINT, SPARE_BYTES, remove_database
 
 KEPT: Final = 7
 INTERVAL_S: Final = 24 * 3600
@@ -103,8 +103,12 @@ class DailyBackups:
     def _attempt(self, now: Now, lot: str, is_whole: bool) -> None:
         index = self.folder / f".{self._node}.{lot}.index"
         try:
-            self._remove_staged()
+            remove_staged(self._staged)
             names = self._read(index)
+            while is_whole and len(names) > 1 and self._crowds_database():
+                (self.folder / names[0]).unlink()
+                _log.warning("backup_deleted_for_space", extra={"values": {"file": names[0]}})
+                names = self._read(index)
             if is_whole and self._is_due(now):
                 self._back_up(now, index, names)
                 names = self._read(index)
@@ -115,12 +119,13 @@ class DailyBackups:
             self.failure = None
         except (OSError, StorageError) as error:
             self.failure = getattr(error, "strerror", None) or str(error)
-        with contextlib.suppress(OSError):
-            self._remove_staged()
+        remove_staged(self._staged)
 
-    def _remove_staged(self) -> None:
-        for path in (self._staged, _partial(self._staged)):
-            remove_database(path)
+    def _crowds_database(self) -> bool:
+        """Whether backups in the data directory take room that the record or the next one needs."""
+        return self.folder.is_relative_to(self._database.parent) and (
+            shutil.disk_usage(self.folder).free < 2 * (self._database.stat().st_size + SPARE_BYTES)
+        )
 
     def _read(self, index: Path) -> list[str]:
         """The names of the backups that exist. Removes what an interrupted attempt has left."""
@@ -146,14 +151,21 @@ class DailyBackups:
             raise StorageError(f"{path.name} exists")
         size = self._database.stat().st_size
         copies = 2 if self.folder.stat().st_dev == self._database.stat().st_dev else 1
-        _require_space(self.folder, size * copies)
-        _require_space(self._database.parent, size)
+        require_space(self.folder, size * copies + SPARE_BYTES)
+        require_space(self._database.parent, size + SPARE_BYTES)
         _write_index(index, [*names, path.name])
         self._next_ms = now.mono_ms + RECOPY_MS
         self._copy_to(self._staged)
         _transfer(self._staged, path)
         _log.info("backup_made", extra={"values": {"file": str(path)}})
         self._next_ms = now.mono_ms + LOOK_MS
+
+
+def remove_staged(path: Path) -> None:
+    """Remove a copy, finished or not, as far as the disk allows."""
+    with contextlib.suppress(OSError):
+        remove_database(path)
+        remove_database(_partial(path))
 
 
 def _partial(path: Path) -> Path:
@@ -164,11 +176,11 @@ def _private(path: str, flags: int) -> int:
     return os.open(path, flags | os.O_NOFOLLOW, 0o600)
 
 
-def _require_space(folder: Path, size: int) -> None:
+def require_space(folder: Path, size: int) -> None:
     """A backup must not fill a disk that the node or the system may need."""
-    if shutil.disk_usage(folder).free < size + SPARE_BYTES:
-        needed_mb = (size + SPARE_BYTES) // 1_000_000 + 1
-        raise StorageError(f"the disk of {folder} has less than {needed_mb} MB free")
+    if shutil.disk_usage(folder).free < size:
+        needed_mb = size // 1_000_000 + 1
+        raise StorageError(f"the disk of {folder} has less than {needed_mb} MB free", NO_ROOM_HINT)
 
 
 def _write_index(index: Path, names: list[str]) -> None:

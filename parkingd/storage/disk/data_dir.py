@@ -33,6 +33,7 @@ import fcntl
 import json
 import os
 import secrets
+import shlex
 import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -377,6 +378,11 @@ def _refuse_foreign_directory(path: Path) -> None:
 
 
 def _unusable(path: Path, error: OSError) -> ConfigError:
+    file, user = Path(error.filename or path), os.geteuid()
+    is_denied = error.errno == errno.EACCES and file.parent == path and os.path.exists(file)
+    if is_denied and file.stat().st_uid != user == path.stat().st_uid:
+        hint = f"give it to the daemon's user: sudo chown {user} {shlex.quote(str(file))}"
+        return ConfigError(f"{file} belongs to another user", hint)
     if error.errno == errno.ENOLCK:
         needed = "on a local disk: this file system does not support locks"
     else:

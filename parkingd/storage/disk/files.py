@@ -20,6 +20,9 @@ SIDE_FILES: Final = ("-wal", "-shm", "-journal")
 SPARE_BYTES: Final = 50_000_000
 """A disk with less free space is almost full."""
 
+NO_ROOM_HINT: Final = "free some space, or give a file in a folder of the daemon's user elsewhere"
+"""For a backup that does not fit into the data directory."""
+
 DAMAGED_FILES_MAX: Final = 3
 """Damaged databases that are kept. A failing card would otherwise fill itself with them."""
 
@@ -50,21 +53,31 @@ def recover_replacement(path: Path) -> None:
 
 def make_room_for_damaged(path: Path) -> Path:
     """Remove the oldest damaged databases, and return the name for the next one."""
-    numbers = _numbers(path, "corrupt")
-    for number in numbers[: 1 - DAMAGED_FILES_MAX]:
+    for number in _numbers(path, "corrupt")[: 1 - DAMAGED_FILES_MAX]:
         remove_database(_aside(path, "corrupt", number))
-    return _aside(path, "corrupt", max(numbers, default=0) + 1)
+    return next_aside(path, "corrupt")
+
+
+def next_aside(path: Path, label: str) -> Path:
+    """The name for the next database that is set aside under this label."""
+    numbers = _numbers(path, label) if path.parent.exists() else []
+    return _aside(path, label, max(numbers, default=0) + 1)
 
 
 def replace_damaged(path: Path, aside: Path) -> None:
     """Rename the database to ``aside``, and put its closed replacement in its place."""
-    os.rename(path, aside)
+    move_database(path, aside)
+    recover_replacement(path)
+
+
+def move_database(path: Path, target: Path) -> None:
+    """Rename a closed database and its side files."""
+    os.rename(path, target)
     fsync_directory(path.parent)
     for suffix in SIDE_FILES:
         side = path.with_name(path.name + suffix)
         if side.exists():
-            os.rename(side, aside.with_name(aside.name + suffix))
-    recover_replacement(path)
+            os.rename(side, target.with_name(target.name + suffix))
 
 
 def set_aside_databases(path: Path, label: str) -> list[Path]:

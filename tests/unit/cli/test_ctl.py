@@ -117,7 +117,6 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
         ("wait --for members=1 --for ready", "Wait", 0),
         ("wait --for members=3", "Wait", 4),
         ("wait --for gates=4", "Wait", 0),
-        ("backup copy.db", "Backup", 0),
         ("leave", "Left", 0),
         ("version", "Version", 0),
     ],
@@ -499,7 +498,7 @@ def test_warnings_go_to_standard_error_and_into_json(ctl: Ctl, server: RunningSe
     assert ctl("track", "ABC123", "1", "--json").json["warnings"] == ["missed_exit"]
 
 
-def test_backup_sends_an_absolute_path(
+def test_backup_prints_an_absolute_path(
     ctl: Ctl, server: RunningServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -148,3 +148,18 @@ def test_what_a_crash_has_left_is_removed_and_a_deleted_backup_is_replaced(scene
     scene.at(1)
     assert scene.files() == [FIRST.replace("T12", "T13")]
     assert list(scene.data.iterdir()) == [scene.database]
+
+
+def test_backups_in_the_data_directory_make_room_but_the_newest_stays(
+    scene: Scene, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    scene.folder = scene.data / "backups"
+    scene.restart()
+    for day in range(3):
+        scene.at(24 * day)
+    before = scene.files()
+    monkeypatch.setattr(daily_backups, "SPARE_BYTES", 1 << 60)
+    scene.at(49, is_whole=False)
+    assert len(scene.files()) == 3
+    assert scene.at(50) == []
+    assert scene.files() == before[-1:]

@@ -1,0 +1,110 @@
+"""`parkingd install --restore`: checks a backup, and puts it in the place of the database."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import shutil
+import sqlite3
+import tempfile
+from pathlib import Path
+
+from parkingd.cli.install.machine import DATA, USER, Step, run
+from parkingd.cli.install.settings import Settings, is_listening
+from parkingd.cli.install.sources import Flags
+from parkingd.errors import ConfigError
+from parkingd.storage.disk import files
+from parkingd.storage.disk.data_dir import DATABASE_FILE
+from parkingd.storage.state.checksums import STORE_CHECKSUM
+from parkingd.storage.state.database import Database
+from parkingd.storage.state.integrity import check_copy
+from parkingd.storage.state.stored_lot import stored_addresses
+from parkingd.storage.state.wal_file import wal_of
+
+
+class Restore:
+    """Works on a copy of the file. Raises ConfigError on construction unless that is intact."""
+
+    def __init__(self, file: Path, flags: Flags) -> None:
+        self._file, self._database = file, DATA / DATABASE_FILE
+        self._aside = files.next_aside(self._database, "set-aside")
+        self._copy = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/var/tmp"), DATABASE_FILE)
+        atexit.register(shutil.rmtree, self._copy.parent)
+        try:
+            own = self._check()
+        except (OSError, sqlite3.Error, ConfigError) as error:
+            why = getattr(error, "strerror", None) or str(error).replace(f" {self._copy}", "")
+            raise ConfigError(f"cannot restore {file}: {why}", "nothing was changed") from error
+        self.flags = flags | {"cluster": own["cluster"], "name": own["name"]}
+        """The caller's flags, with the node of the backup."""
+        if self.flags | flags != self.flags:
+            what = f"{file} is a backup of {own['name']} of cluster {own['cluster']}"
+            raise ConfigError(what, "a node cannot change its name: leave out --name and --cluster")
+
+    def _check(self) -> dict[str, str]:
+        if self._file.exists() and not self._file.is_file():
+            raise ConfigError("it is not a regular file")
+        shutil.copyfile(self._file, self._copy)
+        if wal_of(self._file).exists():
+            shutil.copyfile(wal_of(self._file), wal_of(self._copy))
+        with contextlib.closing(Database.open(self._copy)) as database:
+            if not (own := database.load().own).keys() >= {"cluster", "name"}:
+                raise ConfigError("it has no record")
+            if STORE_CHECKSUM in own:
+                check_copy(database.connection)
+            # A file that was copied by hand still claims its replica id.
+            database.connection.execute("DELETE FROM store WHERE key = 'fingerprint'")
+            database.checkpoint()
+        return own
+
+    def check_cookie(self, settings: Settings) -> None:
+        """Refuse to start a second car park, with the same barriers, beside a living member."""
+        if settings.has_record or settings.is_cookie_given:
+            return
+        for address in filter(is_listening, stored_addresses(self._copy.parent)):
+            raise ConfigError(
+                f"a member of this car park answers at {address}, and a backup has no cookie",
+                "use --join instead of --restore, or give the cookie with --cookie-file",
+            )
+        settings.notes.append(
+            "a backup has no cookie: without the earlier one (`parkingd install --cookie-file "
+            "FILE`), set the passwords of devices and the notifications again, and let the other "
+            "machines join anew"
+        )
+
+    @property
+    def step(self) -> Step:
+        """The step for the stopped service."""
+        kept = f", and keep the present database as {self._aside}" * self._database.exists()
+        return Step(f"restore {self._file}{kept}", self._replace)
+
+    def _replace(self) -> None:
+        owner, draft = (f"--owner={USER}", f"--group={USER}"), DATA / "draft"
+        run("install", "--directory", "--mode=0700", *owner, DATA)
+        try:
+            run("install", "--mode=0600", *owner, self._copy, draft)
+            run("sync", draft)
+            draft.replace(files.next_path(self._database))
+        finally:
+            draft.unlink(missing_ok=True)
+        if self._database.exists():
+            files.move_database(self._database, self._aside)
+        files.recover_replacement(self._database)
+
+    def undo(self) -> None:
+        """Give the stopped service its earlier database back."""
+        if self._aside.exists():
+            files.remove_database(self._database)
+            files.move_database(self._aside, self._database)
+
+    def conclude(self, warning_codes: tuple[str, ...]) -> None:
+        """Say what the restore means."""
+        print(
+            "\nThe backup is restored. Members that kept their record add all later changes to it."
+            "\nWithout such a member, forget again the plates that were forgotten since the backup."
+        )
+        if "access_unconfirmed" in warning_codes:
+            print("Accounts and all but lane tokens are locked: see `sudo parkingd-ctl status`.")
+        if self._aside.exists():
+            print(f"To go back: parkingd install --restore {self._aside}")
+            print("That file has plates: delete it when you no longer need it.")

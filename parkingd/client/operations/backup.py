@@ -1,0 +1,80 @@
+"""Fetches a backup and writes it: a daemon in a sandbox sees other files than its caller."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import tempfile
+from contextlib import suppress
+from pathlib import Path
+from typing import IO
+
+from parkingd.client.control.client import CODE_USAGE, Trouble
+from parkingd.client.operations.asking import Ask
+from parkingd.formats.documents.document_values import Document
+from parkingd.storage.disk.data_dir import fsync_directory
+from parkingd.storage.disk.files import NO_ROOM_HINT
+
+
+def save_backup(ask: Ask, path: Path) -> Document | Trouble:
+    """Write a new file of mode 0600, which gets its name when it is complete and on the disk. Under
+    sudo it belongs to the caller."""
+    exists = Trouble("storage_failed", f"{path} exists", "give the name of a new file")
+    if os.path.lexists(path):
+        return exists
+    try:
+        descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
+        try:
+            with open(descriptor, "wb") as file:
+                if isinstance(answer := write_backup(ask, file, path.parent), Trouble):
+                    return answer
+                with suppress(KeyError, ValueError, OSError):  # Not sudo, or a disk without owners.
+                    os.fchown(descriptor, int(os.environ["SUDO_UID"]), int(os.environ["SUDO_GID"]))
+                file.flush()
+                os.fsync(descriptor)
+            if os.path.lexists(path):
+                return exists
+            os.rename(draft, path)
+        finally:
+            Path(draft).unlink(missing_ok=True)
+        fsync_directory(path.parent)
+    except OSError as error:
+        return unwritten(str(path), error)
+    return answer | {"path": str(path)}
+
+
+def unwritten(where: str, error: OSError) -> Trouble:
+    """The error for a backup that this process cannot write."""
+    reason = f"cannot write the backup to {where}: {error.strerror}"
+    return Trouble("storage_failed", reason, "correct that, or write it elsewhere")
+
+
+def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Document | Trouble:
+    """Raises OSError. ``folder``: for the temporary file of a daemon that cannot send parts."""
+    part, size = ask("backup", {}), 0
+    if isinstance(part, Trouble) and part.code == CODE_USAGE:  # Version 0.3.0 or older.
+        machine = ask("machine", {})
+        data_dir = None if isinstance(machine, Trouble) else machine["data_dir"]
+        return _through_file(ask, out, data_dir if os.access(data_dir or "", os.W_OK) else folder)
+    if isinstance(part, Trouble) and part.hint == NO_ROOM_HINT and folder:
+        return part if isinstance(answer := _through_file(ask, out, folder), Trouble) else answer
+    while not isinstance(part, Trouble):
+        size += out.write(part.pop("data"))
+        copy, total = part.pop("copy"), part.pop("bytes")
+        if size == total:
+            return part | {"kind": "Backup", "path": "-", "bytes": size}
+        part = ask("backup", {"copy": copy, "offset": size})
+    return part
+
+
+def _through_file(ask: Ask, out: IO[bytes], parent: Path | None) -> Document | Trouble:
+    """Let the daemon write into a new folder. One with another view of ``parent`` does not find
+    that folder, so it fails and leaves no copy."""
+    with tempfile.TemporaryDirectory(prefix="backup-", dir=parent) as folder:
+        with suppress(OSError):  # Root lets the daemon in.
+            os.lchown(folder, Path(folder).parent.stat().st_uid, -1)
+        answer = ask("backup", {"path": (path := f"{folder}/copy.db")})
+        if not isinstance(answer, Trouble):
+            with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW), "rb") as copy:
+                shutil.copyfileobj(copy, out)
+        return answer

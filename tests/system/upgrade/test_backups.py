@@ -1,0 +1,28 @@
+"""Backups of released daemons, which can only write a file themselves."""
+
+from __future__ import annotations
+
+import os
+
+import pytest
+
+from parkingd.cli.install.restore import Restore
+from tests.support.harness import Cluster
+from tests.system.upgrade.release import OUTDATED, Release
+
+
+def test_a_backup_of_a_release_can_be_restored(cluster: Cluster, release: Release) -> None:
+    gary = cluster.start("gary", command=release.daemon)
+    saved = gary.read("backup", str(file := cluster.root / "gary.db"))
+    assert (saved["path"], saved["bytes"]) == (str(file), file.stat().st_size)
+    assert Restore(file, {}).flags == {"cluster": "default", "name": "gary"}
+    assert not list(cluster.root.rglob("backup-*"))
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="a mount needs root")
+def test_a_private_folder_gives_no_false_success(cluster: Cluster, release: Release) -> None:
+    (folder := cluster.root / "private").mkdir()
+    private = ("unshare", "-m", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"', str(folder))
+    gary = cluster.start("gary", command=(*private, *release.daemon))
+    found = gary.ctl("backup", str(folder / "gary.db")).status, os.listdir(folder)
+    assert found == ((6, []) if release.version in OUTDATED else (0, ["gary.db"]))
