@@ -159,6 +159,12 @@ def _devices(session: Session) -> int:
     return devices(session)
 
 
+def _notify(session: Session) -> int:
+    from parkingd.cli.commands.notify import notify
+
+    return notify(session)
+
+
 def _cameras(session: Session) -> int:
     if session.args.action is None:
         return session.emit(session.call("cameras", {}))
@@ -407,6 +413,7 @@ _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {
     "conflicts": _conflicts,
     "members": _members,
     "devices": _devices,
+    "notify": _notify,
     "cameras": _cameras,
     **{name: partial(_access, name) for name in ("token", "user", "access")},
     "invite": _invite,
