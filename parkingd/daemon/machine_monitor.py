@@ -31,6 +31,7 @@ from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.clock import read_now
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.rundir import ControlLock
+from parkingd.system.service import replaced_python
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.ops.scrape import DaemonView, clock_offsets_s
 
@@ -78,6 +79,7 @@ class MachineMonitor:
             with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
                 self._lock.refresh()
             self._check_descriptors()
+            self._check_python()
             self._check_network()
 
     def describe(self, view: DaemonView, api: Address | None) -> Document:
@@ -114,6 +116,10 @@ class MachineMonitor:
     def _check_descriptors(self) -> None:
         kind = WarningKind.FEW_DESCRIPTORS
         self._report((kind,), (kind.of(),) if are_descriptors_scarce() else ())
+
+    def _check_python(self) -> None:
+        kind, python = WarningKind.PYTHON_REPLACED, replaced_python()
+        self._report((kind,), (kind.of(python=str(python)),) if python else ())
 
     def _check_disk(self) -> None:
         kind, free = WarningKind.DISK_ALMOST_FULL, self._free_bytes()

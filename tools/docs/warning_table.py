@@ -39,6 +39,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "own": 420,
     "path": "/etc/parkingd/lane-1.crt",
     "penalty_s": 30,
+    "python": "/usr/bin/python3.11",
     "plates_are": "plates are",
     "reason": "...",
     "replica": "00000000000000ab",

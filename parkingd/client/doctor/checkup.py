@@ -23,6 +23,7 @@ from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system.clock import wall_ms
+from parkingd.system.service import for_service
 
 Readings: TypeAlias = Mapping[str, Document]
 """Verb -> its answer. A verb that the node has not answered is missing."""
@@ -73,7 +74,7 @@ def examine(readings: Readings) -> Document:
 
 def checkup(node: str | None, items: Iterable[Finding]) -> Document:
     """The document for these findings."""
-    rows = [asdict(it) for it in items]
+    rows = [asdict(it) | {"remedy": for_service(it.remedy)} for it in items]
     states = {it["state"] for it in rows}
     state = next((it for it in (CRITICAL, WARNING) if it in states), OK)
     return envelope("Checkup", node, wall_ms(), {"state": state, "items": rows})

@@ -23,7 +23,7 @@ CRITICAL: Final = "critical"
 _STATES: Final = {Severity.INFO: NOTE, Severity.WARNING: WARNING, Severity.CRITICAL: CRITICAL}
 
 _CHECK_OF_CODE: Final = {
-    "versions": "outdated|outgrows|^unknown_",
+    "versions": "outdated|outgrows|^python_|^unknown_",
     "clocks": "^clock_",
     "disk": "disk|storage|damage|^file_",
     "certificates": "^certificate_|^reload_",

@@ -249,6 +249,11 @@ class WarningKind(Enum):
         "connections, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)",
         "Stop the programs that stay connected, or raise the limit.",
         "Enough descriptors are free.")
+    PYTHON_REPLACED = (_WARNING,
+        "the service needs {python} for its next start, but the system has replaced that Python",
+        "On that machine, in a clone of parkingd, run `/usr/bin/python3 -m venv --clear .venv && "
+        ".venv/bin/pip install . && .venv/bin/parkingd install`. The cars and the settings stay.",
+        "The service runs on the system's Python.")
     RELOAD_FAILED = (_WARNING,
         "{reason}: correct the file; this node keeps the credentials that it could read",
         "Correct the file. The node reads it again by itself.",

@@ -14,7 +14,12 @@ _State: TypeAlias = tuple[str | None, str, str, int | None]
 """The last fields of a `DeviceRow`."""
 
 _UNKNOWN: Final[_State] = (None, "unknown", "no node has tried it yet", None)
-_UNSERVED: Final[_State] = (None, "unknown", "no node takes its messages: give them --api", None)
+_UNSERVED: Final[_State] = (
+    None,
+    "unknown",
+    "no node takes its messages: give --api to parkingd or `parkingd install`",
+    None,
+)
 
 
 def device_list(

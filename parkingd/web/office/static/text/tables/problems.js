@@ -359,6 +359,10 @@ export const PROBLEMS = {
     en: "This machine has too many connections. Tell your operator.",
     de: "Dieser Rechner hat zu viele Verbindungen. Informieren Sie den Betreiber.",
   },
+  "warning.python_replaced": {
+    en: "After a system upgrade, parkingd must be installed again on this machine. Tell your operator.",
+    de: "Nach einem System-Upgrade muss parkingd auf diesem Rechner neu installiert werden. Informieren Sie den Betreiber.",
+  },
   "warning.reload_failed": {
     en: "A file with tokens or a certificate is unusable. Tell your operator.",
     de: "Eine Datei mit Token oder einem Zertifikat ist unbrauchbar. Informieren Sie den Betreiber.",
