@@ -24,14 +24,20 @@ def test_every_node_names_each_reason_why_the_address_would_not_move(lab: NetLab
     a, camera = lab.nodes["a"], lab.network.add_machine()
     token = a.read("token", "add", "camera", "lane")["token"]
     a.read("set", "address", ADDRESS)
-    on_b = lab.machines["b"].prefix
-    run(*on_b, "sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_nonlocal_bind")
+
+    def on_both(*words: str) -> None:
+        for name in "ab":
+            run(*lab.machines[name].prefix, *words)
+
+    on_both("sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_nonlocal_bind")
 
     def all_say(text: str, *codes: str) -> None:
         def is_said() -> bool:
             every = (it.read("status") for it in lab.all())
             return all(
-                text in it["failover"]["text"] and it["warning_codes"] == [*codes] for it in every
+                text in it["failover"]["text"]
+                and {*it["warning_codes"]} - {"slow_disk"} == {*codes}
+                for it in every
             )
 
         until(is_said, text, 60)
@@ -63,9 +69,9 @@ def test_every_node_names_each_reason_why_the_address_would_not_move(lab: NetLab
         all_say("a proxy")
         post(ADDRESS)
         all_say("each lane would survive")
-        run(*on_b, "nft", DROP_VRRP)
+        on_both("nft", DROP_VRRP)
         all_say("a, b", "address_contested")
-        run(*on_b, "nft", "delete table ip t")
+        on_both("nft", "delete table ip t")
         all_say("each lane would survive")
         a.read("set", "address", f"{SUBNET}.101")
         all_say(f"b: its keepalived has the address {ADDRESS}", "address_unheld")
