@@ -28,7 +28,7 @@ from parkingd import __version__
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
-from parkingd.cli.text.logs import configure_logging
+from parkingd.cli.text.logs import configure_logging, print_fatal
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.config import Config, load_config
@@ -192,7 +192,7 @@ def _report_error(error: LocalError) -> int:
     what = " ".join(str(error).split())
     hint = " ".join(error.hint.split())
     line = f"parkingd: {what}; {hint}" if hint else f"parkingd: {what}"
-    print(message(masked(line)), file=sys.stderr)
+    print_fatal(message(masked(line)))
     return EXIT_USAGE
 
 
@@ -204,7 +204,7 @@ def _report_bug(error: Exception, config: Config | None) -> int:
         sys.stderr.write(trace)
     where = _save_crash_report(trace, config)
     advice = f"please report it with {where}" if where else f"please report it{_DEBUG_ADVICE}"
-    print(f"parkingd: this is a bug ({type(error).__name__}); {advice}", file=sys.stderr)
+    print_fatal(f"parkingd: this is a bug ({type(error).__name__}); {advice}")
     return EXIT_BUG
 
 

@@ -31,7 +31,7 @@ from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.client import Error
 from parkingd.client.control.target import places
-from parkingd.config.options import BY_KEY, FILE_FLAG, OPTIONS
+from parkingd.config.options import BY_KEY, FILE_FLAG, NO_BACKUPS, OPTIONS
 from parkingd.config.values import Settings, Value
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError, UsageError
@@ -79,6 +79,12 @@ def install_parser() -> FlagParser:
         metavar="ADDR",
         help="Set the car park's shared IPv4 address, which a living node holds; none removes it.",
     )
+    parser.add_argument(
+        "--restore",
+        metavar="FILE",
+        help="Start from this backup, and set the present database aside. On a blank machine, "
+        "also give --cookie-file.",
+    )
     parser.add_argument(FILE_FLAG, metavar="FILE", help="Take the settings from this TOML file.")
     parser.add_argument("--dry-run", action="store_true", help=_DRY_RUN)
     parser.add_argument("-h", "--help", action="store_true", help="Print this help and exit.")
@@ -97,7 +103,8 @@ def uninstall_parser() -> FlagParser:
     parser.add_argument(
         "--purge",
         action="store_true",
-        help="Also delete the cars, the cookie and the settings. It asks for the node's name.",
+        help="Also delete the cars, the backups beside them, the cookie and the settings. It asks "
+        "for the node's name.",
     )
     parser.add_argument("--dry-run", action="store_true", help=_DRY_RUN)
     parser.add_argument("-h", "--help", action="store_true", help="Print this help and exit.")
@@ -149,13 +156,15 @@ def _request(given: argparse.Namespace) -> Request:
         environ["HOME"] = pwd.getpwuid(uid).pw_dir
         runtime_dirs += [Path(f"/run/user/{uid}/parkingd"), Path(f"/tmp/parkingd-{uid}")]
     for option in OPTIONS:
-        if option.metavar in ("FILE", "DIR") and option.key in flags:
+        is_off = (option.key, flags.get(option.key)) == ("backup_dir", NO_BACKUPS)
+        if option.metavar in ("FILE", "DIR") and option.key in flags and not is_off:
             flags[option.key] = _absolute(str(flags[option.key]))
     if joining := given.join or environ.pop("PARKINGD_JOIN", None):
         flags = _joining(joining) | {key: it for key, it in flags.items() if key != "join"}
     file = given.config and _absolute(given.config)
     dirs = [str(it) for it in runtime_dirs]
-    return Request(flags, file, given.address, given.dry_run, uid, environ, dirs)
+    restore = None if given.restore is None else _absolute(given.restore)
+    return Request(flags, file, given.address, given.dry_run, uid, environ, dirs, restore)
 
 
 def _joining(text: str) -> Flags:

@@ -30,6 +30,7 @@ from parkingd.cli.install.machine import (
     shipped,
 )
 from parkingd.cli.install.program import Program, copies
+from parkingd.cli.install.restore import Restore
 from parkingd.cli.install.settings import Settings
 from parkingd.cli.install.sources import Request, find_source
 from parkingd.cli.install.summary import print_summary
@@ -49,8 +50,13 @@ class Installation:
 
     def __init__(self, request: Request) -> None:
         self._program = Program()
+        self._restore = Restore(Path(request.restore), request.flags) if request.restore else None
+        if self._restore:
+            request = request._replace(flags=self._restore.flags)
         self._source = find_source(request)
         self._settings = settings = Settings(self._source, request)
+        if self._restore:
+            self._restore.check_cookie(settings)
         self._config, self._control = settings.config, settings.control
         self._address = request.address
         self.notes = settings.notes
@@ -70,7 +76,7 @@ class Installation:
     def plan(self) -> Iterator[Step]:
         """The steps. The later ones depend on what the earlier ones have brought, so a dry run
         shows them as far as they are known before."""
-        if self._changes or not self._was_active or self._is_new_program:
+        if self._changes or self._restore or not self._was_active or self._is_new_program:
             yield from self._preparation()
             name = self._config.name
             yield Step(f"start {SERVICE}, and wait until {name} is ready", self._start)
@@ -92,6 +98,8 @@ class Installation:
         """Show the running node."""
         with service.connect(self._control) as park:
             self.notes += print_summary(park, self._config, is_new=not self._source.is_service)
+            if self._restore:
+                self._restore.conclude(park.status().warning_codes)
 
     def _files(self) -> Iterator[File]:
         yield from self._settings.files()
@@ -107,7 +115,7 @@ class Installation:
         program, trial = self._program, self._source.daemon
         if self._is_new_program:
             yield Step(f"copy this program to {program.folder}", program.copy)
-        if self._was_active and CURRENT.resolve() != program.folder:
+        if self._was_active and CURRENT.resolve() != program.folder and not self._restore:
             yield Step(f"back up the database to {BACKUP}", self._back_up)
         if self._source.is_service:
             yield Step(f"stop {SERVICE}; its gates go to the other nodes", service.stop)
@@ -118,6 +126,8 @@ class Installation:
         if self._is_take_over and (record := self._config.data_dir) is not None:
             text = f"copy {record} to {DATA}, and rename it to {take_over.retired(record).name}"
             yield Step(text, lambda: take_over.move_record(self._config))
+        if self._restore:
+            yield self._restore.step
         yield from (file.step for file in self._changes)
 
     def _adoption(self) -> Iterator[Step]:
@@ -164,7 +174,11 @@ class Installation:
     def _go_back(self) -> str:
         """Undo the installation as far as no car is lost by that, and say what was done."""
         again = f"correct the cause (the settings are in {ETC}), and run `parkingd install` again"
-        if self._is_take_over or not self._changes:
+        if self._restore:
+            service.stop()
+            self._restore.undo()
+            self.notes.append("the restore was undone")
+        if self._is_take_over or not (self._changes or (self._restore and self._was_active)):
             return f"the record is in {DATA}: {again}"
         service.stop()
         if self._format and _database_format() > self._format_max:

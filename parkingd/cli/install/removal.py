@@ -25,6 +25,7 @@ from parkingd.cli.install.machine import (
     run,
 )
 from parkingd.cli.install.program import COMMANDS, LINKS, copies
+from parkingd.cli.install.settings import DEFAULT_BACKUPS
 from parkingd.client import Error
 from parkingd.errors import UsageError
 from parkingd.storage.disk.data_dir import stored_name
@@ -82,6 +83,8 @@ class Removal:
             if others
             else "No other member is known to have the record: all cars and their past may be lost."
         )
+        if DEFAULT_BACKUPS.exists():
+            print(f"The daily backups in {DEFAULT_BACKUPS} are deleted too.")
         print(f"Type {self._name} to delete its cars, cookie and settings: ", end="", flush=True)
         if sys.stdin.readline().strip() != self._name:
             raise UsageError("that is not the name of this node", "nothing was changed")

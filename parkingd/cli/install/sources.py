@@ -37,6 +37,7 @@ class Request(NamedTuple):
     uid: int
     environ: dict[str, str]
     runtime_dirs: list[str]
+    restore: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -289,6 +289,52 @@ def test_whatever_ends_an_installation_after_the_stop_leaves_a_running_service(s
     await_service()
 
 
+def test_a_service_is_backed_up_and_restored_here_and_on_a_blank_machine(site: Site) -> None:
+    one, two, data = site.machine(), site.machine(), "/var/lib/parkingd"
+    one.type("parkingd install --name lane-1 && sudo parkingd-ctl track SAVED1 1")
+    one.type("sudo parkingd-ctl backup /tmp/x.db && sudo parkingd-ctl track LATER1 1")
+    assert one.type("stat -c '%U %a' /tmp/x.db") == "tech 600\n"
+    one.refused("head -c 9000 /tmp/x.db > cut.db; parkingd install --restore cut.db")
+    one.type("sudo mkdir -p /etc/systemd/system/parkingd.service.d")
+    picky = "/etc/systemd/system/parkingd.service.d/picky.conf"
+    one.type(f"sudo tee {picky}", f"[Service]\nExecStartPre=grep -q LATER1 {data}/parkingd.db\n")
+    assert "undone" in one.refused("parkingd install --restore /tmp/x.db")
+    assert plates(one) == {"SAVED1", "LATER1"}
+    printed = one.type(f"sudo rm {picky}; parkingd install --restore /tmp/x.db")
+    assert plates(one) == {"SAVED1"}
+    one.type(*re.findall("To go back: (.*)", printed))
+    assert plates(one) == {"SAVED1", "LATER1"}
+
+    two.type(one.ask("invite lane-2")["command"])
+    until(lambda: two.type(f"sudo find {data} -name 'default-*.db'"), "a daily backup", START_S)
+    two.type("sudo parkingd-ctl backup - > x.db; sudo cat /etc/parkingd/cookie > cookie")
+    assert "backups" in two.type("chmod 600 cookie; parkingd uninstall --purge", "lane-2\n")
+    one.type("sudo parkingd-ctl track LAST1 1")
+    assert "answers at" in two.refused("parkingd install --restore x.db")
+    two.type("parkingd install --restore x.db --cookie-file cookie")
+    until(lambda: "LAST1" in plates(two), "the member adds its later car", START_S)
+    two.type("parkingd uninstall --purge", "lane-2\n")
+    site.destroy(one)
+    assert "has no cookie" in two.type("parkingd install --restore x.db")
+    assert plates(two) == {"SAVED1", "LATER1"}
+
+    two.attempt(f"sudo chown root {data}/parkingd.db; sudo systemctl restart parkingd")
+    log = two.type("sudo journalctl --sync; sudo journalctl -u parkingd -p warning -o cat")
+    assert '"level": "warning"' in log
+    assert '"level": "info"' not in log
+    two.type(re.findall("sudo chown .*", log)[0] + " && sudo systemctl restart parkingd")
+
+
+def test_daily_backups_begin_with_an_upgrade_unless_they_are_turned_off(site: Site) -> None:
+    one, file = site.machine(), "/etc/parkingd/parkingd.toml"
+    one.type("parkingd install --name lane-1 --backup-dir none")
+    assert "Nothing has to be changed" in one.type("parkingd install")
+    assert "no_backup_dir" in one.attempt("sudo parkingd-ctl doctor --json")[1]
+    one.type(f"sudo sed -i 's/^backup_dir.*/# Mine/' {file}; parkingd install")
+    assert "# Mine" in one.type(f"sudo cat {file}")
+    until(lambda: "backup_made" in one.machine.log(), "a daily backup", START_S)
+
+
 def test_uninstall_keeps_the_cars_until_they_are_purged(site: Site) -> None:
     one, other = site.machine(), site.machine()
     blank = one.type(f"mkdir ~/.local; {FILES}")
