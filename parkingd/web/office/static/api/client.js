@@ -115,8 +115,8 @@ function write(args, more) {
  * @param {Verb} verb
  * @param {object} args
  */
-export function post(verb, args) {
-  const answer = request(verb, write(args), PATIENT_MS);
+export function post(verb, args, timeoutMs = PATIENT_MS) {
+  const answer = request(verb, write(args), timeoutMs);
   return /** @type {Promise<import("./documents.js").Writes[Verb]>} */ (answer);
 }
 

@@ -118,6 +118,11 @@
  */
 
 /**
+ * @typedef {{name: string, service: string, warnings: boolean, blocked: boolean, marked: string,
+ *   state: string, tried: string | null, reason: string}} Recipient
+ */
+
+/**
  * @typedef {object} Reads The answer of each GET.
  * @property {Session} session
  * @property {Office} office
@@ -136,6 +141,7 @@
  * @property {List<Member>} members
  * @property {List<Account>} users
  * @property {List<Token>} tokens
+ * @property {List<Recipient>} recipients
  */
 
 /**
@@ -150,6 +156,9 @@
  * @property {ImportResult} list_rows
  * @property {List<{node: string, state: string, reason: string}>} device_check
  * @property {List<{device: string, change: string, what: string}> & Change} devices_apply
+ * @property {Change} notify_add
+ * @property {List<Recipient>} notify_test
+ * @property {Change} notify_remove
  * @property {Link} user_add
  * @property {Link} user_link
  * @property {{token: string}} token_add

@@ -12,6 +12,14 @@ import { banner, card, empty, loaded, table } from "../widgets/panels.js";
 
 /** @typedef {"attendant" | "operator" | "read" | "lane"} Role */
 
+export const NAME_FIELD = {
+  name: "name",
+  required: true,
+  pattern: "[A-Za-z0-9._@\\-]{1,40}",
+  autocapitalize: "none",
+  autofocus: true,
+};
+
 /** @param {{role: string}} row */
 function roleText({ role }) {
   return lookUp(`role.${role}`) ?? role;
@@ -103,15 +111,8 @@ function tokens(rows) {
  * @param {(args: object) => Promise<void>} submit
  */
 function openAddDialog(title, roles, submit) {
-  const name = {
-    name: "name",
-    required: true,
-    pattern: "[A-Za-z0-9._@\\-]{1,40}",
-    autocapitalize: "none",
-    autofocus: true,
-  };
   const body = () => [
-    field(t("access.name"), name, t("access.name.hint")),
+    field(t("access.name"), NAME_FIELD, t("access.name.hint")),
     roles.map((role, index) =>
       choice(
         t(`role.${role}`),

@@ -9,12 +9,14 @@ import { empty, heading } from "../widgets/panels.js";
 import { accessView } from "./access.js";
 import { devicesView } from "./devices.js";
 import { machinesView } from "./machines.js";
+import { notificationsView } from "./notifications.js";
 import { settingsView, zoneProposal } from "./settings.js";
 
 const SECTIONS = /** @type {const} */ ([
   ["devices", devicesView],
   ["access", accessView],
   ["machines", machinesView],
+  ["notifications", notificationsView],
   ["settings", settingsView],
 ]);
 

@@ -189,6 +189,7 @@ export function changeText(event) {
   if (moded) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(moded[1])) });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
   if (/^(gates|signs|cameras)\.|^mqtt$/.test(event.key ?? "")) return t("change.devices");
+  if (event.key?.startsWith("notify.")) return t("change.notifications");
   const group = event.key?.match(/^spaces-(.+)/)?.[1];
   if (group) return t("change.group_spaces", { group, count: event.new });
   const type = event.access === "deny" && event.type === "listed" ? "blocked" : event.type;

@@ -2,6 +2,7 @@
 
 import { FRAME } from "./tables/frame.js";
 import { GATES } from "./tables/gates.js";
+import { NOTIFICATIONS } from "./tables/notifications.js";
 import { PLATES } from "./tables/plates.js";
 import { PROBLEMS } from "./tables/problems.js";
 import { REPORTS } from "./tables/reports.js";
@@ -16,5 +17,6 @@ export const TEXTS = {
   ...REPORTS,
   ...SETUP,
   ...SETTINGS,
+  ...NOTIFICATIONS,
   ...PROBLEMS,
 };
