@@ -68,6 +68,7 @@ from parkingd.client.errors import Error, Refused
 from parkingd.client.events import Events, coming_events, past_events, shared_events
 from parkingd.client.operations import bulk_removal, searches, traffic_report
 from parkingd.client.operations.asking import Ask, TakeItems
+from parkingd.client.operations.backup import save_backup
 from parkingd.client.operations.conventions import (
     CONDITION_FORMS,
     LONGER_TIMEOUTS_S,
@@ -625,7 +626,8 @@ class Requests:
     @_request
     def backup(self, path: str | Path) -> Backup:
         """Copy the node's database into a new file, while it runs."""
-        return self._once(Backup, "backup", path=str(Path(path).absolute()))
+        file, total_s = Path(path).absolute(), max(self._timeout_s, LONGER_TIMEOUTS_S["backup"])
+        return answer_of(Backup, self._perform(lambda ask: save_backup(ask, file), total_s))
 
     @_request
     def doctor(self) -> Checkup:

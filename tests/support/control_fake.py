@@ -394,6 +394,9 @@ class RunningServer:
         match direct:
             case Version():
                 self.server.reply_document(handle, "Version", {"version": "0.1", "wire": 1})
+            case Backup(path=None):
+                part = {"copy": "1", "bytes": 4096, "data": bytes(4096)}
+                self.server.reply_document(handle, "BackupPart", part)
             case Backup(path=path):
                 self.server.reply_document(handle, "Backup", {"path": path, "bytes": 4096})
 
