@@ -10,6 +10,7 @@ status 70, one line, and the traceback in a file to attach to the bug report.
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import errno
 import logging
@@ -26,18 +27,15 @@ import zmq
 
 from parkingd import __version__
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags
+from parkingd.cli.text.confirmation import declines
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging, print_fatal
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.config import Config, load_config
-from parkingd.config.options import (
-    BARRIERS,
-    CAMERAS,
-    DEFAULT,
-    OPTIONS,
-)
+from parkingd.config.layers import environment_layer
+from parkingd.config.options import BARRIERS, CAMERAS, DEFAULT, FILE_VARIABLE, OPTIONS
 from parkingd.config.toml_text import toml_value
 from parkingd.daemon.preflight import check_config
 from parkingd.errors import LocalError, UsageError
@@ -45,6 +43,8 @@ from parkingd.peers.secrets.masking import MASK, masked
 from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.disk.data_dir import CRASH_FILE
 from parkingd.system.own_command_line import hide_values
+from parkingd.system.rundir import SYSTEM_DIR
+from parkingd.system.service import SERVICE_CONFIG, for_service, has_service
 
 EXIT_DONE: Final = 0
 EXIT_USAGE: Final = 2
@@ -75,6 +75,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
     """``output`` is closed only after the last message has been written."""
     config: Config | None = None
+    is_service = str(SERVICE_CONFIG) in arguments
     try:
         if arguments and arguments[0] in ("install", "uninstall"):
             from parkingd.cli.install import command
@@ -87,7 +88,14 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
             return _print(_version_text())
         if given.cookie is not None or given.join is not None:
             hide_values("--cookie", "--join")
+        is_start = not (given.print_config or given.check_config)
+        if not is_start and _means_service(given):
+            from parkingd.cli.install.inspection import inspect_service
+
+            return inspect_service("--print-config" if given.print_config else "--check-config")
         config = load_config(given_flags(given), os.environ, config_file=given.config)
+        if has_service() and config.runtime_dir != SYSTEM_DIR and not is_service:
+            _warn_of_service(config, is_start=is_start)
         if given.print_config:
             return _print(config_as_toml(config))
         if given.check_config:
@@ -95,11 +103,29 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         output.enter_context(queued_output())
         return _run(config)
     except LocalError as error:
+        error.hint = for_service(error.hint) if is_service else error.hint
         return _report_error(error)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
     except Exception as error:  # noqa: BLE001 - the outermost frame: a bug ends here, in one line
         return _report_bug(error, config)
+
+
+def _means_service(given: argparse.Namespace) -> bool:
+    """Whether no node is described, or root names the file of the service."""
+    if not has_service() or given_flags(given) or environment_layer(os.environ)[0]:
+        return False
+    file = given.config or os.environ.get(FILE_VARIABLE)
+    return not file or (not os.geteuid() and os.path.abspath(file) == str(SERVICE_CONFIG))
+
+
+def _warn_of_service(config: Config, *, is_start: bool) -> None:
+    meant = "systemctl start parkingd" if is_start else "parkingd --check-config"
+    text = f"this is another node than this machine's service; for that, run `sudo {meant}`"
+    print(f"parkingd: note: {text}", file=sys.stderr)
+    is_new = config.data_dir is not None and not os.path.exists(config.data_dir)
+    if is_start and is_new and declines("Start a second node, without the service's cars?"):
+        raise UsageError("nothing was started", "`parkingd install FLAGS` changes the service")
 
 
 def _run(config: Config) -> int:

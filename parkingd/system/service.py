@@ -14,7 +14,7 @@ from typing import Final
 
 from parkingd.system.rundir import INSTALLED_PROGRAM
 
-CONFIG: Final = Path("/etc/parkingd/parkingd.toml")
+SERVICE_CONFIG: Final = Path("/etc/parkingd/parkingd.toml")
 
 _ADDITIONS: Final = {
     r"parkingd install|systemctl": "",

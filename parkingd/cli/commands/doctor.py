@@ -14,7 +14,7 @@ from parkingd.cli.text.render import in_colour
 from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.bug_report import bug_report
 from parkingd.client.doctor.checkup import checkup, examine, read
-from parkingd.client.doctor.findings import CRITICAL, OK, WARNING
+from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING
 from parkingd.client.doctor.no_daemon import diagnose
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
@@ -55,9 +55,9 @@ def _lines(session: Session, found: Document) -> Iterator[str]:
                 head = " " * margin
     count = sum(it["state"] in (WARNING, CRITICAL) for it in found["items"])
     yield ""
-    yield {0: "No fault was found.", 1: "1 finding needs attention."}.get(
-        count, f"{count} findings need attention."
-    )
+    is_checked = any(it["state"] != UNKNOWN for it in found["items"])
+    none = "No fault was found." if is_checked else "Nothing could be checked."
+    yield {0: none, 1: "1 finding needs attention."}.get(count, f"{count} findings need attention.")
 
 
 def _wrapped(text: str, width: int) -> list[str]:

@@ -19,7 +19,8 @@ from parkingd.peers.discovery.addresses import is_ip_address, is_loopback
 from parkingd.peers.discovery.static import system_lookup
 from parkingd.peers.secrets.invitation import joining_command, peer_address
 from parkingd.protocol.wire.messages import Address, host_and_port
-from parkingd.system.rundir import INSTALLED_PROGRAM, SYSTEM_DIR, check_name
+from parkingd.system.rundir import SYSTEM_DIR, check_name
+from parkingd.system.service import has_service
 
 POLL_S: Final = 0.1
 
@@ -69,7 +70,7 @@ def run_invite(session: Session) -> int:
     if isinstance(answer, Trouble):
         return session.fail(answer)
     socket = session.socket
-    is_service = bool(socket and socket.is_relative_to(SYSTEM_DIR) and INSTALLED_PROGRAM.exists())
+    is_service = bool(socket and socket.is_relative_to(SYSTEM_DIR) and has_service())
     command = joining_command(name, answer["cluster"], answer["invitation"], install=is_service)
     hosts = [host_and_port(address)[0] for address in answer["addresses"]]
     warnings = (

@@ -25,8 +25,10 @@ from typing import Final
 from parkingd.cli.grammar.daemon_flags import add_settings, given_flags
 from parkingd.cli.install.installation import Installation
 from parkingd.cli.install.machine import LOCK, require_systemd
+from parkingd.cli.install.program import announce
 from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
+from parkingd.cli.text.confirmation import declines
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.client import Error
@@ -134,6 +136,9 @@ def main(command: str, words: Sequence[str]) -> int:
         return _perform(lambda: Removal(purge=given.purge), is_dry_run=given.dry_run)
     request = _request(given)
     require_systemd()
+    if announce() and not given.dry_run and declines("That is an older version. Downgrade?"):
+        hint = "`sudo parkingd install FLAGS` changes settings and keeps the service's version"
+        raise UsageError("nothing was changed", hint)
     if os.geteuid():
         return _sudo([command, _PIPED], json.dumps(request))
     return _perform(lambda: Installation(request), is_dry_run=request.is_dry_run)

@@ -69,6 +69,7 @@ class Installation:
         self._earlier = [File.read(file.path) for file in self._changes]
         self._is_new_program = not self._program.folder.exists()
         self._kept = {self._program.folder, CURRENT.resolve()}
+        self._has_lost_python = CURRENT.exists() and not (CURRENT / "bin/python").exists()
         self._format = _database_format()
         # The earlier program is at least 0.3.0, which reads format 3, if `install` has set it up.
         self._format_max = max(self._format, 3 if CURRENT.exists() else 0)
@@ -178,7 +179,8 @@ class Installation:
             service.stop()
             self._restore.undo()
             self.notes.append("the restore was undone")
-        if self._is_take_over or not (self._changes or (self._restore and self._was_active)):
+        is_changed = self._changes or (self._restore and self._was_active)
+        if self._is_take_over or self._has_lost_python or not is_changed:
             return f"the record is in {DATA}: {again}"
         service.stop()
         if self._format and _database_format() > self._format_max:

@@ -15,13 +15,14 @@ from typing import Final, NamedTuple
 from parkingd.errors import ConfigError
 from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.system.rundir import INSTALLED_PROGRAM
+from parkingd.system.service import SERVICE_CONFIG
 
 USER: Final = "parkingd"
 SERVICE: Final = "parkingd.service"
 SYSTEMD_MIN: Final = 252
 
-ETC: Final = Path("/etc/parkingd")
-CONFIG: Final = ETC / "parkingd.toml"
+ETC: Final = SERVICE_CONFIG.parent
+CONFIG: Final = SERVICE_CONFIG
 COOKIE: Final = ETC / "cookie"
 ENVIRONMENT: Final = ETC / "environment"
 DATA: Final = Path("/var/lib/parkingd")

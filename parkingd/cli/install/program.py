@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import shlex
 import shutil
 import sys
 from collections.abc import Iterator
@@ -18,8 +19,10 @@ from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.cli.install.machine import CURRENT, File, is_hidden, run
+from parkingd.cli.install.machine import CURRENT, File, is_hidden, run, shipped
+from parkingd.cli.text.queued_output import queued_output
 from parkingd.errors import ConfigError
+from parkingd.protocol.api.node_warnings import WarningKind
 
 COMMANDS: Final = {"parkingd": "parkingd.__main__", "parkingd-ctl": "parkingd.cli.ctl"}
 LINKS: Final = Path("/usr/local/bin")
@@ -58,11 +61,38 @@ class Program:
         for command, module in COMMANDS.items():
             script = f"#!{self.folder}/bin/python -I\nfrom {module} import main\n\n"
             script += "raise SystemExit(main())\n"
-            File(draft / "bin" / command, script.encode(), 0o755).write()
+            File(draft / "libexec" / command, script.encode(), 0o755).write()
+            File(draft / "bin" / command, self._launcher(command).encode(), 0o755).write()
         # The service cannot write bytecode, and would compile every module at every start.
         run(self._python, "-I", "-m", "compileall", "-q", packages)
         run("sync", "--file-system", draft)
         draft.rename(self.folder)
+
+    def _launcher(self, command: str) -> str:
+        remedy = WarningKind.PYTHON_REPLACED.of().remedy
+        message = f"{command}: this machine no longer has {self._python}. {remedy}"
+        python, script = self.folder / "bin/python", self.folder / "libexec" / command
+        return shipped("launcher").format(
+            python=python, script=script, message=shlex.quote(message)
+        )
+
+
+@queued_output()
+def announce() -> bool:
+    """Print which program is installed over which, and return whether that is a downgrade."""
+    own, current = parkingd.__version__, CURRENT.resolve()
+    if Path(sys.prefix).resolve() == current:
+        print(f"This is the service's own parkingd {own}, so the program stays as it is.")
+        print("To upgrade, type `parkingd install` without sudo in the new version's environment.")
+        return False
+    old = current.name.rpartition("-")[0]
+    print(f"Installing parkingd {own} from {sys.prefix}{old and f' over {old}'}.")
+    return _version_order(own) < _version_order(old)
+
+
+def _version_order(version: str) -> tuple[list[int], bool]:
+    """A development version precedes its release."""
+    return [int(it) for it in re.findall(r"\d+", version)[:3]], not re.search("dev|rc", version)
 
 
 def copies() -> list[Path]:

@@ -48,6 +48,7 @@ from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.printable import printable
 from parkingd.peers.secrets.masking import masked
 from parkingd.system.rundir import Daemon
+from parkingd.system.service import for_service
 
 EXIT_DONE: Final = 0
 EXIT_NO: Final = 1
@@ -300,8 +301,10 @@ class Session:
         hints = iter(remedies)
         for warning in warnings:
             text = self.with_target(_WARNING_TEXTS.get(warning, warning))
+            hint = next(hints, "")
+            text = text if hint else for_service(text)
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
-            if hint := next(hints, ""):
+            if hint:
                 print(f"  {message(self.with_target(hint))}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
@@ -327,7 +330,7 @@ class Session:
         if repeat:
             hint = f"{self.may_have}; {self._retry_hint()}"
         if hint and self.output in ("table", "tsv"):
-            print(f"  {printable(self.with_target(hint))}", file=self.err)
+            print(f"  {printable(self.with_target(for_service(hint)))}", file=self.err)
 
     def fail(self, trouble: Trouble) -> int:
         """Print the error with a hint, and return the exit status."""
@@ -339,7 +342,8 @@ class Session:
         if trouble.code == "usage":
             reason = _VERB.sub("", reason)
             hint = hint or f"see {PROGRAM} {self._command} --help"
-        shown = trouble._replace(reason=reason, hint=hint or _DEFAULT_HINTS.get(trouble.code, ""))
+        hint = for_service(hint or _DEFAULT_HINTS.get(trouble.code, ""))
+        shown = trouble._replace(reason=reason, hint=hint)
         if not self.wants_json:
             shown = shown._replace(hint=self.with_target(shown.hint))
         report(self.err, self.wants_json, shown)

@@ -21,6 +21,7 @@ from parkingd.client.control.client import (
 )
 from parkingd.errors import UsageError
 from parkingd.system.rundir import (
+    SYSTEM_DIR,
     Daemon,
     check_name,
     find_daemons,
@@ -28,6 +29,7 @@ from parkingd.system.rundir import (
     hidden_lock,
     search_dirs,
 )
+from parkingd.system.service import has_service
 
 PROBE_S_MAX: Final = 1.0
 """One of several daemons is passed over if it does not report its status within this time."""
@@ -77,7 +79,7 @@ def find_socket(
         return Trouble(
             CODE_NOT_PERMITTED,
             f"{who} of this user runs here, and {hidden} is not readable",
-            "run this as the daemon's user",
+            "run this with sudo" if hidden == SYSTEM_DIR else "run this as the daemon's user",
         )
     return _no_daemon(who, name, cluster, running, directories)
 
@@ -134,6 +136,8 @@ def _no_daemon(
     if running:
         hint = "running here: " + ", ".join(daemon.name for daemon in running)
         hint += f"; {elsewhere}" if name else ""
+    elif SYSTEM_DIR in directories and has_service() and not find_daemons([SYSTEM_DIR], None):
+        hint = "run `sudo systemctl start parkingd`; if that fails, `sudo parkingd-ctl doctor`"
     elif name:
         # A suggestion to start it would create a second node of that name.
         hint = f"{elsewhere}; if it belongs to this one, start its daemon or service {looked}"

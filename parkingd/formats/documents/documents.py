@@ -27,7 +27,8 @@ from parkingd.formats.documents.document_values import (
     rfc3339,
 )
 from parkingd.protocol.api.json_forms import Form, Key
-from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
+from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Status, Vehicle
+from parkingd.system.service import for_service
 
 _Writer: TypeAlias = Callable[[Any], Any]
 
@@ -52,6 +53,8 @@ def to_wire(outcome: Outcome) -> tuple[str, Document]:
     record: type = type(outcome)
     kind, write = _kind_and_writer(record)
     body = write(outcome)
+    if isinstance(outcome, Status):
+        body["warning_remedies"] = [*map(for_service, outcome.warning_remedies, outcome.warnings)]
     return kind, _with_items(kind, body) if record is Vehicle else body  # A Vehicle is not paged.
 
 

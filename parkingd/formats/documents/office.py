@@ -16,6 +16,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Latest
+from parkingd.system.service import for_service
 
 CARS_SHOWN: Final = 4
 CHANGES_SHOWN: Final = 8
@@ -135,7 +136,8 @@ def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Docume
 
 
 def _warning(it: NodeWarning) -> Document:
-    return {"code": it.kind.code, "text": it.text, "remedy": it.remedy, "values": it.shown_values}
+    remedy = for_service(it.remedy, it.text)
+    return {"code": it.kind.code, "text": it.text, "remedy": remedy, "values": it.shown_values}
 
 
 def search_item(

@@ -182,7 +182,9 @@ def _name_refusal(held: Access, name: str, in_file: Iterable[Grant]) -> Failure 
     if not (found := named(_accounts(held) + _tokens(held, in_file), name)):
         return None
     kind = "user" if found[0].is_account else "token"
-    hint = f"choose another name, or run `parkingd-ctl {kind} remove {found[0].name}`"
+    hint = f"choose another name, or run `parkingd-ctl token remove {found[0].name}`"
+    if found[0].is_account:
+        hint = f"choose another name; `parkingd-ctl user link {found[0].name}` makes a new link"
     return Failure(ErrorCode.NAME_TAKEN, f"a {kind} named {found[0].name} exists", hint)
 
 

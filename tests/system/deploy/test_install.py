@@ -205,6 +205,39 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
     until(lambda: not holds_address(new)(), "the address is released", START_S)
 
 
+def test_an_address_that_would_not_move_is_refused_or_reported(site: Site) -> None:
+    one, two = site.machine(), site.machine()
+
+    def both_say(text: str) -> None:
+        until(
+            lambda: all(text in it.ask("status")["failover"]["text"] for it in (one, two)),
+            text,
+            START_S,
+        )
+
+    blank = two.type(f"mkdir ~/.local; {FILES}")
+    assert "is in use" in one.refused(f"parkingd install --name a --address {RELAY}")
+    one.type(f"parkingd install --name a --address {SHARED}; sudo parkingd-ctl token add c lane")
+    until(holds_address(one), "the node holds the address", START_S)
+    assert "--join" in two.refused(f"parkingd install --name b --address {SHARED}")
+    join = one.ask("invite b")["command"]
+    two.type("sudo mv /usr/sbin/keepalived /root")
+    assert "apt install keepalived" in two.refused(join)
+    assert two.type(FILES) == blank
+    two.type(f"sudo mv /root/keepalived /usr/sbin; {join}; parkingd install --address {SHARED}")
+    both_say("each lane would survive")
+
+    assert "every other machine" in one.type("parkingd install --address 10.0.0.101")
+    both_say(f"b: its keepalived has the address {SHARED}")
+    two.type("parkingd install")
+    both_say("each lane would survive")
+    assert "b could take it over" in two.type("sudo parkingd-ctl status; sudo parkingd-ctl doctor")
+
+    one.type(f"sudo parkingd-ctl set address {RELAY}")
+    both_say("no machine holds")
+    assert "is in use" in one.refused("parkingd install")
+
+
 def test_a_running_trial_becomes_the_service_with_all_that_it_has(site: Site) -> None:
     one = site.machine()
     one.type("cat > park.toml", stdin=TRIAL)
@@ -333,6 +366,50 @@ def test_daily_backups_begin_with_an_upgrade_unless_they_are_turned_off(site: Si
     one.type(f"sudo sed -i 's/^backup_dir.*/# Mine/' {file}; parkingd install")
     assert "# Mine" in one.type(f"sudo cat {file}")
     until(lambda: "backup_made" in one.machine.log(), "a daily backup", START_S)
+
+
+def test_commands_and_hints_mean_the_service(site: Site) -> None:
+    one = site.machine()
+    assert "from /home/tech/parkingd/.venv." in one.type("parkingd install --name gary")
+    assert "the program stays as it is" in one.type("sudo parkingd install")
+    assert "is valid" in one.type("sudo parkingd --check-config")
+    assert 'name = "gary"' in one.type("sudo parkingd --print-config")
+    assert "sudo parkingd --check-config" in one.refused("parkingd --check-config")
+    assert "another node" in one.type("parkingd --check-config --name trial")
+    assert "Nothing could be checked" in one.attempt("parkingd-ctl -o table doctor")[1]
+    assert "user link manager" in one.attempt("sudo parkingd-ctl user add manager operator")[1]
+
+    def declined(line: str) -> str:
+        return one.refused(f"script -qec '{line}' /dev/null", stdin="n\n")
+
+    assert "nothing was started" in declined("parkingd --name gary")
+    one.type(f"""sed -i '/^__version__/s/".*"/"0.3.9"/' {PACKAGE}/__init__.py""")
+    assert "Downgrade?" in declined("parkingd install")
+
+    one.type("sudo systemctl stop parkingd")
+    assert "is valid" in one.type(
+        "sudo parkingd --check-config --config /etc/parkingd/parkingd.toml"
+    )
+    assert "systemctl start parkingd" in one.attempt("sudo parkingd-ctl status")[1]
+    one.type("sudo chown root /var/lib/parkingd/parkingd.db")
+    assert "sudo chown" in one.refused("sudo parkingd --check-config")
+    one.type("echo 'spcaes = 4' | sudo tee -a /etc/parkingd/parkingd.toml")
+    assert "spcaes" in one.refused("sudo parkingd --check-config")
+
+
+def test_the_remedy_for_a_removed_python_works_as_printed(site: Site) -> None:
+    one = site.machine()
+    one.type("parkingd install --name gary; sudo parkingd-ctl track ABC123 1")
+    old = one.machine.run("readlink -f /usr/bin/python3")
+    one.machine.run(f"cp {old} /usr/bin/python3.99; ln -sf python3.99 /usr/bin/python3")
+    until(lambda: "python_replaced" in one.ask("status")["warning_codes"], "a warning", START_S)
+    one.machine.run(f"mv {old} /usr/local/bin")
+    (remedy,) = re.findall("`(.*)`", one.refused("sudo parkingd-ctl doctor"))
+    assert remedy in one.refused("sudo parkingd install")
+    one.attempt("sudo systemctl restart parkingd")
+    assert remedy in one.type("sudo journalctl --sync; sudo journalctl -u parkingd -p err")
+    one.type(remedy)
+    assert plates(one) == {"ABC123"}
 
 
 def test_uninstall_keeps_the_cars_until_they_are_purged(site: Site) -> None:

@@ -69,8 +69,8 @@ export const SETUP = {
   "device.kind": { en: "Make and address", de: "Typ und Adresse" },
   "device.posts_to": { en: "Sends to", de: "Sendet an" },
   "device.no_api": {
-    en: "This machine takes no messages from cameras: start it with --api.",
-    de: "Dieser Rechner nimmt keine Kamerameldungen an: Starten Sie ihn mit --api.",
+    en: "This machine takes no messages from cameras: start it with --api. For a service: parkingd install --api 0.0.0.0:9745",
+    de: "Dieser Rechner nimmt keine Kamerameldungen an: Starten Sie ihn mit --api. Als Dienst: parkingd install --api 0.0.0.0:9745",
   },
   "device.local_api": {
     en: "Only programs on this machine can reach this address.",

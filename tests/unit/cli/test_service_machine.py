@@ -1,0 +1,84 @@
+"""What the programs say on a machine with the service. `tests/system/deploy` runs a real one."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+
+import parkingd
+from parkingd.cli.install import program
+from parkingd.cli.text.confirmation import declines
+from parkingd.config.options import OPTIONS
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.system import service
+from parkingd.system.service import for_service, replaced_python
+
+FIXED = "name cluster join spaces gates almost_full full ephemeral runtime_dir log_format"
+"""The beginnings of the settings that `parkingd install` cannot change."""
+
+
+@pytest.fixture(autouse=True)
+def current(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    (tmp_path / "0.10.0-0123456789ab").mkdir()
+    (link := tmp_path / "current").symlink_to("0.10.0-0123456789ab")
+    monkeypatch.setattr(service, "INSTALLED_PROGRAM", link)
+    monkeypatch.setattr(program, "CURRENT", link)
+    return link
+
+
+def test_a_hint_is_amended_for_exactly_the_flags_that_concern_the_service() -> None:
+    amended = {it.key for it in OPTIONS if "for the service" in for_service(f"give {it.flag}")}
+    assert amended == {it.key for it in OPTIONS if not it.key.startswith(tuple(FIXED.split()))}
+
+
+@pytest.mark.parametrize(
+    ("kind", "command"),
+    [
+        (WarningKind.DISK_ALMOST_FULL, "`parkingd install`."),
+        (WarningKind.NAME_TAKEN, "uninstall --purge"),
+        (WarningKind.MEMBER_MISSING, "systemctl restart"),
+    ],
+)
+def test_a_remedy_is_amended_once_and_only_with_the_service(
+    current: Path, kind: WarningKind, command: str
+) -> None:
+    amended = for_service(kind.remedy, kind.template)
+    assert command in amended
+    assert for_service(amended) == amended
+    current.unlink()
+    assert for_service(kind.remedy, kind.template) == kind.remedy
+
+
+@pytest.mark.parametrize(
+    ("own", "is_older"), [("0.9.0", True), ("0.10.0.dev0", True), ("0.10.0", False), ("1.0", False)]
+)
+def test_install_names_both_versions(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], own: str, is_older: bool
+) -> None:
+    monkeypatch.setattr(parkingd, "__version__", own)
+    assert program.announce() == is_older
+    assert f"{own} from {sys.prefix} over 0.10.0." in capsys.readouterr().out
+
+
+@pytest.mark.usefixtures("capfd")
+def test_a_script_is_not_asked() -> None:
+    assert not declines("Downgrade?")
+
+
+@pytest.mark.parametrize(
+    ("ahead", "exists", "warns"),
+    [(0, True, False), (-2, True, False), (2, True, True), (0, False, True)],
+)
+def test_only_the_service_warns_of_a_python_that_is_gone_or_superseded(
+    current: Path, monkeypatch: pytest.MonkeyPatch, ahead: int, exists: bool, warns: bool
+) -> None:
+    own = current / "python"
+    (current / "python3").symlink_to(f"python3.{sys.version_info.minor + ahead}")
+    if exists:
+        own.touch()
+    monkeypatch.setattr(service, "_PYTHON", own)
+    assert replaced_python() is None
+    monkeypatch.setattr(sys, "prefix", str(current))
+    assert replaced_python() == (own if warns else None)
