@@ -92,9 +92,9 @@ class Restore:
         files.recover_replacement(self._database)
 
     def undo(self) -> None:
-        """Give the stopped service its earlier database back."""
+        """After the step: give the stopped service its earlier database back."""
+        files.remove_database(self._database)
         if self._aside.exists():
-            files.remove_database(self._database)
             files.move_database(self._aside, self._database)
 
     def conclude(self, warning_codes: tuple[str, ...]) -> None:

@@ -162,7 +162,7 @@ class Settings:
                 raise UsageError(f"{ENVIRONMENT} sets {BY_KEY[key].environment}", "change it there")
         lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
         check_stored_admission(config, None if lot is None else lot.admission)
-        has_lot = lot is not None or self.invitation is not None
+        has_lot = lot is not None or self.invitation is not None or request.restore is not None
         held = {} if lot is None else {"spaces": lot.spaces, "gates": lot.gates}
         held |= {} if lot is None else lot.thresholds._asdict()
         for key in _FOUNDING:
