@@ -18,7 +18,7 @@ from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import KeepalivedAsked, MachineChecked
-from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import Verdict
 from parkingd.protocol.cluster.membership.attendance import Attendance
 from parkingd.protocol.context.node_context import NodeContext
@@ -51,8 +51,8 @@ class _Risk(NamedTuple):
     warning: NodeWarning | None = None
 
 
-def _mistake(kind: WarningKind, **values: Value) -> _Risk:
-    return _Risk(NO, kind.of(**values).text, kind.of(**values))
+def _mistake(warning: NodeWarning) -> _Risk:
+    return _Risk(NO, warning.text, warning)
 
 
 class Failover:
@@ -147,11 +147,13 @@ class Failover:
         reason = "; ".join(f"{it}: {nodes[it].detail}" for it in _with_role(nodes, UNABLE))
         if not holders:
             reason = reason or "keepalived runs, but does not take it"
-            yield _mistake(WarningKind.ADDRESS_UNHELD, shared=address, reason=reason)
+            yield _mistake(WarningKind.ADDRESS_UNHELD.of(shared=address, reason=reason))
         elif _machines(nodes, holders) > 1:
-            yield _mistake(WarningKind.ADDRESS_CONTESTED, shared=address, nodes=", ".join(holders))
+            yield _mistake(
+                WarningKind.ADDRESS_CONTESTED.of(shared=address, nodes=", ".join(holders))
+            )
         elif _machines(nodes, able) == 1 < _machines(nodes, nodes):
-            yield _mistake(WarningKind.ADDRESS_NO_STANDBY, shared=address, reason=reason)
+            yield _mistake(WarningKind.ADDRESS_NO_STANDBY.of(shared=address, reason=reason))
         elif not any(nodes[it].target for it in _with_role(nodes, STANDBY)):
             yield _Risk(UNKNOWN, f"the check URL of keepalived lacks ?address={address}")
 
@@ -175,7 +177,7 @@ class Failover:
 
     def _camera_risks(self, nodes: dict[str, DeviceState]) -> Iterator[_Risk]:
         """A node that restarts forgets its cameras, so only a later message shows a mistake."""
-        shared, reports, kind = self._shared, self._reports(CAMERA), WarningKind.CAMERA_NO_STANDBY
+        shared, reports = self._shared, self._reports(CAMERA)
         joined_ms = max((it.alive_since_ms for it in shared.members.alive()), default=0)
         for name in sorted({*reports, *shared.replica.state.metadata.devices.cameras}):
             held = reports.get(name, {})
@@ -187,7 +189,8 @@ class Failover:
             recent = (it for it in states if last.accepted_ms - states[it].accepted_ms < POSTED_MS)
             if last.target == self._address:
                 if lacking := [it for it in _with_role(nodes, STANDBY) if it not in states]:
-                    yield _mistake(kind, name=name, reason=f"{lacking[0]} lacks its table")
+                    reason = f"{lacking[0]} lacks its table"
+                    yield _mistake(WarningKind.CAMERA_NO_STANDBY.of(name=name, reason=reason))
             elif _machines(nodes, (it for it in recent if states[it].target != self._address)) > 1:
                 continue
             elif last.target not in nodes[node].sender.split() or not last.is_direct:
@@ -199,7 +202,8 @@ class Failover:
             elif held[node].heard_ms < joined_ms + GRACE_MS:
                 yield _Risk(UNKNOWN, f"camera {name} has not posted since the last node joined")
             else:
-                yield _mistake(kind, name=name, reason=f"it posts only to {node} at {last.target}")
+                reason = f"it posts only to {node} at {last.target}"
+                yield _mistake(WarningKind.CAMERA_NO_STANDBY.of(name=name, reason=reason))
 
 
 def _with_role(nodes: dict[str, DeviceState], *roles: str) -> list[str]:

@@ -381,7 +381,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             *(walls, names, texts, texts, st.booleans(), st.booleans(), st.booleans()),
             up_to(3, every_field(msg.Ignored, names, numbers, walls)),
             every_field(msg.Quality, *[numbers] * 4, names),
-            st.booleans(),
+            *(st.booleans(), texts, st.booleans()),
         ),
         *(walls, nonces),
     ),
