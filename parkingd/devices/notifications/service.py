@@ -24,6 +24,7 @@ from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Fact, Notified
 from parkingd.protocol.api.notify_commands import AddRecipient
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.system.service import for_service
 
 TIMEOUT_S: Final = 25
 WORKERS_MAX: Final = 2
@@ -41,7 +42,9 @@ def message_of(order: Notify, car_park: str, node: str) -> dict[str, str]:
     car_park = "parkingd" if car_park == "default" else car_park
     first = re.sub(r": [^:]*`.*", "", order.paragraphs[0][0]) if order.paragraphs else ""
     more = f" (and {len(order.paragraphs) - 1} more)" if order.paragraphs[1:] else ""
-    paragraphs = ("\n".join(map(_plain, filter(None, it))) for it in order.paragraphs)
+    is_remedy = order.tone == "warning"
+    texts = ((what, for_service(how, what) if is_remedy else how) for what, how in order.paragraphs)
+    paragraphs = ("\n".join(map(_plain, filter(None, it))) for it in texts)
     return {
         "title": _plain(f"{car_park}: {first}")[:TITLE_LENGTH_MAX] + more,
         "body": "\n\n".join([*paragraphs, f"Sent by {node}."]),

@@ -30,6 +30,14 @@ _SUBJECTS: Final = ("gate", "name", "key", "path")
 """The values that tell warnings of one kind apart. Each has few forms, which bounds the ledger."""
 _WITNESSES_MAX: Final = 10
 
+_ABOUT_FAILOVER: Final = (
+    WarningKind.CAMERA_NO_STANDBY,
+    WarningKind.ADDRESS_NO_STANDBY,
+    WarningKind.ADDRESS_CONTESTED,
+)
+_NEEDS_ALL: Final = "a"
+"""Begins the key of a warning `_ABOUT_FAILOVER`, which is hidden unless all members run."""
+
 
 class News(NamedTuple):
     """One paragraph of a message."""
@@ -88,6 +96,7 @@ class Incidents:
         is_own = warning.kind in self._shared.warnings.keys() - {WarningKind.NOTIFICATION_FAILED}
         machine = self._shared.settings.name if is_own else ""
         key = tag(repr((warning.kind.code, machine, *map(warning.values.get, _SUBJECTS))), 9)
+        key = _NEEDS_ALL + key[1:] if warning.kind in _ABOUT_FAILOVER else key
         text = " ".join(f"{machine and machine + ':'} {warning.text}".split())
         message = f"{text}\n{warning.remedy}".encode(errors="replace")[:DEVICE_MESSAGE_BYTES_MAX]
         return DeviceState(WARNING, key, False, message=message.decode(errors="ignore"))
@@ -113,6 +122,7 @@ class Incidents:
             tags, _, text = entry.partition(" ")
             witnesses = {name for name in members if tag(name, 4) in tags}
             is_unseen = bool(witnesses) and witnesses.isdisjoint(settled)
+            is_unseen |= key[0] == _NEEDS_ALL and not members.issubset(settled)
             if is_unseen or not absent.isdisjoint(re.split("[ ,:;]", text)):
                 it.seen_ms = now.mono_ms
             if now.mono_ms - it.seen_ms >= (FLAPPING_MS if it.episodes >= FLAPS else QUIET_MS):

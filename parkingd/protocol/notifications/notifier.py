@@ -46,7 +46,7 @@ SETTLED_MS: Final = 45_000
 GATHER_MS: Final = 10_000
 """The warnings of one cause begin and end some seconds apart, and belong in one message."""
 REPORTED_MS: Final = 2_000
-"""By this time, the report of an arrival has reached the sender."""
+"""By this time, a report has reached the other nodes. A new sender waits for a round trip."""
 HEARTBEAT_MS: Final = 120_000
 RETRY_MS: Final = 15_000
 RETRY_MS_MAX: Final = 900_000
@@ -163,8 +163,10 @@ class Notifier:
         if news and now.mono_ms - channel.news_ms > QUIET_MS:
             channel.gathered_ms = now.mono_ms + GATHER_MS
         channel.news_ms = now.mono_ms if news else channel.news_ms
+        if channel.sender != shared.settings.name:
+            channel.next_ms = max(channel.next_ms, now.mono_ms + 2 * REPORTED_MS)
         due_ms = max(channel.next_ms, (shared.resumed_ms or 0) + GRACE_MS)
-        if channel.sender != shared.settings.name or channel.in_flight or now.mono_ms < due_ms:
+        if channel.in_flight or now.mono_ms < due_ms:
             return
         if recipient.kind == HEARTBEAT:
             self._order(channel, ())

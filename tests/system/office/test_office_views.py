@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.harness import frozen
+from tests.support.inbox import inbox, received
 from tests.support.polling import until
 from tests.system.office.attended_lot import (
     PASSWORD,
@@ -41,6 +42,7 @@ VIEWS = {
     "devices=others": "main button",
     "access": "main button",
     "machines": "main button",
+    "notifications": "main button",
     "settings": "td button",
 }
 """The address of each view, and a button that opens one of its dialogs."""
@@ -103,6 +105,31 @@ def test_every_view_is_accessible_and_fits_the_screen(
     desk.until("document.querySelector('.entrance form') !== null", "the sign-in is shown")
     check("sign-in")
     assert (found, desk.refusals()) == ({}, [])
+
+
+def test_a_recipient_is_added_tested_and_removed(desk: Desk, tmp_path: Path) -> None:
+    with inbox(file := tmp_path / "inbox") as (_, web):
+        desk.go_to("notifications")
+        desk.click("Add a recipient")
+        desk.type("name", "desk")
+        desk.fill("[name=marked]", MARKUP)
+        for url, shown in (("nonsense", "URL cannot be used"), (f"json://{web}", MARKUP)):
+            desk.fill("[name=url]", url)
+            desk.click("Add")
+            desk.sees(shown)
+        desk.click("Send a test")
+        desk.sees("desk has accepted the test")
+        assert len(received(file, "POST")) == 1
+    desk.sees("Last reached")
+    assert desk.flaws("recipient") == []
+    desk.look_like(390, 844)
+    desk.click("Send a test")
+    desk.sees("Connection refused")
+    assert desk.flaws("recipient-failed") == []
+    desk.click("Remove")
+    desk.sees("will get nothing more")
+    desk.click("Remove")
+    desk.sees("Nobody is told of a fault")
 
 
 def test_a_press_applies_to_the_car_that_was_shown_when_it_began(

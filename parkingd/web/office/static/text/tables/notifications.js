@@ -13,8 +13,8 @@ export const NOTIFICATIONS = {
     de: "Ein Empfänger erhält eine englische Nachricht, wenn eine Störung eine Minute dauert und wenn sie endet.",
   },
   "notify.messages.url": {
-    en: "mailtos://USER:PASSWORD@example.com, ntfys://TOPIC, tgram://TOKEN/CHAT, jsons://HOST/PATH, or another Apprise URL. It is never shown again.",
-    de: "mailtos://BENUTZER:PASSWORT@example.com, ntfys://THEMA, tgram://TOKEN/CHAT, jsons://HOST/PFAD oder eine andere Apprise-URL. Sie wird nie wieder angezeigt.",
+    en: "mailtos://USER:PASSWORD@DOMAIN, ntfys://TOPIC, tgram://TOKEN/CHAT, jsons://HOST/PATH, or another Apprise URL. It is never shown again.",
+    de: "mailtos://NAME:PASSWORT@DOMAIN, ntfys://THEMA, tgram://TOKEN/CHAT, jsons://HOST/PFAD oder eine andere Apprise-URL. Sie wird nie wieder angezeigt.",
   },
   "notify.heartbeat": { en: "Outside monitor", de: "Externe Überwachung" },
   "notify.heartbeat.add": { en: "Add a monitor", de: "Überwachung hinzufügen" },

@@ -1,0 +1,246 @@
+"""Who is told what, and how often, while nodes and services fail."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.recipients import HEARTBEAT, RECIPIENTS_MAX
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.facts import MachineWarnings, Notified, StorageFailed
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.notify_commands import AddRecipient, CheckRecipient
+from parkingd.protocol.api.outcomes import Change, Failure
+from parkingd.protocol.notifications import incidents
+from parkingd.protocol.notifications.notifier import BURST
+from tests.support.scripted import Stage
+
+pytestmark = pytest.mark.slow
+
+FULL_DISK = WarningKind.DISK_ALMOST_FULL.of(folder="/data", size_mb=200)
+
+
+class Site:
+    def __init__(self, names: str = "ab", **options) -> None:
+        self.stage = Stage()
+        self.boxes = self.stage.found(*names)
+        self.offline, self.attempts, self.sent = set(), [], []
+        for box in self.boxes:
+            box.on_order = self._deliver
+        self.boxes[0].ask(adding("phone", **options), Change)
+
+    def _deliver(self, box, order) -> None:
+        self.attempts.append(box.name)
+        if box.name not in self.offline:
+            self.sent.append(" | ".join(" / ".join(filter(None, it)) for it in order.paragraphs))
+        box.observe(Notified(order.number, "no route" * (box.name in self.offline)))
+
+    def within(self, seconds: int) -> list[str]:
+        before = len(self.sent)
+        self.stage.pass_ms(seconds * 1_000)
+        return self.sent[before:]
+
+
+def adding(name, **options):
+    recipient = Recipient(name=name, secret=f"passwords.{name}", **{"kind": "ntfy"} | options)
+    return AddRecipient(recipient, "SEALED")
+
+
+def do(box, verb, **args):
+    return box.answer(box.submit(parse_command(verb, args)))
+
+
+def warn(box, warning, *, is_on=True) -> None:
+    box.observe(MachineWarnings((warning.kind,), (warning,) * is_on))
+
+
+@pytest.mark.parametrize("names", ["ab", "abc"])
+@pytest.mark.parametrize("dead", [0, 1])
+def test_a_power_cut_makes_one_message_and_its_repair_another(names, dead) -> None:
+    site = Site(names)
+    assert site.within(10) == []
+    site.boxes[dead].stop()
+    assert site.within(65) == []
+    missing = WarningKind.MEMBER_MISSING.of(name=names[dead])
+    assert site.within(25) == [f"{missing.text} / {missing.remedy}"]
+    assert site.within(60) == []
+    site.boxes[dead].start(knows=[names[1 - dead]])
+    assert site.within(40) == [f"resolved: {missing.text}"]
+    assert site.within(90) == []
+
+
+def test_a_short_warning_is_only_logged() -> None:
+    site = Site("a")
+    do(a := site.boxes[0], "set_mode", gate=1, mode="closed")
+    warn(a, FULL_DISK)
+    site.within(55)
+    do(a, "set_mode", gate=1, mode="auto")
+    warn(a, FULL_DISK, is_on=False)
+    site.within(90)
+    assert site.sent == []
+    logged = [it.event for it in a.notices if it.level is Level.WARNING]
+    assert logged == ["disk_almost_full", "gate_closed"]
+
+
+def test_the_next_sender_repeats_nothing_and_reports_the_end() -> None:
+    site = Site()
+    a, b = site.boxes
+    do(a, "set_mode", gate=1, mode="closed")
+    assert len(site.within(80)) == 1
+    a.stop()
+    (message,) = site.within(90)
+    assert "closed" not in message
+    do(b, "set_mode", gate=1, mode="auto")
+    assert site.within(40) == ["resolved: gate 1 is closed"]
+    assert site.attempts == ["a", "b", "b"]
+
+
+def test_a_restart_repeats_no_warning_and_loses_no_end() -> None:
+    site = Site("a")
+    do(a := site.boxes[0], "set_mode", gate=1, mode="closed")
+    warn(a, FULL_DISK)
+    assert len(site.within(80)) == 1
+    a.start()
+    assert site.within(150) == [f"resolved: a: {FULL_DISK.text}"]
+
+
+def test_the_warning_of_another_machine_ends_when_it_is_forgotten_not_when_it_dies() -> None:
+    site = Site()
+    a, b = site.boxes
+    warn(b, FULL_DISK)
+    assert site.within(80) == [f"b: {FULL_DISK.text} / {FULL_DISK.remedy}"]
+    b.stop()
+    assert "resolved" not in str(site.within(100))
+    do(a, "forget_member", name="b")
+    (message,) = site.within(40)
+    assert (message.count("resolved"), set(site.attempts)) == (2, {"a"})
+
+
+def test_a_warning_about_the_standby_does_not_end_while_a_member_is_absent() -> None:
+    site = Site()
+    a, b = site.boxes
+    warn(a, warning := WarningKind.CAMERA_NO_STANDBY.of(name="north", reason="x"))
+    assert len(site.within(80)) == 1
+    b.stop()
+    warn(a, warning, is_on=False)
+    assert site.within(60) == []
+
+
+def test_a_single_node_with_a_failed_disk_says_so_once() -> None:
+    site = Site("a")
+    site.boxes[0].commits = False
+    site.boxes[0].observe(StorageFailed("no space"))
+    (message,) = site.within(200)
+    assert "no space" in message
+
+
+def test_a_node_without_a_route_leaves_the_message_to_another() -> None:
+    site = Site()
+    site.offline = {"a"}
+    warn(site.boxes[0], FULL_DISK)
+    assert (len(site.within(160)), site.attempts) == (1, ["a", "b"])
+
+
+def test_a_failed_delivery_is_a_warning_and_is_retried_with_backoff() -> None:
+    site = Site("a")
+    site.offline = {"a"}
+    warn(a := site.boxes[0], FULL_DISK)
+    site.within(280)
+    assert len(site.attempts) == 4
+    assert "notification_failed" in do(a, "status").warning_codes
+    assert do(a, "recipients").items[0].reason == "no route"
+    site.offline.clear()
+    assert FULL_DISK.text in site.within(40)[0]
+    assert "notification_failed" not in do(a, "status").warning_codes
+
+
+def test_a_node_whose_cable_was_pulled_sends_nothing_afterwards() -> None:
+    site = Site()
+    site.offline = {"a"}
+    site.stage.partition("a")
+    assert len(site.within(200)) == 1
+    site.offline.clear()
+    site.stage.heal()
+    assert [it[:22] for it in site.within(150)] == ["resolved: a is missing"]
+
+
+def test_a_flapping_fault_makes_six_messages(monkeypatch) -> None:
+    monkeypatch.setattr(incidents, "FLAPPING_MS", 200_000)
+    site = Site("a")
+    for is_on in (True, False) * 6:
+        warn(site.boxes[0], FULL_DISK, is_on=is_on)
+        site.within(80 if is_on else 40)
+    assert ["keeps returning" in it for it in site.sent] == [False] * 4 + [True]
+    assert site.within(200) == [f"resolved: a: {FULL_DISK.text}"]
+
+
+def test_the_heartbeat_fails_over_and_stops_when_no_node_works() -> None:
+    site = Site(kind=HEARTBEAT, warnings=False)
+    a, b = site.boxes
+    site.within(135)
+    a.stop()
+    site.within(20)
+    b.observe(StorageFailed("no space"))
+    site.within(150)
+    assert site.attempts == ["a", "a", "b"]
+
+
+def test_a_blocked_or_marked_plate_is_reported_once_whichever_node_decides() -> None:
+    site = Site(blocked=True, marked="guest", warnings=False)
+    a, b = site.boxes
+    site.within(10)
+    for gate in (1, 2, 3, 4):
+        do(a, "list_add", plate=f"BAD{gate}", access="deny", reason="unpaid")
+        site.within(1)
+        for box in (a, b, a):
+            do(box, "enter", plate=f"BAD{gate}", gate=gate)
+        assert site.within(15) == [f"blocked plate BAD{gate} was denied at gate {gate} / unpaid"]
+    do(a, "list_add", plate="GU1", reason="A Guest!")
+    do(a, "list_add", plate="OTHER22", group="guesthouse")
+    for plate in ("GU1", "OTHER22", "VISITOR3"):
+        b.track(plate)
+    assert site.within(10) == ["marked plate GU1 came in at gate 1 / A Guest!"]
+    a.stop()
+    assert site.within(90) == []
+
+
+def test_a_forgotten_plate_is_not_sent() -> None:
+    site = Site("a", blocked=True)
+    do(a := site.boxes[0], "list_add", plate="BAD1", access="deny")
+    site.offline = {"a"}
+    do(a, "enter", plate="BAD1", gate=1)
+    site.within(10)
+    do(a, "list_remove", plate="BAD1")
+    assert isinstance(do(a, "forget_plate", plate="BAD1"), Change)
+    do(a, "list_add", plate="BAD1", access="deny")
+    site.offline.clear()
+    assert (site.within(40), site.attempts) == ([], ["a"])
+
+
+def test_many_plates_share_messages() -> None:
+    site = Site("a", marked="staff")
+    for number in range(30):
+        do(site.boxes[0], "list_add", plate=f"S{number}X{number}", group="staff")
+        site.boxes[0].track(f"S{number}X{number}")
+        site.within(5)
+    site.within(60)
+    assert (len(site.sent), str(site.sent).count("marked plate")) == (BURST + 3, 30)
+
+
+def test_a_test_that_hangs_is_answered_by_its_deadline() -> None:
+    site = Site("a")
+    (a := site.boxes[0]).on_order = None
+    handles = [a.submit(CheckRecipient(it)) for it in ("other", *["phone"] * 3)]
+    site.within(5)
+    assert [a.answer(it).code for it in handles] == ["usage", *["timed_out"] * 2, "overloaded"]
+
+
+def test_recipients_are_limited_and_a_removal_erases_the_sealed_url() -> None:
+    (a,) = Site("a").boxes
+    assert "SEALED" in str(a.node.state.metadata.events)
+    do(a, "notify_remove", name="phone")
+    assert "SEALED" not in str(a.node.state.metadata.events) + str(a.journal)
+    for number in (*range(RECIPIENTS_MAX), 0):
+        a.ask(adding(f"n{number}"), Change)
+    assert "at most" in a.ask(adding("more"), Failure).reason
