@@ -35,12 +35,12 @@ def oldest_marks(
     found: list[Mark] = []
     skipped = 0
     for origin, order in stays.mark_order.items():
-        stale = 0
+        stale: set[int] = set()
         enough = len(found) + limit
         for index, (seq, plate) in enumerate(order):
             mark = find_by_dot(stays.marks_of(plate), (origin, seq))
             if mark is None:
-                stale += index == stale  # A later exit of that plate covered it.
+                stale.add(index)  # It was dropped, or a later exit of that plate covered it.
             elif marked_at(mark) > latest and skipped < limit:
                 skipped += 1
             elif marked_at(mark) >= before or len(found) >= enough:
@@ -48,7 +48,8 @@ def oldest_marks(
             else:
                 found.append(mark)
         if stale:
-            del order[:stale]
+            end = max(stale) + 1
+            order[:end] = [it for index, it in enumerate(order[:end]) if index not in stale]
     return sorted(found, key=marked_at)[:limit]
 
 

@@ -86,11 +86,11 @@ def since_note(stays: Sequence[Stay]) -> bytes:
     return _SINCE_NOTE + max(map(stay_since_ms, stays)).to_bytes(6, "big")
 
 
-def kept_marks(stays: Stays, plate: str, latest: HybridTime) -> list[Mark]:
-    """The marks that a new exit does not replace. A mark that hides a stay goes with that stay."""
+def earlier_marks(stays: Stays, plate: str, latest: HybridTime) -> list[Mark]:
+    """The marks that a new exit need not replace. A mark that hides a stay goes with that stay."""
     before = min([latest + 1, *map(time_of, stays.stays_of(plate))])
     marks = (it for it in stays.marks_of(plate) if 0 < it[TIME] < before)
-    return sorted(marks, key=time_of)[-MARKS_KEPT:]
+    return sorted(marks, key=time_of)
 
 
 def evidence_of(

@@ -171,6 +171,9 @@ class NodeSettings:
     log_events_max: int = 1_000_000
     """The cap of the replication log, about 60 MB. Beyond it the oldest events are dropped, and a
     node that lacks them takes a snapshot."""
+    absent_log_events_max: int = 40_000
+    """The cap once a member has been away for a day: ten days of 2,000 cars. Half: a member needs a
+    snapshot after five days. Double: replaying the log takes more memory than a snapshot."""
     clock_spread_ms_max: int = 5_000
     """Wall clocks that differ by more than this do not agree: see
     `protocol.clock.selection`."""

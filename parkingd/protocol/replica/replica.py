@@ -40,6 +40,7 @@ from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, Now, Re
 from parkingd.errors import WireError
 from parkingd.protocol.api.effects import Persist, StoredState
 from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.replica.absences import absences, is_long_after
 from parkingd.protocol.replica.context_limits import exceeds_gap_limit, has_room_for
 from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
 from parkingd.protocol.replica.log_erasure import LogErasure
@@ -536,6 +537,8 @@ class Replica:
         for origin, upto in covered.items():
             self._trim(origin, upto)
         excess = self.log.count - self.settings.log_events_max
+        if any(is_long_after(expiry_time_ms, it) for it in absences(self.saved_values).values()):
+            excess = max(excess, self.log.count - self.settings.absent_log_events_max)
         if excess > 0:
             largest = max(self.log.origins(), key=lambda origin: (self.log.size(origin), origin))
             oldest = self.log.oldest(largest)

@@ -3,7 +3,8 @@
 A mark hides every earlier entry of its plate, however late that entry arrives: from a node that was
 away, a lot that was founded separately, a disk that was rolled back, or an import. So a mark is
 kept for `MARKS_MS`, and until every disk that is waited for has it and the earlier events from
-those disks have arrived here.
+those disks have arrived here. Beyond `ABSENT_MARKS_MAX`, only the pinned marks wait for an absent
+member: see `replica.absences`.
 
 A mark is dropped only when it hides nothing. Any stay that it still hides is first closed by an
 ordinary `Removal`, which reaches every node, so replicas never diverge because one collected
@@ -17,6 +18,7 @@ with them much of its size.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from typing import Final
 
@@ -26,6 +28,8 @@ from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.replica.absences import absences, is_pinned
+from parkingd.protocol.replica.saved_values import META_ABSENCES
 from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
@@ -35,6 +39,10 @@ left. Double: twice the marks. At 1,500 exits a day there are 45,000 marks, some
 
 MARKS_MAX: Final = 300_000
 """Above this count the oldest marks are dropped early: after six days, at 50,000 exits a day."""
+
+ABSENT_MARKS_MAX: Final = 60_000
+"""Above this count an expired mark waits for an absent member only if it is pinned. Half: that
+applies from the 30th day at 2,000 cars a day. Double: 40 MB more."""
 
 SLICE_MAX: Final = 1_000
 """The most marks that one call drops, which takes some 10 ms."""
@@ -66,6 +74,10 @@ def _retained_since_ms(shared: NodeContext, now: Now) -> int:
     return 0 if is_young else max(0, before_ms)
 
 
+def _expired_before_ms(shared: NodeContext, now: Now) -> int:
+    return max(0, min(shared.clock.expiry_time_ms(now) - MARKS_MS, _retained_since_ms(shared, now)))
+
+
 class ExitMarks:
     """Thins and drops the expired exit marks of one node."""
 
@@ -74,14 +86,47 @@ class ExitMarks:
         self._may_mint = may_mint
         self._thinned: dict[ReplicaId, int] = {}
         """By origin: the seq up to which all marks are thinned."""
+        self._pinned: dict[ReplicaId, int] = {}
+        """By origin: the seq up to which `_drop_unpinned` has looked at all marks."""
 
     def tick(self, now: Now) -> int:
         """Thin the marks that are a day old, and drop the expired ones. Returns the number dropped.
         Call this once a second."""
+        absent_ms = self._note_absences(now)
         if not self._shared.replica.state.stays.mark_count:
             return 0
         with self._shared.replica.collecting_marks():
-            return self._collect(now)
+            return self._collect(now) + (self._drop_unpinned(absent_ms, now) if absent_ms else 0)
+
+    def _note_absences(self, now: Now) -> int:
+        """Save who is away, and return when the latest absence began; 0: there is none. An absence
+        ends only when the member's events have arrived."""
+        shared, replica = self._shared, self._shared.replica
+        known = absences(replica.saved_values)
+        names = set(shared.absent_nodes().values()) - shared.heard_by_others
+        names |= known.keys() & {m.name for m in shared.peers_in_lot() if not m.is_synced_since(0)}
+        if names != known.keys():
+            now_ms = max(shared.clock.cluster_time_ms(now), physical_ms(replica.state.clock.last))
+            known, self._pinned = {it: known.get(it, now_ms) for it in names}, {}
+            replica.saved_values[META_ABSENCES] = json.dumps(sorted(known.items())).encode()
+        return max(known.values(), default=0)
+
+    def _drop_unpinned(self, absent_ms: int, now: Now) -> int:
+        shared, stays = self._shared, self._shared.replica.state.stays
+        before_ms = _expired_before_ms(shared, now)
+        latest = latest_of(shared.clock.cluster_time_ms(now))
+        count, left = stays.mark_count, SLICE_MAX
+        for origin in list(stays.mark_order):
+            while left and stays.mark_count > ABSENT_MARKS_MAX:
+                found = marks_of_origin(stays, origin, self._pinned.get(origin, 0), SEQ_MAX, 1)
+                if not found or from_ms(before_ms) <= marked_at(mark := found[0]) <= latest:
+                    break
+                if marked_at(mark) <= latest and not is_pinned(mark, absent_ms):
+                    if not self._hides_nothing(mark, before_ms, now):
+                        break
+                    stays.drop(mark[PLATE], (origin, mark[SEQ]))
+                self._pinned[origin], left = mark[SEQ], left - 1
+        return count - stays.mark_count
 
     def _collect(self, now: Now) -> int:
         shared = self._shared
@@ -93,7 +138,7 @@ class ExitMarks:
         if excess > 0:
             marks = oldest_marks(state.stays, HYBRID_MAX, min(excess, SLICE_MAX))
         else:
-            before = from_ms(max(0, min(before_ms, _retained_since_ms(shared, now))))
+            before = from_ms(_expired_before_ms(shared, now))
             latest = latest_of(shared.clock.cluster_time_ms(now))
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:

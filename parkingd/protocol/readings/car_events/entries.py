@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
-from parkingd.core.count.visits import kept_marks, since_note
+from parkingd.core.count.visits import MARKS_KEPT, earlier_marks, since_note
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -31,6 +31,7 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
 from parkingd.protocol.readings.car_events.plate_keys import other_keys
+from parkingd.protocol.replica.absences import absences, is_long_after, is_pinned
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
@@ -182,7 +183,7 @@ def mint_exit(
     for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
         causes.update(dict.fromkeys(known_causes))
     if replica.state.metadata.is_likely:
-        kept = kept_marks(stays, plate, hybrid.latest_of(physical_ms))
+        kept = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))[-MARKS_KEPT:]
         marks = [it for it in marks if it not in kept]
     for other in other_keys(stays, plate):
         twins = filter(is_ended, stays.visible(other))
@@ -192,6 +193,10 @@ def mint_exit(
         since_ms = stay_since_ms(max(inside, key=time_of))
     elif since_ms is not None:
         matched = MATCHED_EXACT
+    absent_ms = absences(replica.saved_values).values()
+    if absent_ms and is_long_after(since_ms, min(absent_ms)):  # The new mark may be dropped first.
+        kept = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
+        marks = [it for it in marks if it not in kept or not is_pinned(it, max(absent_ms))]
     body = Exit(
         plate,
         gate if gate <= GATES_MAX else 0,  # 0: the gate number is out of range

@@ -1,0 +1,38 @@
+"""Since when each member is away, and which exit marks its return may need.
+
+An absent member may hold entries that no other node has. Such a car leaves here without a stay, or
+with the stay of a request that was retried here when the member went away. The mark of that exit is
+*pinned*. The mark of a later, complete visit is not, and those are nearly all.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+
+from parkingd.core.events.records import CAUSES, REQUEST, SINCE, Mark, is_of_removal
+from parkingd.protocol.replica.saved_values import META_ABSENCES
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.values.removals import note_of
+
+
+def absences(saved_values: Mapping[str, bytes]) -> dict[str, int]:
+    """Name -> the wall time at which this node first missed the member; empty if unreadable."""
+    try:
+        return {str(name): int(ms) for name, ms in json.loads(saved_values[META_ABSENCES] or "[]")}
+    except (ValueError, TypeError):
+        return {}
+
+
+def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
+    """Whether no request from before an absence is retried at this time."""
+    return wall_ms is not None and wall_ms > absent_ms + REQUEST_MEMORY_MS
+
+
+def is_pinned(mark: Mark, absent_ms: int) -> bool:
+    """Whether this mark must wait for a member that has been away since this wall time."""
+    if not mark[CAUSES]:  # An exit without a stay, or a thinned mark, which every disk has.
+        return mark[SINCE] is None or mark[REQUEST] is not None
+    if is_of_removal(mark) and not note_of(mark):
+        return True  # It is no merge, and its stay may have any age.
+    return not is_long_after(mark[SINCE], absent_ms)
