@@ -1,8 +1,8 @@
 """Three real daemons go through 15 months of a car park, on clocks that leap. See docs/testing.md.
 
 ann runs without a break. bob restarts at the end of each month, after a power cut every other time.
-cid records a few cars while it is cut off, and is then away for 45 days. At the end all three lose
-their power.
+cid records a few cars while it is cut off, and is then away for 150 days. At the end all three
+lose their power. All have the API and the office on.
 """
 
 from __future__ import annotations
@@ -26,8 +26,12 @@ from tests.system.year.site import Passage, Site
 
 NAMES: Final = ("ann", "bob", "cid")
 MONTH_DAYS: Final = 30
-AWAY_DAYS: Final = 45
-LATE_CARS: Final = 3
+PORTS: Final = ("--api", "0", "--office", "0")
+LATE_STAY_DAYS: Final = (1, 70, None)
+"""The stays of the cars that only cid has recorded; None: the car never leaves."""
+LATE_CARS: Final = len(LATE_STAY_DAYS)
+FILLING_DAYS: Final = 50
+"""After so many days of an absence nothing grows, at 2,000 cars a day."""
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
@@ -36,17 +40,18 @@ EXPIRY_S: Final = 30.0
 
 HEADER: Final = (
     "  day  members  inside    lines    marks  file MB  used MB  ann MB  bob MB  start s   real s"
+    "  peaks MB"
 )
 
 
 class Year:
     """One run."""
 
-    def __init__(self, site: Site, cars: Cars, away_day: int) -> None:
+    def __init__(self, site: Site, cars: Cars, away: range) -> None:
         self._site, self._cars = site, cars
         self._began_s = time.monotonic()
         self._first_midnight_ms = (time.time_ns() // 10**6 // DAY_MS + 2) * DAY_MS
-        self._away = range(away_day, away_day + AWAY_DAYS)
+        self._away = away
         """cid is away from the evening of the first of these days until after the last."""
         self._late_plates: set[str] = set()
         """The cars that only cid knows."""
@@ -67,6 +72,10 @@ class Year:
             elif day == self._away.stop:
                 self._late_plates.clear()
                 self._start("cid")
+                site.await_past("cid")
+            elif day == self._away.stop + 2:  # The request ids that cid has replayed have expired.
+                self._check(day)
+                print(f"cid is back; peaks MB: {self._peaks()}", flush=True)
             if (day + 1) % MONTH_DAYS == 0:
                 months.append(self._end_month(day))
         for name in list(site.daemons):
@@ -74,9 +83,12 @@ class Year:
         self._start(*NAMES)
         self._late_plates.clear()
         self._check(days - 1)
-        after_return = [it for it in months if it.day > self._away.stop]
-        if len(after_return) > 2:
-            self._report("at the end", checks.check_level(after_return))
+        for where, period in (
+            ("while cid was away", self._away[FILLING_DAYS:]),
+            ("at the end", range(self._away.stop + 1, days)),
+        ):
+            if len(level := [it for it in months if it.day in period]) > 2:
+                self._report(where, checks.check_level(level))
         return self._faults
 
     def _time_ms(self, quarter: int) -> int:
@@ -88,7 +100,7 @@ class Year:
     def _start(self, *names: str) -> None:
         for name in names:
             if name not in self._site.daemons:
-                self._site.start(name)
+                self._site.start(name, *PORTS)
         self._site.settle()
 
     def _play(self, day: int) -> None:
@@ -116,13 +128,14 @@ class Year:
         site.await_counts()
 
     def _send_cid_away(self, day: int) -> None:
-        """With another cookie cid reaches nobody. Its cars leave next morning, at the others."""
+        """With another cookie cid reaches nobody. Its cars leave at the others."""
         site, evening = self._site, day * DAY + OPEN.stop
         self._leap(evening)
         site.settle()
         site.stop("cid", is_power_cut=False)
         site.start("cid", "--cookie", "the cookie of another car park")
-        plates = [self._cars.visit(evening, (day + 1) * DAY + RUSHES[0]) for _ in range(LATE_CARS)]
+        ends = [it and (day + it) * DAY + RUSHES[0] for it in LATE_STAY_DAYS]
+        plates = [self._cars.visit(evening, it) for it in ends]
         site.send([Passage("track", it) for it in plates], "cid")
         site.stop("cid", is_power_cut=True)
         self._late_plates.update(plates)
@@ -131,16 +144,17 @@ class Year:
     def _end_month(self, day: int) -> Month:
         site = self._site
         self._check(day)
-        stored = site.stored("ann")
+        stored, peaks = site.stored("ann"), self._peaks()
         site.stop("bob", is_power_cut=day // MONTH_DAYS % 2 == 1)
-        start_s = site.start("bob")
+        start_s = site.start("bob", *PORTS)
         site.settle()
         month = Month(day, stored, site.resident_bytes("ann"), site.resident_bytes("bob"), start_s)
         sizes = *stored[:2], month.resident_bytes, month.restarted_bytes
         print(
             f"{day + 1:5}{len(site.daemons):9}{len(self._cars.inside):8}{stored.car_lines:9}"
             f"{stored.marks:9}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
-            f"{sizes[3] / 1e6:8.1f}{start_s:9.2f}{time.monotonic() - self._began_s:9.0f}",
+            f"{sizes[3] / 1e6:8.1f}{start_s:9.2f}{time.monotonic() - self._began_s:9.0f}"
+            f"  {peaks}",
             flush=True,
         )
         return month
@@ -157,6 +171,12 @@ class Year:
             self._report(where, checks.check_cars(daemon, expected, self._late_plates))
             self._await(where, lambda it=name: checks.check_expiry(site.stored(it), expected))
             self._await(where, lambda it=daemon: checks.check_counts(it, expected))
+            site.use_office(name)
+            self._report(where, checks.check_peak(site.peak_bytes(name)))
+
+    def _peaks(self) -> str:
+        site = self._site
+        return " ".join(f"{site.peak_bytes(it) / 1e6:.0f}" for it in sorted(site.daemons))
 
     def _quarter(self) -> int:
         return (time.time_ns() // 10**6 - self._first_midnight_ms) * DAY // DAY_MS
@@ -181,6 +201,7 @@ def main() -> int:
     parser.add_argument("--days", type=int, default=450, help="default: %(default)s")
     parser.add_argument("--cars", type=int, default=2_000, help="a day; default: %(default)s")
     parser.add_argument("--away", type=int, default=65, help="the day on which cid leaves")
+    parser.add_argument("--away-days", type=int, default=150, help="default: %(default)s")
     parser.add_argument("--seed", type=int, default=0, help="draws the cars")
     options = parser.parse_args()
     os.environ["TZ"] = "UTC"
@@ -188,7 +209,8 @@ def main() -> int:
     root = Path(tempfile.mkdtemp(prefix="parkingd-year-"))
     print(f"logs and databases: {root}")
     with Cluster(root) as cluster:
-        year = Year(Site(cluster, options.seed), Cars(options.seed, options.cars), options.away)
+        away = range(options.away, options.away + options.away_days)
+        year = Year(Site(cluster, options.seed), Cars(options.seed, options.cars), away)
         faults = year.run(options.days)
     print(f"{faults} faults")
     if not faults:

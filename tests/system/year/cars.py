@@ -95,8 +95,8 @@ class Cars:
         is_resident = quarter < DAY and self.days[0].entries < RESIDENTS
         return self._enter(plate, quarter, None if is_resident else until)
 
-    def visit(self, quarter: int, until: int) -> str:
-        """A new car that stays until this quarter."""
+    def visit(self, quarter: int, until: int | None) -> str:
+        """A new car that stays until this quarter; None: for ever."""
         return self._enter(self._new_plate(), quarter, until)
 
     def _enter(self, plate: str, quarter: int, until: int | None) -> str:

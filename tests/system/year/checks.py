@@ -6,6 +6,9 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import Final, NamedTuple
 
+import yaml
+
+from tests import ROOT
 from tests.support.harness import Daemon
 from tests.system.year.cars import DAY, Cars
 from tests.system.year.site import TIMEOUT_S, Stored
@@ -16,6 +19,11 @@ QUARTER_S: Final = 900
 RETENTION_DAYS: Final = 30
 """Of journal lines and of exit marks."""
 COUNTS_DAYS: Final = RETENTION_DAYS + 400
+
+ABSENT_MARKS: Final = 60_000
+"""While a member is away, expired marks are kept up to this number."""
+PEAK_BYTES_MAX: Final = 200_000_000
+"""What docs/operations.md tells an operator to reserve."""
 
 STAY_TOLERANCE_S: Final = 120
 """The real time that passes within a quarter."""
@@ -106,12 +114,31 @@ def check_expiry(stored: Stored, expected: Expected) -> Iterator[str]:
     left = expected.late_days[0] + 1
     since = (min(first, left), left - RETENTION_DAYS - 1) if expected.is_away else (first, first)
     fewest, most = map(cars.plates_left_since, since)
+    if expected.is_away and most > ABSENT_MARKS:
+        fewest = cars.plates_left_since(first)
+        pinned = cars.passages_since(left - 2) - cars.passages_since(left + 2)
+        most = max(ABSENT_MARKS, fewest + pinned)
     if not fewest <= stored.marks <= most:
         yield f"{stored.marks} exit marks, not {fewest} to {most}"
     if stored.requests > (requests := cars.passages_since(today - 1)):
         yield f"{stored.requests} request ids, more than the {requests} of two days"
     if stored.oldest_quarter * QUARTER_S * 1000 < expected.midnight_ms(today + 1 - COUNTS_DAYS):
         yield f"the counts of quarter {stored.oldest_quarter} have not expired"
+
+
+def check_peak(peak_bytes: int) -> Iterator[str]:
+    """A node has never needed more memory than the manual says and the manifests allow."""
+    base = yaml.safe_load((ROOT / "k8s/base/statefulset.yaml").read_text())
+    chart = yaml.safe_load((ROOT / "k8s/chart/parkingd/values.yaml").read_text())
+    limits = {"the manual": PEAK_BYTES_MAX}
+    for name, it in (
+        ("k8s/base", base["spec"]["template"]["spec"]["containers"][0]),
+        ("the chart", chart),
+    ):
+        limits[name] = int(it["resources"]["limits"]["memory"].removesuffix("Mi")) * 2**20
+    for name, limit in limits.items():
+        if peak_bytes > limit:
+            yield f"a peak of {peak_bytes / 1e6:.0f} MB, but {name} allows {limit / 1e6:.0f} MB"
 
 
 def check_level(months: Sequence[Month]) -> Iterator[str]:

@@ -8,7 +8,6 @@ import time
 from collections.abc import Sequence
 from contextlib import closing
 from itertools import cycle
-from pathlib import Path
 from random import Random
 from typing import Any, Final, NamedTuple
 
@@ -21,11 +20,12 @@ from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
 from tests.system.year.clock import LeapingClock
 from tools.bench.cars import ask
-from tools.bench.processes import processor_s
+from tools.bench.office import sign_in
+from tools.bench.processes import processor_s, status_bytes
 
 GATES: Final = 4
 TIMEOUT_S: Final = 600.0
-"""Enough for a member to catch up on 45 days, on a loaded machine."""
+"""Enough for a member to catch up on its absence, on a loaded machine."""
 
 _CAR_LINES: Final = "('admitted', 'entered', 'exited', 'unmatched_exit', 'denied')"
 
@@ -111,6 +111,15 @@ class Site:
             reply = client.page(id_, time.monotonic() + TIMEOUT_S)
             assert not isinstance(reply, Trouble), (client.node, reply)
 
+    def await_past(self, name: str) -> None:
+        """Wait until this daemon has copied the lines and counts that it lacked."""
+        until(
+            lambda: self.ask(name, "status")["past"]["complete"],
+            f"{name} has the past",
+            TIMEOUT_S,
+            pause_s_max=1.0,
+        )
+
     def ask(self, name: str, verb: str, **arguments: object) -> dict[str, Any]:
         """The response of this daemon."""
         return ask(self._clients[name], verb, arguments, TIMEOUT_S)
@@ -133,8 +142,16 @@ class Site:
 
     def resident_bytes(self, name: str) -> int:
         """The resident memory of this daemon."""
-        status = Path(f"/proc/{self.daemons[name].process.pid}/status").read_text()
-        return int(status.partition("VmRSS:")[2].split()[0]) * 1024
+        return status_bytes(self.daemons[name].process.pid, "VmRSS")
+
+    def peak_bytes(self, name: str) -> int:
+        """The most resident memory that this daemon has had since its start."""
+        return status_bytes(self.daemons[name].process.pid, "VmHWM")
+
+    def use_office(self, name: str) -> None:
+        """Sign in to the office of this daemon, and load its first view."""
+        with sign_in(self._clients[name])() as page:
+            page.ask("/v1/office").checked()
 
     def stored(self, name: str) -> Stored:
         """Read a backup, because the daemon locks its database. A change comes first, because
