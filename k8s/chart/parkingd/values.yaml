@@ -32,14 +32,41 @@ cluster:
   domain: ""
 
 # config is the content of the nodes' configuration file. spaces, gates and admission apply when the
-# car park is founded; later, `parkingd-ctl set` changes the first two. Other keys: log_format, dns,
-# peers, office (such as 127.0.0.1:9746), and, with the admission mode strong, etcd: the addresses
-# of an existing etcd, such as http://etcd.etcd.svc:2379.
+# car park is founded; later, `parkingd-ctl set` changes the first two. It takes every key and table
+# of the daemon, except those that the chart sets itself. The daemon validates them at its start.
 config:
   spaces: 100
   gates: 4
   admission: local
   log_level: info
+
+# env are variables of the nodes, such as TZ: Europe/Berlin. A map is a valueFrom, such as
+# {secretKeyRef: {name: site, key: proxy}}.
+env: {}
+# extraVolumes of the pods, for files that config names, such as api_cert or backup_dir.
+extraVolumes: []
+# extraVolumeMounts mount them.
+extraVolumeMounts: []
+
+services:
+  # services.api is the Service NAME-api, for cameras and other clients of the HTTP API.
+  api:
+    # LoadBalancer, NodePort or ClusterIP; empty: no Service. With a type, the nodes listen on port
+    # 9745, unless config.api names another.
+    type: ""
+    # The port on each machine; 0: any.
+    nodePort: 0
+    # Most load balancers take a fixed address from an annotation.
+    annotations: {}
+    # Other fields of the Service, such as loadBalancerSourceRanges. externalTrafficPolicy is Local
+    # by default, so that the nodes and the network policy see the client's address.
+    spec: {}
+  # services.office is the same for the attendants' page: NAME-office, port 9746, config.office.
+  office:
+    type: ""
+    nodePort: 0
+    annotations: {}
+    spec: {}
 
 etcd:
   # etcd.enabled deploys an etcd of three members and sets config.admission to strong, so a quorum
@@ -67,20 +94,32 @@ persistence:
 resources:
   requests:
     cpu: 50m
-    memory: 128Mi
-  limits:
     memory: 256Mi
+  limits:
+    memory: 384Mi
 
 podDisruptionBudget:
   # podDisruptionBudget.enabled lets a drain evict only one node at a time.
   enabled: true
 
 networkPolicy:
-  # networkPolicy.enabled lets nodes talk to nodes and name servers only.
+  # networkPolicy.enabled lets nodes talk to nodes and name servers, and to what is listed below.
   enabled: false
   # networkPolicy.readers are labels of the namespaces that may read the operations port.
   readers:
     kubernetes.io/metadata.name: monitoring
+  # networkPolicy.devices are the networks of cameras, relays, signs and the broker, such as
+  # 192.168.10.0/24. They may reach the API, and the nodes may reach all their TCP ports.
+  devices: []
+  # networkPolicy.attendants are the networks that may reach the office.
+  attendants: []
+  # networkPolicy.notificationPorts are TCP ports that the nodes may reach at any address, such as
+  # 443 for HTTPS and 587 for SMTP.
+  notificationPorts: []
+  # networkPolicy.extraIngress are further rules, such as one for an ingress controller.
+  extraIngress: []
+  # networkPolicy.extraEgress are further rules, such as one for a broker inside the cluster.
+  extraEgress: []
 
 monitoring:
   # monitoring.labels are added to the ServiceMonitor and the PrometheusRule. An operator installed

@@ -9,6 +9,10 @@ resources:
 components:
   # For the Prometheus operator. Remove this if there is none: Kubernetes rejects unknown kinds.
   - ../../components/monitoring
+  # Each of these opens the network policy: fill in its policy.yaml.
+  # - ../../components/lanes
+  # - ../../components/office
+  # - ../../components/notifications
 replicas:
   - name: parkingd
     count: 3

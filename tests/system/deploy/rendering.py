@@ -27,7 +27,7 @@ SECRET: Final = "parkingd-cookie"
 Manifest = dict[str, Any]
 
 
-def kustomize(path: str, component: str | None = None) -> list[Manifest]:
+def kustomize(path: str, *components: str) -> list[Manifest]:
     """The objects that `kubectl apply -k` would apply, in order, with a cookie file supplied."""
     if shutil.which("kubectl") is not None:
         command = ["kubectl", "kustomize"]
@@ -37,7 +37,7 @@ def kustomize(path: str, component: str | None = None) -> list[Manifest]:
         copy = Path(folder, "k8s")
         shutil.copytree(K8S, copy)
         (copy / "overlays/minikube/cookie").write_text("a cookie for tests only\n")
-        if component is not None:
+        for component in components:
             overlay = copy / path / "kustomization.yaml"
             asked = yaml.safe_load(overlay.read_text())
             asked.setdefault("components", []).append(f"../../components/{component}")
@@ -153,6 +153,24 @@ STRONG: Final[dict[str, Callable[[], list[Manifest]]]] = {
     "chart-strong-everything": lambda: helm_set(**EVERYTHING, etcd={"enabled": True}),
 }
 """The same sources with an etcd beside the nodes."""
+
+LANE_VALUES: Final[dict[str, Any]] = {
+    "services": {"api": {"type": "LoadBalancer"}, "office": {"type": "LoadBalancer"}},
+    "env": {"TZ": "UTC"},
+    "networkPolicy": {
+        "enabled": True,
+        "devices": ["192.168.10.0/24"],
+        "attendants": ["192.168.20.0/24"],
+        "notificationPorts": [443, 465, 587],
+    },
+}
+LANES: Final[dict[str, Callable[[], list[Manifest]]]] = {
+    "production-lanes": lambda: kustomize(
+        "overlays/production", "lanes", "office", "notifications"
+    ),
+    "chart-lanes": lambda: helm_set(**LANE_VALUES),
+}
+"""A site with devices, attendants and notifications."""
 OLDEST, NEWEST = "1.27", "1.37"
 """The versions of Kubernetes that are supported."""
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import re
+import tomllib
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,17 +16,24 @@ from parkingd.config.options import OPTIONS
 from tests import ROOT
 from tests.system.deploy.rendering import (
     CHART,
+    LANE_VALUES,
     SECRET,
     SOURCES,
+    configuration,
     helm,
     helm_notes,
     helm_refusal,
+    helm_set,
+    named,
     pod_spec,
     refusal,
 )
 
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")
+
+RESERVED = ("name", "cluster", "cookie", "cookie_file", "join", "srv", "port", "ops", "data_dir",
+            "ephemeral", "runtime_dir")  # fmt: skip
 
 
 def test_the_chart_never_generates_a_cookie() -> None:
@@ -41,7 +50,9 @@ def test_the_chart_never_generates_a_cookie() -> None:
         ("replicaCount=0", "replicaCount"),
         ("replicaCount=three", "replicaCount"),
         ("replicas=3", "replicas"),
-        ("config.spaecs=3", "spaecs"),
+        ("config.spaces=many", "spaces"),
+        ("services.api.type=Ingress", "type"),
+        ("networkPolicy.devices={192.168.10.21}", "devices"),
         ("image.digest=sha256:abc", "digest"),
         ("persistence.size=big", "size"),
         ("networkPolicy.enabled=maybe", "enabled"),
@@ -88,13 +99,40 @@ def test_every_value_is_documented_and_in_the_schema() -> None:
     check(yaml.safe_load(text), schema, "")
 
 
-def test_every_config_key_in_the_schema_is_a_daemon_setting() -> None:
-    schema = json.loads((CHART / "values.schema.json").read_text())
-    allowed = schema["properties"]["config"]["properties"].keys()
-    keys = {option.key for option in OPTIONS}
-    assert allowed <= keys
-    elsewhere = {"name", "cluster", "cookie", "cookie_file", "data_dir", "runtime_dir", "srv"}
-    assert allowed.isdisjoint(elsewhere | {"port", "ops", "mdns", "ephemeral", "host"})
+def test_every_setting_of_the_daemon_that_is_not_reserved_passes_through() -> None:
+    config: dict[str, object] = {it.key: "text" for it in OPTIONS if it.key not in RESERVED}
+    config |= {"spaces": 1_000_000, "gates": 2, "mdns": True, "admission": "strong"}
+    config |= {"etcd": ["http://e:2379"], "peers": [], "log_level": "debug", "log_format": "text"}
+    config |= {"cameras": {"a.b": {"list": [{"ask": False}, 0, 1.5], "text": '<"ü"\\\n'}}}
+    written = tomllib.loads(named(helm_set(config=config), "ConfigMap")["data"]["parkingd.toml"])
+    assert written == config | {"port": 7744, "ops": "0.0.0.0:9744"}
+
+
+def test_the_daemon_reads_numbers_and_tables_and_null_removes_a_key(tmp_path: Path) -> None:
+    cameras = {"yard": {"plate": "plate", "gate": 2, "direction": "in"}, "old": None}
+    made = helm_set(config={"journal_days": 60, "cameras": cameras, "backup_dir": None})
+    config = configuration(made, tmp_path)
+    assert (config.journal_days, config.backup_dir) == (60, None)
+    assert [camera.name for camera in config.cameras] == ["yard"]
+
+
+@pytest.mark.parametrize(
+    "value", [*(f"config.{key}" for key in RESERVED), "env.PARKINGD_COOKIE", "env.PARKINGD_API"]
+)
+def test_a_setting_that_the_chart_makes_itself_is_refused(value: str) -> None:
+    said = helm_refusal("--set", f"cookie.existingSecret={SECRET},{value}=1")
+    assert f"{value} cannot be set: " in said
+
+
+def test_variables_pass_through_as_text_or_as_a_reference() -> None:
+    source = {"secretKeyRef": {"name": "site", "key": "proxy"}}
+    env = {"A": 1_000_000, "B": False, "C": source, "D": None, "TZ": "Europe/Berlin"}
+    assert pod_spec(helm_set(env=env))["containers"][0]["env"][-4:] == [
+        {"name": "A", "value": "1000000"},
+        {"name": "B", "value": "false"},
+        {"name": "C", "valueFrom": source},
+        {"name": "TZ", "value": "Europe/Berlin"},
+    ]
 
 
 @pytest.mark.parametrize(
@@ -106,6 +144,14 @@ def test_every_config_key_in_the_schema_is_a_daemon_setting() -> None:
         ({"replicaCount": 5}, ["5 nodes share 4 gates"]),
         ({"podDisruptionBudget": {"enabled": False}}, ["podDisruptionBudget.enabled is false"]),
         ({"resources": {"limits": {"cpu": "1"}}}, ["resources.limits.cpu is set"]),
+        ({"config": {"api": 9745}}, ["services.api.type is empty"]),
+        (
+            LANE_VALUES | {"networkPolicy": {"enabled": True}},
+            [
+                f"networkPolicy.{it} is empty"
+                for it in ("devices", "attendants", "notificationPorts")
+            ],
+        ),
     ],
 )
 def test_the_notes_warn_about_risky_values(values: dict[str, Any], warned: list[str]) -> None:
@@ -116,7 +162,7 @@ def test_the_notes_warn_about_risky_values(values: dict[str, Any], warned: list[
 
 
 def test_the_notes_do_not_warn_of_a_sound_installation() -> None:
-    sound = {"networkPolicy": {"enabled": True}, "topologySpread": ["kubernetes.io/hostname"]}
+    sound = LANE_VALUES | {"topologySpread": ["kubernetes.io/hostname"]}
     assert "Consider" not in helm_notes(**sound)
 
 

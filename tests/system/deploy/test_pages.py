@@ -31,8 +31,9 @@ def inner_commands() -> list[list[str]]:
     for line in typed():
         parts = line.removeprefix("$ ").replace(" > ", " ").split()
         if "parkingd-ctl" in parts:
-            found.append(words(line[line.index("parkingd-ctl") :].split(" > ")[0])[1:])
-    return [[word for word in parts if word != "<" and ".csv" not in word] for parts in found]
+            command = re.split(r" [<>]|\)$", line[line.index("parkingd-ctl") :])[0]
+            found.append(words(command)[1:])
+    return found
 
 
 @pytest.mark.parametrize("arguments", inner_commands(), ids=" ".join)

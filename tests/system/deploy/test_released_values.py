@@ -18,6 +18,10 @@ OPTIONAL = (
     "networkPolicy.enabled=true,monitoring.serviceMonitor=true,monitoring.prometheusRule=true,"
     "monitoring.dashboard=true"
 )
+LANE = (
+    "services.api.type=NodePort,env.TZ=UTC,networkPolicy.enabled=true,"
+    "networkPolicy.devices={10.0.0.0/24}"
+)
 
 
 def render(version: str, folder: Path, values: str) -> subprocess.CompletedProcess[str]:
@@ -31,7 +35,7 @@ def render(version: str, folder: Path, values: str) -> subprocess.CompletedProce
     return subprocess.run(words, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.parametrize("values", ["replicaCount=3", OPTIONAL])
+@pytest.mark.parametrize("values", ["replicaCount=3", OPTIONAL, LANE])
 @pytest.mark.parametrize("version", COMMITS)
 def test_the_chart_renders_with_the_values_of_a_release(
     version: str, values: str, tmp_path: Path

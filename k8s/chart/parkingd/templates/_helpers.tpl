@@ -91,12 +91,86 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
-{{/* The configuration file: the chart's own settings, then the values of config. JSON's scalars and lists
-     are TOML's too. */}}
+{{/* The addresses of the API and the office, if other pods can reach them. A Service turns its port on. */}}
+{{- define "parkingd.listeners" -}}
+{{- $listeners := dict -}}
+{{- range $key, $default := dict "api" "0.0.0.0:9745" "office" "0.0.0.0:9746" -}}
+{{- $type := dig $key "type" "" ($.Values.services | default dict) -}}
+{{- $address := get $.Values.config $key | default (empty $type | ternary "" $default) | toString -}}
+{{- if regexMatch `^(0\.0\.0\.0|\[::\]):[1-9][0-9]*$` $address -}}
+{{- $_ := set $listeners $key $address -}}
+{{- else if $type -}}
+{{- fail (printf "\n\nconfig.%s is %s, which no Service can reach: set it to %s\n" $key $address $default) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $listeners -}}
+{{- end -}}
+
+{{/* Refuses a setting that the chart would override, or on which its other objects depend. */}}
+{{- define "parkingd.checkSettings" -}}
+{{- $secret := "use cookie.existingSecret" -}}
+{{- $reserved := dict
+  "name" "each node has the name of its pod"
+  "cluster" "use cluster.name"
+  "cookie" $secret
+  "cookie_file" $secret
+  "join" "use cookie.existingSecret, cluster.name and config.peers"
+  "srv" "use cluster.domain or config.peers"
+  "port" "the nodes find each other on port 7744"
+  "ops" "the probes need port 9744"
+  "data_dir" "use persistence"
+  "ephemeral" "use persistence.enabled"
+  "runtime_dir" "the control socket is in /run/parkingd"
+-}}
+{{- range $key, $remedy := $reserved -}}
+{{- if hasKey $.Values.config $key -}}
+{{- fail (printf "\n\nconfig.%s cannot be set: %s\n" $key $remedy) -}}
+{{- end -}}
+{{- end -}}
+{{- range $key, $remedy := merge (dict "config" "use config" "api" "use config.api" "office" "use config.office") $reserved -}}
+{{- if hasKey ($.Values.env | default dict) (print "PARKINGD_" (upper $key)) -}}
+{{- fail (printf "\n\nenv.PARKINGD_%s cannot be set: %s\n" (upper $key) $remedy) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A value as TOML. JSON's scalars are TOML's too; toToml would write the 4 of a values file as 4.0. */}}
+{{- define "parkingd.toml" -}}
+{{- $items := list -}}
+{{- if kindIs "map" . -}}
+{{- range $key, $value := . -}}
+{{- if not (kindIs "invalid" $value) -}}
+{{- $items = append $items (printf "%s = %s" (toJson $key) (include "parkingd.toml" $value)) -}}
+{{- end -}}
+{{- end -}}
+{{- printf "{%s}" (join ", " $items) -}}
+{{- else if kindIs "slice" . -}}
+{{- range . -}}
+{{- $items = append $items (include "parkingd.toml" .) -}}
+{{- end -}}
+{{- printf "[%s]" (join "," $items) -}}
+{{- else -}}
+{{- toJson . -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The configuration file: the chart's own settings, then the values of config. */}}
 {{- define "parkingd.config" -}}
+{{- include "parkingd.checkSettings" . -}}
 {{- $fixed := dict "port" 7744 "mdns" false "ops" "0.0.0.0:9744" "log_format" "json" -}}
 {{- $admission := include "parkingd.admission" . | fromJson -}}
-{{- range $key, $value := mergeOverwrite $fixed (deepCopy .Values.config) $admission }}
-{{ $key }} = {{ $value | toJson }}
+{{- $listeners := include "parkingd.listeners" . | fromJson -}}
+{{- range $key, $value := mergeOverwrite $fixed (deepCopy .Values.config) $admission $listeners }}
+{{- if not (kindIs "invalid" $value) }}
+{{ $key }} = {{ include "parkingd.toml" $value }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Networks as the peers of a rule of a network policy. */}}
+{{- define "parkingd.ipBlocks" -}}
+{{- range . }}
+- ipBlock:
+    cidr: {{ quote . }}
 {{- end }}
 {{- end -}}

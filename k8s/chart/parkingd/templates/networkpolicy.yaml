@@ -34,6 +34,18 @@ spec:
       ports:
         - protocol: TCP
           port: ops
+    {{- range $port, $networks := dict "api" .Values.networkPolicy.devices "office" .Values.networkPolicy.attendants }}
+    {{- with $networks }}
+    - from:
+        {{- include "parkingd.ipBlocks" . | trim | nindent 8 }}
+      ports:
+        - protocol: TCP
+          port: {{ $port }}
+    {{- end }}
+    {{- end }}
+    {{- with .Values.networkPolicy.extraIngress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
   egress:
     - to:
         - podSelector:
@@ -49,6 +61,22 @@ spec:
           port: 53
         - protocol: TCP
           port: 53
+    {{- with .Values.networkPolicy.devices }}
+    - to:
+        {{- include "parkingd.ipBlocks" . | trim | nindent 8 }}
+      ports:
+        - protocol: TCP
+    {{- end }}
+    {{- with .Values.networkPolicy.notificationPorts }}
+    - ports:
+        {{- range . }}
+        - protocol: TCP
+          port: {{ . }}
+        {{- end }}
+    {{- end }}
+    {{- with .Values.networkPolicy.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
     {{- if (.Values.etcd).enabled }}
     - to:
         - podSelector:

@@ -88,6 +88,10 @@ spec:
               containerPort: 7745
             - name: ops
               containerPort: 9744
+            {{- range $key, $address := include "parkingd.listeners" . | fromJson }}
+            - name: {{ $key }}
+              containerPort: {{ splitList ":" $address | last }}
+            {{- end }}
           env:
             - name: POD_NAMESPACE
               valueFrom:
@@ -112,6 +116,15 @@ spec:
             {{- if not .Values.persistence.enabled }}
             - name: PARKINGD_EPHEMERAL
               value: "1"
+            {{- end }}
+            {{- range $key, $value := .Values.env }}
+            {{- if kindIs "map" $value }}
+            - name: {{ quote $key }}
+              valueFrom: {{ toJson $value }}
+            {{- else if not (kindIs "invalid" $value) }}
+            - name: {{ quote $key }}
+              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- end }}
             {{- end }}
           startupProbe:
             httpGet:
@@ -156,6 +169,9 @@ spec:
             - name: cookie
               mountPath: /etc/parkingd-cookie
               readOnly: true
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: run
           emptyDir:
@@ -171,6 +187,9 @@ spec:
             items:
               - key: {{ .Values.cookie.key }}
                 path: cookie
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:
     - metadata:
