@@ -74,7 +74,8 @@ def test_every_program_among_the_tests_is_run_by_a_script() -> None:
         for path in (*ROOT.glob("tests/**/__main__.py"), *ROOT.glob("tools/**/__main__.py"))
     }
     called = set(re.findall(r"-m ((?:tests|tools)[\w.]+)", code_of(GATE) + code_of(SEARCH)))
-    assert called == programs - {"tools.docs"}
+    modules = {name for name in called if (ROOT / f"{name.replace('.', '/')}.py").exists()}
+    assert called - modules == programs - {"tools.docs"}
 
 
 @pytest.mark.parametrize("script", [GATE, SEARCH], ids=lambda script: script.name)

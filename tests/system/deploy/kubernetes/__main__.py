@@ -1,6 +1,6 @@
 """``python -m tests.system.deploy.kubernetes``: start a Kubernetes and follow the manual.
 
-The first run builds Kubernetes (see `programs`). Each run builds the image, and needs the network.
+The first run fetches Kubernetes (see `programs`). Each run needs the network for the image.
 The test itself runs in isolated namespaces, which are removed at the end. It needs root.
 """
 
@@ -16,13 +16,19 @@ from pathlib import Path
 
 from tests.system.deploy.kubernetes import image, programs
 from tests.system.deploy.kubernetes.cluster import CGROUPS, Cluster
+from tests.system.deploy.kubernetes.lane import LaneProcedures
 from tests.system.deploy.kubernetes.procedures import Procedures, every_object
 from tests.system.deploy.kubernetes.strong import StrongProcedures
 from tests.system.deploy.kubernetes.volumes import Provisioner
-from tests.system.deploy.rendering import SOURCES, STRONG
+from tests.system.deploy.rendering import LANES, SOURCES, STRONG
 
 INSIDE = "--inside"
 NAMESPACES = ("unshare", "--mount", "--pid", "--net", "--fork", "--mount-proc", "--kill-child")
+RUNS = {
+    "lane": (LaneProcedures, "a lane and the office"),
+    "strong": (StrongProcedures, "the mode strong"),
+    "pods": (Procedures, "everything else"),
+}
 
 
 def main() -> int | str:
@@ -30,19 +36,19 @@ def main() -> int | str:
     if sys.argv[1:2] == [INSIDE]:
         return _follow(Path(sys.argv[2]), sys.argv[3])
     parser = argparse.ArgumentParser(prog="python -m tests.system.deploy.kubernetes")
-    parser.add_argument("--jobs", type=int, default=1, help="how many, for building Kubernetes")
     what = parser.add_mutually_exclusive_group()
-    what.add_argument("--prepare", action="store_true", help="only build and fetch the programs")
+    what.add_argument("--prepare", action="store_true", help="only fetch the programs")
     what.add_argument("--objects", action="store_true", help="only ask the API server")
     what.add_argument(
         "--strong", action="store_true", help="only the admission mode strong, with its etcd"
     )
+    what.add_argument("--lane", action="store_true", help="only a lane and the office")
     arguments = parser.parse_args()
-    part = "objects" if arguments.objects else "strong" if arguments.strong else "pods"
+    part = next((flag for flag, is_given in vars(arguments).items() if is_given), "pods")
     refused = programs.refusal()
     if refused is not None:
         return f"tests.system.deploy.kubernetes {refused}"
-    programs.prepare(arguments.jobs)
+    programs.prepare()
     if arguments.prepare:
         return 0
     with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as name:
@@ -67,7 +73,7 @@ def _in_namespaces(folder: Path, what: str) -> int:
 
 def _follow(folder: Path, what: str) -> int:
     began_s = time.monotonic()
-    tools = [str(programs.FOLDER / name) for name in ("kubectl", "helm4")]
+    tools = [str(programs.BIN), str(programs.FOLDER / "helm4/bin")]
     os.environ["PATH"] = ":".join([*tools, os.environ["PATH"]])
     cluster = Cluster(folder)
     cluster.start()
@@ -75,7 +81,7 @@ def _follow(folder: Path, what: str) -> int:
     # A controller creates this account a little later, and no pod is accepted without it.
     account = ("serviceaccount/default", "--namespace=parking")
     cluster.kubectl("wait", "--for=create", *account, "--timeout=120s")
-    every_object(cluster, STRONG if what == "strong" else SOURCES | STRONG)
+    every_object(cluster, SOURCES | STRONG | LANES)
     if what == "objects":
         print("no pod was started: only the API server was asked")
         return 0
@@ -86,14 +92,13 @@ def _follow(folder: Path, what: str) -> int:
         return 1
     Provisioner(cluster.api, folder / "volumes")
     print(f"the cluster runs after {time.monotonic() - began_s:.0f} s", flush=True)
+    procedures, about = RUNS[what]
     try:
-        procedures = StrongProcedures if what == "strong" else Procedures
         procedures(cluster, folder).run()
     except BaseException:
         print(cluster.state(), flush=True)
         raise
     took = f"after {time.monotonic() - began_s:.0f} s"
-    about = "the mode strong" if what == "strong" else "everything else"
     print(f"what k8s/README.md says of {about} was carried out, {took}")
     return 0
 

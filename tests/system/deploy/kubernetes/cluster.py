@@ -3,7 +3,7 @@
 Runs in the mount, process and network namespaces that `__main__` creates: all processes end with
 them, and the network is isolated. The control plane, the name server and the tests are at
 10.250.0.1, the machines at 10.250.0.11 and 10.250.0.12, their pods in 10.244.1.0/24 and
-10.244.2.0/24. There is no kube-proxy, because nothing in a pod uses the address of a Service.
+10.244.2.0/24. kube-proxy routes the Services. Nothing enforces network policies.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from tests.system.deploy.kubernetes.image import IMAGE, PAUSE
 HERE: Final = "10.250.0.1"
 NODES: Final = ("minikube", "minikube-m02")
 """The machine names that minikube uses."""
+ADDRESSES: Final = {node: f"{HERE}{number}" for number, node in enumerate(NODES, start=1)}
 DOMAIN: Final = "lanes.test"
 """The cluster domain. It is not cluster.local, so that nothing can rely on that default."""
 CGROUPS: Final = Path("/sys/fs/cgroup")
@@ -36,6 +37,7 @@ START_S: Final = 300.0
 USERS: Final = {
     "admin": ("admin", "system:masters"),
     "controllers": ("system:kube-controller-manager", ""),
+    "proxy": ("system:kube-proxy", ""),
     "scheduler": ("system:kube-scheduler", ""),
     **{node: (f"system:node:{node}", "system:nodes") for node in NODES},
 }
@@ -52,14 +54,10 @@ COREFILE: Final = f"""
        fallthrough in-addr.arpa ip6.arpa
        ttl 30
     }}
-    cache 30 {{
-       disable success {DOMAIN}
-       disable denial {DOMAIN}
-    }}
     loadbalance
 }}
 """
-"""The configuration that kubeadm writes, without forwarding to other name servers."""
+"""What kubeadm configures for the cluster domain, which it exempts from the cache."""
 
 MACHINE: Final = """
 mkdir -p $D/run $D/log $D/kubelet $D/cni /var/lib/kubelet /var/lib/cni
@@ -74,7 +72,10 @@ mount --bind $D/ten /proc/sys/kernel/panic
 mount --bind $D/one /proc/sys/kernel/panic_on_oops
 containerd --config $D/containerd.toml > $D/containerd.log 2>&1 &
 until ctr version > /dev/null 2>&1; do sleep 0.5; done
-exec $KUBELET --config=$D/kubelet.yaml --kubeconfig=$C/$NODE.conf --root-dir=/var/lib/kubelet \
+# The size of the connection table belongs to the whole machine too: 0 leaves it alone.
+kube-proxy --kubeconfig=$C/proxy.conf --hostname-override=$NODE --proxy-mode=nftables \
+    --cluster-cidr=10.244.0.0/16 --conntrack-max-per-core=0 --oom-score-adj=0 > $D/proxy.log 2>&1 &
+exec kubelet --config=$D/kubelet.yaml --kubeconfig=$C/$NODE.conf --root-dir=/var/lib/kubelet \
     --hostname-override=$NODE --node-ip=$ADDRESS --cert-dir=$D/certificates > $D/kubelet.log 2>&1
 """
 
@@ -186,8 +187,7 @@ class Cluster:
 
     def _begin(self, name: str, *words: str) -> None:
         if not words[0].startswith("/"):
-            program = programs.FOLDER / ("bin" if name in programs.PARTS else "") / name
-            words = (str(program), *words)
+            words = (name, *words)
         with (self.folder / f"{name}.log").open("wb") as log:
             self._running[name] = subprocess.Popen(
                 words, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT
@@ -224,7 +224,7 @@ class Cluster:
         return False
 
     def _start_machine(self, number: int, node: str) -> None:
-        address, pods = f"{HERE}{number}", f"10.244.{number}.0/24"
+        address, pods = ADDRESSES[node], f"10.244.{number}.0/24"
         _run(
             f"""
             ip netns add {node}
@@ -250,7 +250,6 @@ class Cluster:
             "C": str(self.folder),
             "NODE": node,
             "ADDRESS": address,
-            "KUBELET": str(programs.FOLDER / "bin/kubelet"),
         }
         with (self.folder / f"{node}.log").open("wb") as log:
             self._running[node] = subprocess.Popen(

@@ -31,8 +31,8 @@ def make(folder: Path, *, with_etcd: bool = False) -> Path:
             engine.run("tag", built, IMAGE)
             sandbox = folder / "pause.tar"
             with tarfile.open(sandbox, "w") as tar:
-                tar.add(programs.FOLDER / "pause", "pause")
-            engine.run("import", "--change", 'ENTRYPOINT ["/pause"]', sandbox, PAUSE)
+                tar.add(programs.FOLDER / "debian/usr/bin/catatonit", "pause")
+            engine.run("import", "--change", 'ENTRYPOINT ["/pause", "-P"]', sandbox, PAUSE)
             images = [IMAGE, PAUSE, *((_etcd(engine, folder),) if with_etcd else ())]
             engine.run("save", "--output", archive, *images, timeout_s=BUILD_S)
         finally:

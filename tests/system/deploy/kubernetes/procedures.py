@@ -6,9 +6,11 @@ After each procedure every pod has to hold the same record, with every car that 
 from __future__ import annotations
 
 import json
+import sqlite3
 import threading
 import time
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
@@ -41,6 +43,7 @@ helm uninstall lost -n parking
 kubectl -n parking delete secret parkingd-cookie
 kubectl -n parking delete pvc -l app.kubernetes.io/instance=lost"""
 MINIKUBE, HELM = "minikube in six commands", "With Helm"
+LANE, OFFICE = "A lane", "The office"
 MAJORITY: Final = "Never one car too many"
 OVERLAY: Final = "k8s/overlays/minikube"
 REGISTRY: Final = "registry.example.org/parkingd"
@@ -84,7 +87,7 @@ class Procedures:
 
     def _is_ours(self, section: str) -> bool:
         """Whether this run follows that section."""
-        return section not in ("The image", MAJORITY)
+        return section not in ("The image", MAJORITY, LANE, OFFICE)
 
     # --- what holds in between -----------------------------------------------------------
 
@@ -142,9 +145,12 @@ class Procedures:
         return {claim["metadata"]["name"] for claim in self._cluster.api.items(CLAIMS)}
 
     def _back_up(self) -> None:
-        self._manual.follow("Back up and restore")
-        assert (self._manual.clone / "parkingd-0.db").read_bytes().startswith(b"SQLite format 3")
-        self._manual.follow("Back up and restore", 1)
+        for block in (0, 1):
+            self._manual.follow("Back up and restore", block)
+            with closing(sqlite3.connect(self._manual.clone / "parkingd-0.db")) as backup:
+                assert backup.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+                assert backup.execute("SELECT name FROM sqlite_master").fetchall()
+        self._manual.follow("Back up and restore", 2)
         assert "ABC123" in (self._manual.clone / "cars.csv").read_text()
 
     def _drain(self) -> None:
@@ -190,18 +196,21 @@ class Procedures:
 
     def _lose_everything(self) -> None:
         """Deleting the namespace deletes every volume, so only an export of the cars remains."""
-        self._manual.follow("Back up and restore", 1)
+        self._manual.follow("Back up and restore", 2)
         self._manual.type("kubectl delete namespace parking")
+        self._wait_for_no_volumes()
+        self._manual.follow(MINIKUBE)
+        self._holds(3, set())
+        self._manual.follow("Back up and restore", 3)
+        self._holds(3, self._load.inside | {"ABC123"})
+
+    def _wait_for_no_volumes(self) -> None:
         until(
             lambda: not self._cluster.api.items(VOLUMES),
             "all volumes are gone",
             READY_S,
             pause_s_max=POLL_S,
         )
-        self._manual.follow(MINIKUBE)
-        self._holds(3, set())
-        self._manual.follow("Back up and restore", 2)
-        self._holds(3, self._load.inside | {"ABC123"})
 
     # --- Helm ----------------------------------------------------------------------------
 
@@ -214,7 +223,7 @@ class Procedures:
         self._helm("helm3")
 
     def _helm(self, version: str) -> None:
-        self._manual.use(programs.FOLDER / version)
+        self._manual.use(programs.FOLDER / version / "bin")
         print(f"   {self._manual.type('helm version --short').strip()}", flush=True)
         until(lambda: not pods(), "all pods are gone", READY_S, pause_s_max=POLL_S)
         assert_shown(self._manual.follow(HELM), "hold the same record")
