@@ -571,7 +571,7 @@ class RecipientRow:
     marked: str
     state: str
     node: str | None
-    tried: datetime | None
+    checked: datetime | None
     reason: str
 
 

@@ -24,10 +24,13 @@ def notify(session: Session) -> int:
     if given.action == "add":
         url = _read_url() if given.url in (None, "-") else given.url
         args |= {"url": url} | {it: vars(given)[it] for it in OPTIONS}
-    status = session.emit(session.call(f"notify_{given.action}", args))
-    if given.action == "add" and status == EXIT_DONE and not session.wants_json:
-        session.note("untested", session.with_target("`parkingd-ctl notify test` tries it"))
-    return status
+    answer = session.call(f"notify_{given.action}", args)
+    if isinstance(answer, Trouble) or session.output != "table":
+        return session.emit(answer)
+    advice = ": `parkingd-ctl notify test` tries it" if given.action == "add" else ""
+    session.write([session.with_target(answer["what"] + advice)])
+    session.warn(answer["warnings"])
+    return EXIT_DONE
 
 
 def _read_url() -> str:

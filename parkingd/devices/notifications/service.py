@@ -32,8 +32,8 @@ WORKERS_MAX: Final = 2
 TITLE_LENGTH_MAX: Final = 120
 
 _EXAMPLES: Final = (
-    "examples are mailtos://USER:PASSWORD@example.com, ntfys://TOPIC, and jsons://HOST/PATH for a "
-    "webhook; see docs/howto-notifications.md"
+    "it begins with its service: mailtos:// for e-mail, ntfys://, tgram://, or jsons:// in place "
+    "of https:// for a webhook; see docs/howto-notifications.md"
 )
 
 

@@ -16,7 +16,7 @@ from typing import Final
 from urllib.parse import unquote, urlsplit
 from urllib.request import Request, urlopen
 
-_FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|\w*file|pgp(?:key|pub|prv))[\s+]*=")
+_FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|(key|sub)file|pgp(key|pub|prv))[\s+]*=")
 """With these options, a user of the office could send away the files of the machine."""
 
 

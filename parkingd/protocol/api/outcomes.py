@@ -537,7 +537,7 @@ class RecipientRow:
     state: str
     """``ok``, ``failed``, or ``unknown`` if no running node has tried it."""
     node: str | None
-    tried: WallMs | None
+    checked: WallMs | None
     reason: str
 
 

@@ -86,7 +86,10 @@ class WarningMonitor:
                 is_due = not is_notice or warning.kind is WarningKind.CONFIGURATION_OVERRIDDEN
                 if is_due and logged.isdisjoint((warning.kind.code, warning.text)):
                     level = Level.INFO if is_notice else Level.WARNING
-                    shared.outbox.notice(level, warning.kind.code, reason=warning.text)
+                    values = warning.values | {"note": ""}  # A person's note may have a plate.
+                    shared.outbox.notice(
+                        level, warning.kind.code, reason=warning.kind.of(**values).text
+                    )
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
             if now.mono_ms - seen_ms >= DEBOUNCE_MS:

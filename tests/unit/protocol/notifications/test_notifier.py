@@ -72,7 +72,7 @@ def test_a_power_cut_makes_one_message_and_its_repair_another(names, dead) -> No
 
 def test_a_short_warning_is_only_logged() -> None:
     site = Site("a")
-    do(a := site.boxes[0], "set_mode", gate=1, mode="closed")
+    do(a := site.boxes[0], "set_mode", gate=1, mode="closed", reason="ABC123 is stuck")
     warn(a, FULL_DISK)
     site.within(55)
     do(a, "set_mode", gate=1, mode="auto")
@@ -81,6 +81,7 @@ def test_a_short_warning_is_only_logged() -> None:
     assert site.sent == []
     logged = [it.event for it in a.notices if it.level is Level.WARNING]
     assert logged == ["disk_almost_full", "gate_closed"]
+    assert "ABC123" not in str(a.notices)
 
 
 def test_the_next_sender_repeats_nothing_and_reports_the_end() -> None:

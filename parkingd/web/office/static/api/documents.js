@@ -119,7 +119,7 @@
 
 /**
  * @typedef {{name: string, service: string, warnings: boolean, blocked: boolean, marked: string,
- *   state: string, tried: string | null, reason: string}} Recipient
+ *   state: string, checked: string | null, reason: string}} Recipient
  */
 
 /**

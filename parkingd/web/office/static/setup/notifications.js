@@ -32,7 +32,7 @@ export function notificationsView() {
 }
 
 /** @param {Recipient} recipient */
-function recipientView({ name, service, warnings, blocked, marked, state, tried, reason }) {
+function recipientView({ name, service, warnings, blocked, marked, state, checked, reason }) {
   const subjects = [
     warnings && t("notify.warnings"),
     blocked && t("notify.blocked"),
@@ -50,7 +50,7 @@ function recipientView({ name, service, warnings, blocked, marked, state, tried,
     facts([
       [t("notify.service"), service !== "heartbeat" && service],
       [t("notify.about"), subjects.filter(Boolean).join(", ")],
-      [t("notify.delivered"), state === "ok" && tried && ago(tried)],
+      [t("notify.delivered"), state === "ok" && checked && ago(checked)],
     ]),
     state === "failed" &&
       banner("warn", [t("notify.failed", { name }), " ", h("code", { lang: "en" }, reason)]),
