@@ -14,6 +14,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -21,6 +22,7 @@ import pytest
 
 from parkingd.peers.secrets.invitation import read_invitation
 from tests import ROOT
+from tests.support.inbox import received
 from tests.support.markdown import blocks
 from tests.support.polling import until
 from tests.system.deploy.booted import START_S, Machine, booted, build
@@ -126,6 +128,15 @@ class Site:
         machine.run("echo 127.0.1.1 $(hostname) >> /etc/hosts")  # sudo looks it up.
         return Terminal(self._engine, machine)
 
+    def start_inbox(self) -> Path:
+        """An SMTP server and a webhook, at the address of the relay."""
+        file = self._pulses.with_name("inbox.jsonl")
+        words = [*self._inside, sys.executable, "-m", "tests.support.inbox", RELAY, file]
+        server = self._cleanup.enter_context(subprocess.Popen(words, cwd=ROOT))
+        self._cleanup.callback(server.terminate)
+        until(file.exists)
+        return file
+
     def destroy(self, terminal: Terminal) -> None:
         self._engine.run("kill", terminal.machine.name)
 
@@ -174,8 +185,8 @@ def holds_address(terminal: Terminal) -> Callable[[], bool]:
 
 
 def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site: Site) -> None:
-    first, devices, second = blocks(PAGE, "bash")
-    assert len([line for it in (first, devices, second) for line in it.splitlines()]) == 9
+    first, devices, second, notify = blocks(PAGE, "bash")
+    assert sum(len(it.splitlines()) for it in blocks(PAGE, "bash")) == 11
     one, two = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
     assert "#link=" in one.type(first)
     one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
@@ -189,13 +200,27 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
     site.opens_for(token, "KAPI314")
     until(lambda: "KAPI314" in plates(two), "the second machine has the car", START_S)
 
+    inbox = site.start_inbox()
+    one.type(f"sudo parkingd-ctl notify add hook json://{RELAY}:8080/hook")
+    one.type(re.sub("'.*'", f"'mailto://{RELAY}?from=a@example.com&to=b@example.com'", notify))
+
+    def are_told(*titles: str) -> None:
+        start_s = time.monotonic()
+        for via in ("mail", "POST"):
+            found = until(lambda via=via: received(inbox, via)[len(titles) :], via, 300)
+            print(f"told after {time.monotonic() - start_s:.0f} s: {found}")
+            assert tuple(it["title"] for it in received(inbox, via)[1:]) == titles
+
     site.destroy(one)
     site.opens_for(token, "MTX42")
+    are_told("parkingd: lane-1 is missing")
+    assert "lane-1 is missing" in two.type("sudo journalctl -p warning")
     until(
         lambda: "alive" not in two.type("sudo parkingd-ctl members | grep lane-1"), "dead", START_S
     )
     new = site.machine()
     new.type(two.ask("invite lane-1")["command"])
+    are_told("parkingd: lane-1 is missing", "parkingd: resolved: lane-1 is missing")
     site.destroy(two)
     site.opens_for(token, "HB9876")
     assert plates(new) == {"KAPI314", "MTX42", "HB9876"}
