@@ -230,8 +230,9 @@ class Installation:
         own, roles = NO_ADDRESS, set[str]()
         with contextlib.suppress(Error):  # No service answers.
             own = self._stored_address()
-            with service.connect(self._control) as park:
-                roles = set((park.status().address_roles or {}).values())
+            if service.is_active():
+                with service.connect(self._control) as park:
+                    roles = set((park.status().address_roles or {}).values())
         if (invitation := self._settings.invitation) is not None:  # 0.3.0 names no address in it.
             own = invitation.settings.get(ADDRESS, self._address or own)
         address = self._address or own

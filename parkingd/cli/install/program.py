@@ -69,7 +69,7 @@ class Program:
         draft.rename(self.folder)
 
     def _launcher(self, command: str) -> str:
-        remedy = WarningKind.PYTHON_REPLACED.of().remedy
+        remedy = WarningKind.PYTHON_REPLACED.of(python=str(self._python)).remedy
         message = f"{command}: this machine no longer has {self._python}. {remedy}"
         python, script = self.folder / "bin/python", self.folder / "libexec" / command
         return shipped("launcher").format(
