@@ -2,8 +2,8 @@
 #
 #   docker build -t parkingd .
 #
-# BASE is a slim image with Python 3.11 or newer and its venv module. INDEX_URL is the package
-# index; downloads must match the hashes in requirements.lock.
+# BASE is a slim image with Python 3.11 or newer, its venv module, and tzdata. INDEX_URL is the
+# package index; downloads must match the hashes in requirements.lock.
 ARG BASE=python:3.13-slim
 
 FROM ${BASE} AS build

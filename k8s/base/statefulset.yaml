@@ -89,7 +89,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 256Mi
+              memory: 192Mi
             # No CPU limit: a throttled node looks dead to the others.
             limits:
               memory: 384Mi

@@ -90,11 +90,12 @@ persistence:
   # persistence.storageClassName is the class; empty: the default one.
   storageClassName: ""
 
-# resources of a node. Set no CPU limit: a throttled node looks dead to the others.
+# resources of a node at 2,000 cars a day, with the processes that send notifications.
+# Set no CPU limit: a throttled node looks dead to the others.
 resources:
   requests:
     cpu: 50m
-    memory: 256Mi
+    memory: 192Mi
   limits:
     memory: 384Mi
 

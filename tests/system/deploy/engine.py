@@ -164,7 +164,7 @@ class Engine:
                 "mmdebstrap",
                 "--quiet",
                 "--variant=apt",
-                "--include=python3-venv",
+                "--include=python3-venv,tzdata",
                 f"--aptopt=Acquire::Retries {DOWNLOAD_RETRIES}",
                 f"--customize-hook=rm -rf {removed}",
                 suite[1],

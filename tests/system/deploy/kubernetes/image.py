@@ -56,7 +56,7 @@ def _etcd(engine: Engine, folder: Path) -> str:
 
 def _base(engine: Engine) -> str:
     """The base image, built once and cached beside the programs."""
-    kept = programs.FOLDER / "base.tar"
+    kept = programs.BASE_IMAGE
     if kept.exists():
         engine.run("import", kept, BASE_TAG, timeout_s=BUILD_S)
         return BASE_TAG

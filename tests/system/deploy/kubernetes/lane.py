@@ -89,7 +89,7 @@ class LaneProcedures(Procedures):
         spread = "helm install --set 'topologySpread={kubernetes.io/hostname}'"
         self._manual.follow(HELM, 0, ("helm install", spread))
         self._manual.follow(LANE)
-        assert self._exec("printenv", "TZ") == "Europe/Berlin"
+        assert self._exec("date", "+%Z") in ("CET", "CEST")
         assert_shown(self._manual.follow(LANE, 1), "admitted")
         self._has_opened_for("KAPI314")
         # A network policy can admit the camera only if its address survives the Service.

@@ -18,6 +18,7 @@ from typing import Final
 
 FOLDER: Final = Path(os.environ.get("PARKINGD_TEST_KUBERNETES", "/var/cache/parkingd-kubernetes"))
 BIN: Final = FOLDER / "cluster/bin"
+BASE_IMAGE: Final = FOLDER / "base.tar"
 
 DEBIAN: Final = ("etcd-server", "etcd-client", "containernetworking-plugins", "catatonit")
 CONDA: Final = {
@@ -50,6 +51,7 @@ def prepare() -> None:
     if stamp.exists() and stamp.read_text() == wanted:
         return
     FOLDER.mkdir(parents=True, exist_ok=True)
+    BASE_IMAGE.unlink(missing_ok=True)
     with tempfile.TemporaryDirectory() as folder:
         download = ["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "download", *DEBIAN]
         subprocess.run(download, cwd=folder, check=True)
