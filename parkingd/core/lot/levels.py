@@ -39,8 +39,8 @@ LEVEL_OF_NOTIFICATIONS: Final = 4
 """Nodes of a lower level store the recipients, but neither send nor report their warnings."""
 LEVEL_MAX: Final = 1_000_000
 
-KEYS_MAX: Final = 1_024
-"""The size of the cache of register keys. Every node reads those of its members each second."""
+KEYS_MAX: Final = 4_096
+"""The size of the cache of register keys. Every node reads one for each replica id each second."""
 
 _LEVEL: Final = "v"
 """The prefix of a level's register key. The id of the replica follows."""
