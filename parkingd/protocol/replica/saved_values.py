@@ -56,6 +56,8 @@ META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 META_ABANDONED_ID = "abandoned_id"
 """The last replica id that this node has given up: see `identity.own_id`."""
+META_CLEAN_STOP = "clean_stop"
+"""The last dot of a process that has left with a confirmed id: see `identity.own_id`."""
 META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
 META_UNCONFIRMED = "unconfirmed"
@@ -71,6 +73,7 @@ BATCH_STARTING_KEYS = (
     META_KEPT_SPACES,
     META_AWAITS_SHARE,
     META_EXIT_QUEUE,
+    META_CLEAN_STOP,
 )
 OPAQUE_KEYS = (
     *BATCH_STARTING_KEYS,
@@ -148,6 +151,11 @@ def unpack_intended(packed: bytes) -> dict[Dot, int]:
 def pack_id(replica: ReplicaId) -> bytes:
     """A replica id as eight bytes."""
     return replica.to_bytes(8, "big")
+
+
+def pack_dot(dot: Dot) -> bytes:
+    """One dot, as a context."""
+    return pack_vector(dict([dot]))
 
 
 def _pack_dots(dots: Iterable[Dot]) -> Iterator[bytes]:
