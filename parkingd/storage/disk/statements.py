@@ -31,14 +31,15 @@ def insert_rows(
     table: str,
     rows: Sequence[tuple[Value, ...]],
     on_conflict: str = "REPLACE",
+    upsert: str = "",
 ) -> None:
     """Insert rows, all of the width of the table. Raises sqlite3.Error."""
     width, room = len(rows[0]), row_capacity(len(rows))
     values = [*chain.from_iterable(rows), *[0] * (width * (room - len(rows))), len(rows)]
-    connection.execute(_insert_sql(table, width, room, on_conflict), values)
+    connection.execute(_insert_sql(table, width, room, on_conflict, upsert), values)
 
 
 @lru_cache(maxsize=128)
-def _insert_sql(table: str, width: int, room: int, on_conflict: str) -> str:
+def _insert_sql(table: str, width: int, room: int, on_conflict: str, upsert: str) -> str:
     rows = ",".join([f"({','.join('?' * width)})"] * room)
-    return f"INSERT OR {on_conflict} INTO {table} SELECT * FROM (VALUES {rows}) LIMIT ?"
+    return f"INSERT OR {on_conflict} INTO {table} SELECT * FROM (VALUES {rows}) LIMIT ? {upsert}"

@@ -121,6 +121,10 @@ WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
 LOCK_WAIT_S: Final = 1.0
 """Another program, such as a database browser, may hold the file for a moment while we open it."""
 
+_OVERWRITE: Final = "ON CONFLICT DO UPDATE SET value = excluded.value"
+"""Unlike ``REPLACE``, this writes only the changed pages of a value that keeps its length. So a car
+writes one page of the causal context, however many replica ids that has."""
+
 _Item = TypeVar("_Item")
 
 
@@ -356,7 +360,8 @@ class Database:
             self._flush()
         if self._checksums.has_changed or self._is_own_changed:
             self._meta[META_CHECKSUMS] = self._checksums.stored.pack()
-        self.put_rows("meta", list(self._meta.items()))
+        if self._meta:
+            insert_rows(self.connection, "meta", list(self._meta.items()), upsert=_OVERWRITE)
         self._clear_buffers(keep_meta=False)
         self.connection.execute("COMMIT")
         self._checksums.commit()
