@@ -197,6 +197,7 @@ class Entering:
 
     def _consider(self, car: PendingEnter, now: Now) -> None:
         """Respond to the request, or forward it to the owner and keep it pending."""
+        self._shared.may_defer_id = False
         is_ours = self._gates.served_under(car.gate) is not None
         car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
         if self._try_respond(car, now):

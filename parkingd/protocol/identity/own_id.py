@@ -17,22 +17,43 @@ a member that lacks events of this disk cannot confirm the id: it was away, or h
 And the node waits for the nodes that discovery finds, for at most `amnesia_check_ms`. Their silence
 is no objection; otherwise a lane that works alone would get a new id at every start.
 
+After a clean stop, only a later process can have continued the id, and every member has confirmed
+that process. So a member that stopped earlier may then lack the last events.
+
 Nothing is recorded until the id is decided, so no request is answered under an abandoned id.
+
+No id ever leaves the record, and machines that are switched on each morning start apart. So a node
+whose record has many old ids *defers* the new id until it is needed: see `may_defer_id` of
+`NodeContext`. Neither a late reply nor one that lacks events confirms the id if it names a replica
+that this disk did not know.
 """
 
 from __future__ import annotations
+
+from typing import Final
 
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE
-from parkingd.protocol.replica.saved_values import META_ABANDONED_ID, pack_id
+from parkingd.protocol.replica.saved_values import (
+    META_ABANDONED_ID,
+    META_CLEAN_STOP,
+    pack_dot,
+    pack_id,
+)
 
 HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
 UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
 MOVED = "this replica was last seen on another machine, which may still be running"
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
+
+DEFER_FROM_IDS: Final = 8
+"""With fewer old ids, starts are rare at this site, and owners for the gates matter more."""
+DEFER_MS: Final = 180_000
+"""Half: three machines that start a minute apart take new ids. Double: if a machine stays off and
+no car comes, gates lack an owner and background repairs wait for longer."""
 
 _NOBODY = ""
 """Stands for the member that objected to the id before a restart, or that may have joined with this
@@ -67,12 +88,24 @@ class OwnId:
         shared.replica.is_id_old = bool(self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq)
         """A reachable node that the disk does not name may know later events of this id."""
+        self._known_ids = frozenset(shared.replica.state.context.vector)
+        self._stable_seq = shared.replica.own_seq
+        """A member that holds fewer events of this id cannot confirm it."""
+        head = shared.replica_id, shared.replica.own_seq
+        if shared.replica.saved_values[META_CLEAN_STOP] == pack_dot(head):
+            self._stable_seq = shared.replica.log.floors().get(shared.replica_id, self._stable_seq)
+        self._defer_until_ms: int | None = None
+        self.has_deferred = False
+        """This process has waited for confirmations beyond `amnesia_check_ms`."""
+        is_confirmable = bool(self._unconfirmed) and _NOBODY not in self._unconfirmed
+        has_many_ids = len(metadata.released) >= DEFER_FROM_IDS
+        shared.may_defer_id = is_confirmable and has_many_ids and not shared.is_strong
 
     def next_deadline(self, now_ms: int) -> int | None:
         """A new id is taken as soon as the disk has what was recorded under the old one."""
-        return (
-            now_ms if self._given_up is not None and self._shared.replica.is_all_durable else None
-        )
+        is_needed = self.has_deferred and self._unconfirmed and not self._shared.may_defer_id
+        is_due = is_needed or self._given_up is not None
+        return now_ms if is_due and self._shared.replica.is_all_durable else None
 
     @property
     def is_sure(self) -> bool:
@@ -102,10 +135,15 @@ class OwnId:
         if is_id_shared and self.awaits(member):
             self.give_up(MOVED)
         replica = self._shared.replica
-        if self.awaits(member) and theirs.highest(replica.id) < replica.own_seq:
+        if theirs.vector.keys() <= self._known_ids:
+            confirms = theirs.highest(replica.id) >= self._stable_seq
+        else:
+            confirms = theirs.highest(replica.id) >= replica.own_seq and not self.has_deferred
+        if self.awaits(member) and not confirms:
             self.give_up(UNCONFIRMED)
         self._unconfirmed.discard(member)
-        self._shared.replica.is_id_old = bool(self._unconfirmed)
+        replica.is_id_old = bool(self._unconfirmed)
+        self._shared.may_defer_id &= replica.is_id_old
 
     def on_discovery_done(self) -> None:
         """Record that every discovered node has responded or has had time to."""
@@ -115,7 +153,7 @@ class OwnId:
         """Record nothing more under this id, also if the process ends before it has a new one."""
         replica = self._shared.replica
         self._given_up = self._given_up or reason
-        replica.is_id_given_up = True
+        replica.is_id_given_up, self._shared.may_defer_id = True, False
         replica.saved_values[META_ABANDONED_ID] = pack_id(replica.id)
 
     def tick(self, now: Now, *, has_waited: bool) -> bool:
@@ -131,7 +169,10 @@ class OwnId:
             return False
         if shared.replica.state.metadata.is_superseded(shared.replica_id):
             self._replace_superseded(now)
-        if self._unconfirmed and has_waited:
+        if shared.may_defer_id:
+            self._limit_deferral(now)
+            self.has_deferred |= has_waited and shared.may_defer_id
+        if self._unconfirmed and has_waited and not shared.may_defer_id:
             self.give_up(UNCONFIRMED)
         if self._given_up is None or not shared.replica.is_all_durable or shared.lot is None:
             return False
@@ -151,6 +192,14 @@ class OwnId:
         self._unconfirmed.clear()
         self._awaits_discovery = False
         return True
+
+    def _limit_deferral(self, now: Now) -> None:
+        """Beside a member that serves gates, wait only for the replies that are on their way."""
+        shared = self._shared
+        is_any_serving = any(member.gates is not None for member in shared.members.alive())
+        until_ms = now.mono_ms + (shared.settings.amnesia_check_ms if is_any_serving else DEFER_MS)
+        self._defer_until_ms = min(until_ms, self._defer_until_ms or until_ms)
+        shared.may_defer_id = now.mono_ms < self._defer_until_ms
 
     def _replace_superseded(self, now: Now) -> None:
         """Join again, once the other node with this name is gone."""

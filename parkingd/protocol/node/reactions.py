@@ -43,6 +43,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         theirs = from_wire(hello.context)
         self._parts.own_id.on_context(sender.name, theirs, hello.last_announced)
         if hello.answer or hello.dials_out_only:  # Such a node gets no hello to reply to.
+            if self._parts.shared.may_defer_id:
+                self._parts.gates.check_soon()
             self._parts.own_id.on_admitted(sender.name, theirs, is_id_shared=hello.is_id_shared)
         if not self._parts.shared.is_strong:
             self._parts.lot_merge.on_hello(sender, hello, now)
@@ -181,6 +183,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_replica_renewed(self, now: Now) -> None:
         """Announce this node's new replica id to the live members, which know only the old one."""
         parts = self._parts
+        if parts.own_id.has_deferred:  # A car may be waiting.
+            parts.gates.check_soon()
         parts.replication.replica_renewed()
         parts.local_admission.replica_renewed()
         parts.device_exchange.replica_renewed(now)

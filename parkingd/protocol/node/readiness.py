@@ -122,7 +122,8 @@ class Readiness:
     def _has_joined(self, now: Now) -> bool:
         """Whether this node has a lot, and no longer waits for a member to store its join."""
         parts = self._parts
-        return parts.founding.may_mint(now) or (self._is_exchange_overdue and parts.shared.has_lot)
+        is_overdue = self._is_exchange_overdue or parts.own_id.has_deferred
+        return parts.founding.may_mint(now) or (is_overdue and parts.shared.has_lot)
 
     def may_know_requests(self) -> bool:
         """Whether this node can be assumed to know the requests that other nodes recorded. After a

@@ -59,7 +59,7 @@ class Views:
 
     def stable_since_ms(self, view: SharedView) -> int:
         """When the last member resumed, the last link came up, or a node outside the view was last
-        heard; now, if a fault is active."""
+        heard; now, if a fault is active or a member defers its new id (see P5)."""
         cluster = self._cluster
         since_ms = cluster.network.linked_since_ms(view.members)
         if since_ms is None or self.has_lasting_fault(view):
@@ -67,6 +67,8 @@ class Views:
         for index in view.members:
             machine = cluster.machines[index]
             assert machine.node is not None
+            if machine.node._shared.may_defer_id:
+                return cluster.time_ms
             since_ms = max(since_ms, machine.awake_ms)
             now_ms = machine.clock.mono_ms(cluster.time_ms)
             for peer in machine.node.members:

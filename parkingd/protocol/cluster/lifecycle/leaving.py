@@ -15,6 +15,7 @@ from parkingd.protocol.cluster.gates.serving import Gates
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.past_exchange.push import Push
+from parkingd.protocol.replica.saved_values import META_CLEAN_STOP, pack_dot
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.messages import Goodbye
@@ -43,7 +44,7 @@ class Leaving:
         self._handles: list[int] = []
         self._deadline_ms: int | None = None
         self._pull_ms = 0
-        self._must_decommission = False
+        self._must_decommission = self._is_id_confirmed = False
         self._decommission_ms = 0
 
     @property
@@ -61,6 +62,7 @@ class Leaving:
         self._deadline_ms = now.mono_ms + shared.settings.leave_wait_ms
         shared.outbox.notice(Level.INFO, "leaving")
         if may_mint and not shared.replica.failing:
+            self._is_id_confirmed = True
             self._own_goodbye.record(now)
         self._gates.leave(now)
         shared.journal.summarize_denials(now, is_final=True)
@@ -100,6 +102,9 @@ class Leaving:
         shared = self._shared
         shared.journal.summarize_denials(now, is_final=True)
         self._say_goodbye()
+        replica = shared.replica
+        if self._is_id_confirmed:
+            replica.saved_values[META_CLEAN_STOP] = pack_dot((replica.id, replica.own_seq))
         for handle in self._handles:
             shared.outbox.reply(handle, Left(shared.replica.durable_seq, safe_with))
         self._handles.clear()

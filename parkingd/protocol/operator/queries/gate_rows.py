@@ -73,6 +73,8 @@ class GateRows:
     def warnings(self, rows: Sequence[GateRow], now: Now) -> Iterator[NodeWarning]:
         """The warnings about gates that have not had exactly one owner for `FAILOVER_MS`. ``rows``:
         what `rows` returns now."""
+        if self._shared.may_defer_id:
+            return  # The first car gives every gate an owner.
         faulty = (row.gate for row in rows if row.state in _WARNINGS)
         self._since_ms = {gate: self._since_ms.get(gate, now.mono_ms) for gate in faulty}
         due = {gate for gate, ms in self._since_ms.items() if now.mono_ms - ms >= FAILOVER_MS}
