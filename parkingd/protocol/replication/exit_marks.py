@@ -40,9 +40,9 @@ left. Double: twice the marks. At 1,500 exits a day there are 45,000 marks, some
 MARKS_MAX: Final = 300_000
 """Above this count the oldest marks are dropped early: after six days, at 50,000 exits a day."""
 
-ABSENT_MARKS_MAX: Final = 60_000
+ABSENT_MARKS_MAX: Final = 50_000
 """Above this count an expired mark waits for an absent member only if it is pinned. Half: that
-applies from the 30th day at 2,000 cars a day. Double: 40 MB more."""
+applies from the 30th day at 2,000 cars a day. Double: some 35 MB more."""
 
 SLICE_MAX: Final = 1_000
 """The most marks that one call drops, which takes some 10 ms."""

@@ -20,7 +20,7 @@ RETENTION_DAYS: Final = 30
 """Of journal lines and of exit marks."""
 COUNTS_DAYS: Final = RETENTION_DAYS + 400
 
-ABSENT_MARKS: Final = 60_000
+ABSENT_MARKS: Final = 50_000
 """While a member is away, expired marks are kept up to this number."""
 PEAK_BYTES_MAX: Final = 200_000_000
 """What docs/operations.md tells an operator to reserve."""
