@@ -64,6 +64,7 @@ from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.history.journal import JournalReader
 from parkingd.storage.past_reader import PastReader
+from parkingd.system.allocator import fix_allocator_thresholds
 from parkingd.system.clock import read_now
 from parkingd.system.rundir import ControlLock
 from parkingd.system.sdnotify import ServiceManager
@@ -92,6 +93,7 @@ def run_daemon(
     """Run a daemon until it has left, and return the exit status. ``show`` receives the new journal
     lines. Raises LocalError if the daemon can never start with this configuration."""
     gc.set_threshold(*COLLECTOR_THRESHOLDS)
+    fix_allocator_thresholds()
     return asyncio.run(
         run_with_retries(config, lambda: Daemon(config, announce, announce_found, show).run())
     )
