@@ -304,7 +304,7 @@ class WarningKind(Enum):
     CAMERA_NO_STANDBY = (_WARNING,
         "camera {name} depends on one machine, because {reason}",
         "Let it post to the [shared address](howto-shared-address.md) or to two machines, and give "
-        "its table to all nodes with `parkingd-ctl devices apply`.",
+        "its table to all nodes with `parkingd-ctl devices apply FILE`.",
         "Its latest message would also have reached another machine.")
     ADDRESS_UNHELD = (_CRITICAL,
         "no machine holds the shared address {shared} ({reason})",
@@ -344,7 +344,7 @@ class WarningKind(Enum):
         "at the present rate of starts, the record reaches its limit of {count} replica ids in "
         "{days} days",
         "Leave the machines on, or start all of them before the first car comes. Run `parkingd-ctl "
-        "members forget` for a machine that is gone. Give every node a data directory that "
+        "members forget NAME` for a machine that is gone. Give every node a data directory that "
         "outlives a restart.",
         "The ids last for more than a year at the rate of the last 90 days.")
     REPLICA_IDS_EXHAUSTED = (_CRITICAL,
