@@ -202,7 +202,7 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
 
     inbox = site.start_inbox()
     one.type(f"sudo parkingd-ctl notify add hook json://{RELAY}:8080/hook")
-    one.type(re.sub("'.*'", f"'mailto://{RELAY}?from=a@example.com&to=b@example.com'", notify))
+    one.type(notify, stdin=f"mailto://{RELAY}?from=a@example.com&to=b@example.com\n")
 
     def are_told(*titles: str) -> None:
         start_s = time.monotonic()
