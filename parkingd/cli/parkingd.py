@@ -115,12 +115,16 @@ def _means_service(given: argparse.Namespace) -> bool:
     """Whether no node is described, or root names the file of the service."""
     if not has_service() or given_flags(given) or environment_layer(os.environ)[0]:
         return False
+    if given.print_config and os.geteuid():
+        return False  # A user cannot read its settings, and gets a template with a note.
     file = given.config or os.environ.get(FILE_VARIABLE)
     return not file or (not os.geteuid() and os.path.abspath(file) == str(SERVICE_CONFIG))
 
 
 def _warn_of_service(config: Config, *, is_start: bool) -> None:
-    meant = "systemctl start parkingd" if is_start else "parkingd --check-config"
+    meant = (
+        "systemctl start parkingd" if is_start else "parkingd --check-config` or `--print-config"
+    )
     text = f"this is another node than this machine's service; for that, run `sudo {meant}`"
     print(f"parkingd: note: {text}", file=sys.stderr)
     is_new = config.data_dir is not None and not os.path.exists(config.data_dir)

@@ -399,6 +399,7 @@ def test_commands_and_hints_mean_the_service(site: Site) -> None:
     assert "the program stays as it is" in one.type("sudo parkingd install")
     assert "is valid" in one.type("sudo parkingd --check-config")
     assert 'name = "gary"' in one.type("sudo parkingd --print-config")
+    assert "another node than this machine's service" in one.type("parkingd --print-config")
     assert "sudo parkingd --check-config" in one.refused("parkingd --check-config")
     assert "another node" in one.type("parkingd --check-config --name trial")
     assert "Nothing could be checked" in one.attempt("parkingd-ctl -o table doctor")[1]
