@@ -49,6 +49,7 @@ class _Channel:
 
     heard_s = 0.0
     is_private = True
+    local_host = "127.0.0.1"
     socket = SimpleNamespace(take_arrival=arrival_now)
 
     def __init__(self, pieces: list[bytes]) -> None:

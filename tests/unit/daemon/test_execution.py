@@ -29,6 +29,7 @@ def test_a_message_that_is_too_large_is_dropped_and_the_next_is_sent(
         tally=None,
         etcd=None,
         order=print,
+        notify=print,
         encode=framed,
         show=None,
     )

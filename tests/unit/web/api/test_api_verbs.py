@@ -57,6 +57,7 @@ def test_the_control_socket_accepts_the_boundary_values_of_the_schema(verb: str,
     needed = {each.name: sample(each.schema, end) for each in known if each.is_required}
     for more in ({}, *({each.name: sample(each.schema, end)} for each in known)):
         given = needed | more | ({"passage": "7"} if "revision" in more else {})
+        given |= {"blocked": True} if "only_plates" in more else {}
         args = wire_arguments(given, known)
         if VERBS[verb].takes_key:
             args["request"] = bytes(16)
