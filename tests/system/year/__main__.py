@@ -32,6 +32,8 @@ LATE_STAY_DAYS: Final = (1, 70, None)
 LATE_CARS: Final = len(LATE_STAY_DAYS)
 FILLING_DAYS: Final = 50
 """After so many days of an absence nothing grows, at 2,000 cars a day."""
+FREE_BYTES: Final = 15_000_000
+"""Expiry takes real time, so a month that is played fast can leave free pages in the file."""
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
@@ -83,12 +85,12 @@ class Year:
         self._start(*NAMES)
         self._late_plates.clear()
         self._check(days - 1)
-        for where, period in (
-            ("while cid was away", self._away[FILLING_DAYS:]),
-            ("at the end", range(self._away.stop + 1, days)),
+        for where, period, free_bytes in (
+            ("while cid was away", self._away[FILLING_DAYS:], FREE_BYTES),
+            ("at the end", range(self._away.stop + 1, days), 0),
         ):
             if len(level := [it for it in months if it.day in period]) > 2:
-                self._report(where, checks.check_level(level))
+                self._report(where, checks.check_level(level, free_bytes))
         return self._faults
 
     def _time_ms(self, quarter: int) -> int:

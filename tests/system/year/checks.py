@@ -141,12 +141,13 @@ def check_peak(peak_bytes: int) -> Iterator[str]:
             yield f"a peak of {peak_bytes / 1e6:.0f} MB, but {name} allows {limit / 1e6:.0f} MB"
 
 
-def check_level(months: Sequence[Month]) -> Iterator[str]:
-    """The last of these months needs no more than the first two did, but for its counts."""
+def check_level(months: Sequence[Month], free_bytes: int) -> Iterator[str]:
+    """The last of these months needs no more than the first two did, but for its counts and
+    ``free_bytes`` of unused space in its files."""
     early, last = months[:2], months[-1]
     counts_bytes = COUNTS_BYTES_A_DAY * (last.day - early[0].day)
     for what, of, factor, more in (
-        ("file", lambda it: it.stored.file_bytes, 1.05, counts_bytes),
+        ("file", lambda it: it.stored.file_bytes, 1.05, counts_bytes + free_bytes),
         ("used part of the file", lambda it: it.stored.used_bytes, 1.05, counts_bytes),
         ("memory", lambda it: it.resident_bytes, 1.1, 0),
         ("memory after a restart", lambda it: it.restarted_bytes, 1.1, 0),
