@@ -18,12 +18,12 @@ SERVICE_CONFIG: Final = Path("/etc/parkingd/parkingd.toml")
 
 _ADDITIONS: Final = {
     r"parkingd install|systemctl": "",
-    r"empty `?--data-dir": "that is `parkingd uninstall --purge`, then `parkingd install --join`",
+    r"empty `?--data-dir": "run `parkingd uninstall --purge`, then `parkingd install --join`",
     r"--data-dir": "the folder is always /var/lib/parkingd, with files of the user parkingd",
     r"--(admission|advertise|api|backup-dir|cookie|dns|etcd|host|journal-days|log-level|no-mdns"
     r"|office|ops|peer|port|srv)\b": "give such flags to `parkingd install`",
     r"(?i)\b(re)?start (it|one|parkingd|(the|this|that|such a) (node|daemon))\b": (
-        "that is `sudo systemctl restart parkingd` on its machine"
+        "run `sudo systemctl restart parkingd` on its machine"
     ),
 }
 """What a hint advises -> what that means for the service. The first match counts."""

@@ -109,7 +109,11 @@ class Site:
         self._plugged = 0
         subprocess.run(["ip", "netns", "add", self._name], check=True)
         cleanup.callback(subprocess.run, ["ip", "netns", "delete", self._name], check=True)
-        self._ip("link add switch up type bridge", f"address add {RELAY}/24 dev switch")
+        # Without a MAC address of its own, a bridge changes it when a machine is unplugged.
+        self._ip(
+            "link add switch address 02:00:00:00:00:21 up type bridge",
+            f"address add {RELAY}/24 dev switch",
+        )
         self._inside = ["ip", "netns", "exec", self._name]
         words = [sys.executable, ROOT / "examples/relay.py", f"{RELAY}:80", "--log", self._pulses]
         relay = cleanup.enter_context(subprocess.Popen([*self._inside, *words]))
@@ -138,6 +142,8 @@ class Site:
         return file
 
     def destroy(self, terminal: Terminal) -> None:
+        """As in a power cut, no connection is closed."""
+        terminal.machine.run("ip link set lan0 down")
         self._engine.run("kill", terminal.machine.name)
 
     def post(self, url: str, token: str, plate: str) -> bool:
