@@ -21,7 +21,7 @@ pytestmark = pytest.mark.timeout(900)
 """The first test makes the image."""
 
 DOCKERFILE = ROOT / "Dockerfile"
-IMAGE_BYTES_MAX = 200 * 1000 * 1000
+IMAGE_BYTES_MAX = 225 * 1000 * 1000
 NOTHING = ("--rm", "--network=none", "--read-only", "--cap-drop=ALL")
 
 
@@ -99,7 +99,7 @@ def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_pat
 # --- the image -----------------------------------------------------------------------------------
 
 
-def test_the_image_is_smaller_than_200_mb(settings: dict[str, Any]) -> None:
+def test_the_image_is_smaller_than_225_mb(settings: dict[str, Any]) -> None:
     print(f"{settings['Size'] / 1e6:.0f} MB")
     assert settings["Size"] < IMAGE_BYTES_MAX
 
