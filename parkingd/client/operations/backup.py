@@ -21,7 +21,7 @@ def save_backup(ask: Ask, path: Path) -> Document | Trouble:
     sudo it belongs to the caller."""
     exists = Trouble("storage_failed", f"{path} exists", "give the name of a new file")
     if os.path.lexists(path):
-        return exists
+        return _of_node(ask, exists)
     try:
         descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
         try:
@@ -33,14 +33,20 @@ def save_backup(ask: Ask, path: Path) -> Document | Trouble:
                 file.flush()
                 os.fsync(descriptor)
             if os.path.lexists(path):
-                return exists
+                return _of_node(ask, exists)
             os.rename(draft, path)
         finally:
             Path(draft).unlink(missing_ok=True)
         fsync_directory(path.parent)
     except OSError as error:
-        return unwritten(str(path), error)
+        return _of_node(ask, unwritten(str(path), error))
     return answer | {"path": str(path)}
+
+
+def _of_node(ask: Ask, trouble: Trouble) -> Trouble:
+    """Programs expect this error from a daemon, with the name of its node."""
+    answer = ask("version", {})
+    return answer if isinstance(answer, Trouble) else trouble._replace(node=answer["node"])
 
 
 def unwritten(where: str, error: OSError) -> Trouble:

@@ -76,3 +76,11 @@ def test_only_an_intact_backup_of_this_node_is_restored(cluster: Cluster) -> Non
     for path in (cluster.root, cluster.root / "missing", Path(os.devnull)):
         with pytest.raises(ConfigError, match="cannot restore"):
             Restore(path, {})
+
+
+def test_an_error_about_the_file_names_the_node_unless_none_runs(cluster: Cluster) -> None:
+    gary = cluster.start("gary")
+    for path in (cluster.root, cluster.root / "missing/copy.db"):
+        assert '"node": "gary"' in gary.ctl("backup", str(path)).err
+    gary.end()
+    assert gary.ctl("backup", str(cluster.root)).status == gary.ctl("status").status
