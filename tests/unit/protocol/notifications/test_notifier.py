@@ -22,9 +22,9 @@ FULL_DISK = WarningKind.DISK_ALMOST_FULL.of(folder="/data", size_mb=200)
 
 
 class Site:
-    def __init__(self, names: str = "ab", **options) -> None:
+    def __init__(self, names: str = "ab", admission: str = "local", **options) -> None:
         self.stage = Stage()
-        self.boxes = self.stage.found(*names)
+        self.boxes = self.stage.found(*names, admission=admission)
         self.offline, self.attempts, self.sent = set(), [], []
         for box in self.boxes:
             box.on_order = self._deliver
@@ -245,3 +245,15 @@ def test_recipients_are_limited_and_a_removal_erases_the_sealed_url() -> None:
     for number in (*range(RECIPIENTS_MAX), 0):
         a.ask(adding(f"n{number}"), Change)
     assert "at most" in a.ask(adding("more"), Failure).reason
+
+
+def test_the_mode_strong_reports_a_car_and_a_lost_quorum() -> None:
+    site = Site(admission="strong", blocked=True)
+    do(site.boxes[0], "list_add", plate="BAD1", access="deny")
+    site.within(10)
+    do(site.boxes[1], "enter", plate="BAD1", gate=1)
+    assert site.within(10) == ["blocked plate BAD1 was denied at gate 1"]
+    for box in site.boxes:
+        box.reaches_etcd = False
+    (message,) = site.within(150)
+    assert "no quorum" in message
