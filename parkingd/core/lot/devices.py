@@ -162,7 +162,7 @@ class Broker(Endpoint):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Recipient(Endpoint):
-    """Who gets notifications. Its `kind` names the service, and its `password` is the whole URL."""
+    """A recipient of notifications. Its `kind` names the service, and its `password` is the URL."""
 
     host: str = ""
     port: int = 0

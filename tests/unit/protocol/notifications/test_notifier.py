@@ -1,4 +1,4 @@
-"""Who is told what, and how often, while nodes and services fail."""
+"""Each recipient gets each message once, while nodes and services fail."""
 
 from __future__ import annotations
 
