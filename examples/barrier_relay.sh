@@ -8,7 +8,7 @@
 # the daemon or the network was down, is ignored: the driver has pressed the button again by then.
 #
 # It is for an input that must not get a second pulse, and does not fail over. On an open-only input,
-# let the nodes open the barrier: docs/howto-barrier.md.
+# let the nodes open the barrier: docs/lane/barrier.md.
 set -eu
 gate=$1
 shift

@@ -1,5 +1,5 @@
 """The public interface for trying a program without a car park: temporary daemons, a stand-in
-relay, and the cars of real days. `docs/howto-python.md` describes it."""
+relay, and the cars of real days. `docs/programs/python.md` describes it."""
 
 from parkingd.cli.demo.car_park_day import Hour, Movement, Step, recorded_hours
 from parkingd.cli.demo.days import DAYS

@@ -1,4 +1,4 @@
-"""The tests and the simulator: see docs/testing.md."""
+"""The tests and the simulator: see docs/internals/testing.md."""
 
 import os
 import sys

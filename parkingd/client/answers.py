@@ -1,6 +1,6 @@
 """Answers as typed objects: the JSON objects of `parkingd-ctl --json`, field by field.
 
-A time is a `datetime` in UTC, and a list is a tuple. `docs/reference-json.md` describes the fields.
+A time is a `datetime` in UTC, and a list is a tuple. `docs/reference/json.md` describes the fields.
 A field that an older daemon does not send has its default. A field that only a newer daemon sends
 is ignored.
 """

@@ -90,7 +90,7 @@ def check_stored_admission(config: Config, admission: str | None) -> None:
     raise ConfigError(
         f"{config.data_dir} holds the data of a car park with --admission {admission}",
         "start with that mode, or give another --data-dir and migrate the cars: "
-        "see docs/howto-strong.md",
+        "see docs/operate/strong.md",
     )
 
 

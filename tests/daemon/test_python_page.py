@@ -1,4 +1,4 @@
-"""The examples of docs/howto-python.md work with a real daemon, and a restart loses no call."""
+"""The examples of docs/programs/python.md work with a real daemon, and a restart loses no call."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests import ROOT
 from tests.support.harness import Cluster
 from tests.support.polling import until
 
-PAGE = ROOT / "docs/howto-python.md"
+PAGE = ROOT / "docs/programs/python.md"
 
 
 @pytest.mark.slow

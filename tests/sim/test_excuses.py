@@ -7,7 +7,7 @@ from tests.sim.options import Tier
 from tests.sim.promises.excuses import Excuse, Excuses
 from tests.sim.safety.history import Violation
 
-PROMISES = ROOT / "docs" / "promises.md"
+PROMISES = ROOT / "docs" / "internals/promises.md"
 
 
 @pytest.mark.parametrize("excuse", Excuse)

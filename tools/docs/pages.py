@@ -18,7 +18,6 @@ from tools.docs import (
     cameras,
     client_answers,
     devices,
-    index,
     manual,
     objects,
     reference,
@@ -62,17 +61,16 @@ MADE: dict[str, Callable[[], str]] = {
     ),
     "docs/man/parkingd.1": manual.parkingd_1,
     "docs/man/parkingd-ctl.1": manual.parkingd_ctl_1,
-    "docs/reference-devices.md": _inserted("docs/reference-devices.md", devices.reference),
-    "docs/reference-cameras.md": _inserted("docs/reference-cameras.md", cameras.reference),
-    "docs/reference-commands.md": _inserted("docs/reference-commands.md", reference.commands),
-    "docs/reference-configuration.md": _inserted(
-        "docs/reference-configuration.md", reference.configuration
+    "docs/reference/devices.md": _inserted("docs/reference/devices.md", devices.reference),
+    "docs/reference/cameras.md": _inserted("docs/reference/cameras.md", cameras.reference),
+    "docs/reference/commands.md": _inserted("docs/reference/commands.md", reference.commands),
+    "docs/reference/configuration.md": _inserted(
+        "docs/reference/configuration.md", reference.configuration
     ),
-    "docs/reference-json.md": _inserted("docs/reference-json.md", objects.kinds),
-    "docs/reference-verbs.md": _inserted("docs/reference-verbs.md", verbs.table),
-    "docs/reference-wire.md": _inserted("docs/reference-wire.md", wire.tables),
-    "docs/failures.md": _inserted("docs/failures.md", warning_table.table),
-    "docs/top.svg": _picture,
-    "docs/README.md": _inserted("docs/README.md", index.pages),
+    "docs/reference/json.md": _inserted("docs/reference/json.md", objects.kinds),
+    "docs/reference/verbs.md": _inserted("docs/reference/verbs.md", verbs.table),
+    "docs/internals/wire.md": _inserted("docs/internals/wire.md", wire.tables),
+    "docs/reference/warnings.md": _inserted("docs/reference/warnings.md", warning_table.table),
+    "docs/images/top.svg": _picture,
 }
 """Path from the root -> its current text."""

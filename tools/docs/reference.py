@@ -49,7 +49,7 @@ def _command(page: HelpPage) -> Iterator[str]:
         yield from _table(section.entries)
     if page.notes:
         yield ""
-        yield "It takes a [request id](howto-scripts.md#retrying-a-request)."
+        yield "It takes a [request id](../programs/scripts.md#retrying-a-request)."
 
 
 def _table(entries: Iterable[Entry]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""The table of warnings in docs/failures.md."""
+"""The table of warnings in docs/reference/warnings.md."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def table() -> str:
     """One row for each kind, the most severe first."""
     rows = [
         f"| `{kind.code}` | {kind.severity.name.lower()} | {example(kind).text} "
-        f"| {kind.remedy.format_map(EXAMPLES)} | {kind.end or '-'} |"
+        f"| {kind.remedy.format_map(EXAMPLES).replace('](', '](../')} | {kind.end or '-'} |"
         for kind in sorted(WarningKind, key=lambda kind: -kind.severity)
     ]
     head = "| code | severity | example of the text | what to do | it ends when |"

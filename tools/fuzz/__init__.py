@@ -1,1 +1,1 @@
-"""Coverage-guided fuzzing of the parsers of parkingd. See docs/testing.md."""
+"""Coverage-guided fuzzing of the parsers of parkingd. See docs/internals/testing.md."""

@@ -38,7 +38,7 @@ _FINAL_STATES: Final = {
     ),
     "other_admission": (
         "the other node has a different --admission",
-        "start both with the same --admission: see docs/howto-strong.md",
+        "start both with the same --admission: see docs/operate/strong.md",
     ),
     "protocol_version": (
         "the other node uses a different protocol version",

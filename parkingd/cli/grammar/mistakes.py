@@ -12,7 +12,7 @@ from parkingd.cli.grammar.flags import PROGRAM
 
 _ON_ITS_MACHINE: Final = (
     f"{PROGRAM} reaches only the daemons of this machine: run it on the other one, for example "
-    "with ssh, or use the HTTP API (docs/howto-api.md)"
+    "with ssh, or use the HTTP API (docs/programs/http.md)"
 )
 _COUNT: Final = (
     f"`{PROGRAM} set inside N` corrects the number of cars, and so the free spaces; "
@@ -43,7 +43,7 @@ _COMMANDS: Final = {
     "stats statistics": f"`{PROGRAM} report` counts cars by hour or day",
     "config get": f"`{PROGRAM} settings` shows those of the lot; see also parkingd --print-config",
     "connect": f"`{PROGRAM} join HOST` connects this node to another one",
-    "restore": "for a service, run `parkingd install --restore FILE`; see docs/howto-backup.md",
+    "restore": "for a service, run `parkingd install --restore FILE`; see docs/operate/backup.md",
 }
 _SETTINGS: Final = {
     "free cars occupied occupancy taken": _COUNT,

@@ -54,7 +54,7 @@ _PLACES: Final = {"cookie_file": COOKIE, "data_dir": DATA, "runtime_dir": SYSTEM
 _NOT_KEPT: Final = (*_PLACES, "cookie", "join", "ephemeral", "log_format")
 _FOUNDING: Final = ("spaces", "gates", "almost_full", "almost_full_clear", "full", "full_clear")
 _HEADER: Final = (
-    "# The settings of this node: docs/reference-configuration.md.\n"
+    "# The settings of this node: docs/reference/configuration.md.\n"
     "# After a change: sudo systemctl restart parkingd\n"
 )
 

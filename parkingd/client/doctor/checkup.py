@@ -131,7 +131,7 @@ def _versions(readings: Readings) -> Results:
         yield _ok(f"all running nodes have {__version__}")
     else:
         listed = ", ".join(f"{name} has {version}" for name, version in versions.items())
-        remedy = "Upgrade the older ones, one at a time (docs/upgrading.md)."
+        remedy = "Upgrade the older ones, one at a time (docs/operate/upgrading.md)."
         yield NOTE, "mixed_versions", f"{listed}, and this command {__version__}", remedy
 
 
@@ -226,7 +226,7 @@ def _try_address(host: str, port: int) -> Result:
         )
         remedy = (
             "On each machine, install keepalived and curl, run `parkingd install`, and check "
-            "`systemctl status parkingd-address` (docs/howto-shared-address.md)."
+            "`systemctl status parkingd-address` (docs/lane/shared-address.md)."
         )
         return CRITICAL, "address_unreachable", text, remedy
     return _ok(f"{host} answers, and {'this' if holds(host) else 'another'} machine holds it")
@@ -234,7 +234,7 @@ def _try_address(host: str, port: int) -> Result:
 
 def _failover(readings: Readings) -> Results:
     """The mistakes behind a "no" are warnings of the other checks."""
-    remedy = "See what a lane needs in docs/howto-doctor.md."
+    remedy = "See what a lane needs in docs/operate/troubleshooting.md."
     match readings["status"].get("failover"):
         case {"state": "yes", "text": text}:
             yield _ok(text)
@@ -271,7 +271,7 @@ def _notify(readings: Readings) -> Results:
         text = f"{it['node']} could not notify {it['name']}: {it['reason']}"
         yield WARNING, "delivery_failed", text, "Correct that, and run `parkingd-ctl notify test`."
     if not (told := [it["name"] for it in rows if it["warnings"]]):
-        remedy = f"Run `{add}` (docs/howto-notifications.md)."
+        remedy = f"Run `{add}` (docs/operate/notifications.md)."
         yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy
         return
     yield _ok(f"warnings go to {', '.join(told)}")

@@ -55,7 +55,7 @@ _RELEASED_TEXTS: Final = {
     "new replica id": WarningKind.NEW_REPLICA_ID,
 }
 
-UPGRADE: Final = "Upgrade this node (docs/upgrading.md)."
+UPGRADE: Final = "Upgrade this node (docs/operate/upgrading.md)."
 
 
 def of_status(status: Document) -> Iterator[Finding]:

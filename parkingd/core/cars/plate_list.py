@@ -4,7 +4,7 @@ An entry is one period of a plate (see `tickets`). Its event covers the entries 
 as far as its origin had seen them; a removal puts nothing in their place. So the list needs no
 tombstones, and its entries are a pure function of the applied events. If two nodes list one plate
 concurrently, both entries are kept, and the later one hides the other if it would have replaced it
-(docs/protocol-cars.md#known-plates).
+(docs/internals/cars.md#known-plates).
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions. Before its start, after its expiry and

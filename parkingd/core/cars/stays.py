@@ -1,7 +1,7 @@
 """Which cars are inside: an observed-remove set of stays, with exit marks as tombstones.
 
 The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018). The rules
-(docs/protocol-cars.md#stays-and-exit-marks):
+(docs/internals/cars.md#stays-and-exit-marks):
   - An entry creates a stay, and an exit leaves a mark. Any event may *cover* dots, which removes
     their stays and marks.
   - A stay is a *candidate* if it is later than the latest mark of its plate and no exit has closed

@@ -1,7 +1,7 @@
 """`count likely`: the number of cars inside as a function of the record and the time.
 
 Cameras misread and miss cars, so the stays alone drift. The view writes nothing, and each of its
-errors expires (docs/protocol-cars.md#counting):
+errors expires (docs/internals/cars.md#counting):
   1. A stay counts for a limited time: see `visits`.
   2. An unmatched exit hides one similar stay: see `pairing`.
   3. Any other unmatched exit is *anonymous*. For as long as an ordinary stay counts, it subtracts

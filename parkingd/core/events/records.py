@@ -1,7 +1,7 @@
 """Records: the bulk state, as exact tuples so that a million cars fit in memory.
 
 A *stay* is one car inside. An *exit mark* is the tombstone that an exit leaves
-(docs/protocol-cars.md#stays-and-exit-marks). An *unread event* has a kind that this version does
+(docs/internals/cars.md#stays-and-exit-marks). An *unread event* has a kind that this version does
 not know (see `unknown`). A *list entry* is one known plate (see `plate_list`). Every record begins
 with its dot, seq first, so that the records of one origin sort by age. The number of fields
 identifies the kind of a record. A *request effect* lets a node answer a retried request (P9).

@@ -6,7 +6,7 @@ incarnation, so two incarnations never share a token, even if they have the same
 lost its disk.
 
 The plan is a pure function of the current owners and the live nodes
-(docs/protocol-membership.md#gates). It moves fewer gates than plain, ring and bounded-load hashing
+(docs/internals/membership.md#gates). It moves fewer gates than plain, ring and bounded-load hashing
 do. Live owners keep their gates, and orphans go to the least loaded node. Then one gate at a time
 moves from the most to the least loaded node while their loads differ by more than one. Rendezvous
 hashing (highest random weight; Thaler and Ravishankar, 1998) breaks ties, so the order of the

@@ -33,7 +33,7 @@ TITLE_LENGTH_MAX: Final = 120
 
 _EXAMPLES: Final = (
     "it begins with its service: mailtos:// for e-mail, ntfys://, tgram://, or jsons:// in place "
-    "of https:// for a webhook; see docs/howto-notifications.md"
+    "of https:// for a webhook; see docs/operate/notifications.md"
 )
 
 

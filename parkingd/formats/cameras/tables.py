@@ -29,7 +29,7 @@ KEYS: Final = {
     "`track` records it.",
     "camera": "The camera's name in a product that serves several. The others are passed over.",
     "in_zone": "Only a car in this [zone](#zones) of the picture counts.",
-    "topic": "The [MQTT](howto-mqtt.md) topic of the messages. It may have `+` and `#`.",
+    "topic": "The [MQTT](../lane/mqtt.md) topic of the messages. It may have `+` and `#`.",
     "only": 'Messages without these values are passed over, as in `{ type = "plate" }`. `"a|b"` '
     'is either value, and `"*"` is any. A list needs one such item. These conditions are added '
     "to those of the format.",

@@ -10,7 +10,7 @@ Invariants: files are untrusted (bounded in size and number, regular files only,
 validated). An unusable folder raises no exception: ``problem`` describes the error, and the next
 round retries. Only an address that was proposed is withdrawn.
 
-Source: docs/protocol-membership.md#discovery.
+Source: docs/internals/membership.md#discovery.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ minute of successful responses without it, so a name that rotates through subset
 does not make them flap. An unresolvable name raises no exception: it is reported as a `LookUp`, for
 `discover`, and logged when its state changes.
 
-Source: docs/protocol-membership.md#discovery.
+Source: docs/internals/membership.md#discovery.
 """
 
 from __future__ import annotations

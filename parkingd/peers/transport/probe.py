@@ -2,7 +2,7 @@
 
 libzmq reports a refused connection and a timeout with the same event, and it does not distinguish
 between listeners that disconnect. Both distinctions matter: only a refusal is evidence that a
-process has died (docs/protocol-membership.md#membership), and only a peer that speaks CURVE can be
+process has died (docs/internals/membership.md#membership), and only a peer that speaks CURVE can be
 reported as having a different cookie. The probe connects once and exchanges ZMTP 3.1 greetings
 (ZeroMQ RFC 37, section 2).
 """

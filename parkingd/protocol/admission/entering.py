@@ -12,7 +12,7 @@ made the lost claim may still be serving.
 
 Denials are not remembered: a denied request may be retried. An admission is returned once it is on
 disk. If the gate has changed owner by then, the response carries the token of the greatest known
-claim, never an older one. See docs/protocol-admission.md#admission.
+claim, never an older one. See docs/internals/admission.md#admission.
 """
 
 from __future__ import annotations

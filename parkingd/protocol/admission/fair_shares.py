@@ -10,7 +10,7 @@ A member that is heard, but hears nobody on this side, counts as silent: it acts
 A member that was killed keeps its share, because it may restart in a partition. A member that said
 goodbye has handed its share to the others, and admits no car until it has a new one. Reservations
 are on disk, so that a node that restarts in a partition does not give the same spaces away again,
-and members compare them in every exchange. See docs/protocol-admission.md#fair-shares.
+and members compare them in every exchange. See docs/internals/admission.md#fair-shares.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ reaches the client. For the owner a relayed request is an ordinary one, so it ma
 
 If no owner has responded for `takeover_ms`, there is no usable path, and the node claims the gate
 itself, as it would in a partition. A car in front of a barrier waits only until the owner has
-been silent for `barrier_takeover_ms`. See docs/protocol-admission.md#broken-links.
+been silent for `barrier_takeover_ms`. See docs/internals/admission.md#broken-links.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 A lot keeps the mode in which it was founded. `Entering` first applies the checks common to all
 modes (closed gate, denied plate, anti-passback), and then calls the mode.
 
-docs/recipes.md#an-admission-mode says how to add a mode.
+docs/internals/recipes.md#an-admission-mode says how to add a mode.
 """
 
 from __future__ import annotations

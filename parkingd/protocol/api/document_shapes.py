@@ -323,7 +323,7 @@ class PastEvent:
 
 @dataclass(frozen=True, slots=True)
 class Event(PastEvent):
-    """An event of the journal. Its ``type`` determines the fields: see docs/reference-events.md."""
+    """An event of the journal. Its ``type`` determines the fields: see docs/reference/events.md."""
 
     seq: int
     """The position in the journal of the responding node."""

@@ -1,4 +1,4 @@
-"""The types of the event stream, in the order in which `docs/reference-events.md` explains them."""
+"""The types of the event stream, in the order in which `docs/reference/events.md` explains them."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@ A warning means that an operator has to act, and ends when its cause is over. Wh
 has the severity ``INFO``: it is a notice, which gets a journal line and is not shown by `status`.
 
 Code recognises a warning by its `WarningKind` or its code, never by its text. A released code keeps
-its meaning; a text may be reworded. The table in `docs/failures.md` is generated from this one.
+its meaning; a text may be reworded. The table in `docs/reference/warnings.md` is generated from this one.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ class WarningKind(Enum):
     COUNT_DRIFTING = (_WARNING,
         "cars that have left seem to count as inside: run `parkingd-ctl set count likely` and "
         "`parkingd-ctl set policy forgiving`",
-        "With these settings, [misread and missed exits](howto-count.md) do no lasting harm. If "
+        "With these settings, [misread and missed exits](office/count.md) do no lasting harm. If "
         "the count is right, `parkingd-ctl set count listed` confirms the exact count.",
         "An operator sets `count`, or the stays are removed.")
     LONG_STAYS = (_WARNING,
@@ -102,7 +102,7 @@ class WarningKind(Enum):
         "this record comes from a backup or a copy, so it accepts only lane tokens and the token "
         "file: check `parkingd-ctl tokens` and `users`, then run `parkingd-ctl access confirm`",
         "A backup lacks later removals. If no other member is left, [remove those tokens and "
-        "accounts again](howto-access.md#after-a-restore), and confirm the others.",
+        "accounts again](office/access.md#after-a-restore), and confirm the others.",
         "The node has caught up with a member that was not restored, or an operator confirms.")
     MEMBER_MISSING = (_WARNING,
         "{name} is missing: start it, or run `parkingd-ctl members forget {name}` if it will not "
@@ -205,7 +205,7 @@ class WarningKind(Enum):
     BACKUP_FAILED = (_WARNING,
         "the daily backup into {folder} fails: {reason}",
         "Check that the folder is mounted, has free space, and [is writable for the "
-        "daemon](howto-backup.md#daily-backups). The node retries by itself.",
+        "daemon](operate/backup.md#daily-backups). The node retries by itself.",
         "The folder can be used, and has a backup of the last 24 hours.")
     BACKUP_OVERDUE = (_WARNING,
         "the daily backup into {folder} is overdue",
@@ -238,7 +238,7 @@ class WarningKind(Enum):
     RECORD_INCOMPLETE = (_WARNING,
         "a part of the record was unreadable, and no other node is known to have it: compare "
         "`parkingd-ctl vehicles` and `settings` with the car park, or restore a backup",
-        "Record the missing cars with `track` or `import`, or [restore a backup](howto-backup.md). "
+        "Record the missing cars with `track` or `import`, or [restore a backup](operate/backup.md). "
         "Then restart this node.",
         "Another node repairs the record, or this node restarts.")
     NEW_REPLICA_ID = (_INFO,
@@ -273,13 +273,13 @@ class WarningKind(Enum):
         "The gate or the token exists, or the table is corrected.")
     DEVICE_UNUSABLE = (_WARNING,
         "this node cannot use a device, because {reason}: {hint}",
-        "A [password](reference-devices.md#passwords) cannot be unsealed here, or a camera's table "
+        "A [password](reference/devices.md#passwords) cannot be unsealed here, or a camera's table "
         "needs something that this machine lacks. Follow the hint.",
         "The table is applied again, or the node restarts with what it lacked.")
     CAMERA_REFUSED = (_WARNING,
         "{name} refuses {camera}, because {reason}: {hint}",
         "`parkingd-ctl cameras` shows the refusal. [Correct the "
-        "camera](howto-camera.md#troubleshooting), or its table.",
+        "camera](lane/camera.md#troubleshooting), or its table.",
         "The camera is accepted, or has not been refused for an hour.")
     CAMERA_OFFLINE = (_WARNING,
         "camera {name} is offline",
@@ -303,18 +303,18 @@ class WarningKind(Enum):
         "Fewer than a fifth of its recent exits are unmatched.")
     CAMERA_NO_STANDBY = (_WARNING,
         "camera {name} depends on one machine, because {reason}",
-        "Let it post to the [shared address](howto-shared-address.md) or to two machines, and give "
+        "Let it post to the [shared address](lane/shared-address.md) or to two machines, and give "
         "its table to all nodes with `parkingd-ctl devices apply FILE`.",
         "Its latest message would also have reached another machine.")
     ADDRESS_UNHELD = (_CRITICAL,
         "no machine holds the shared address {shared} ({reason})",
         "Cameras need a token: `parkingd-ctl token add camera lane`. On each machine, check the "
-        "cable, and run `parkingd install`, which [sets up keepalived](howto-shared-address.md).",
+        "cable, and run `parkingd install`, which [sets up keepalived](lane/shared-address.md).",
         "A machine holds the address, or the setting is `none`.")
     ADDRESS_NO_STANDBY = (_WARNING,
         "no other machine can take over the shared address {shared} ({reason})",
         "On that machine, check the cable, and run `parkingd install`, which [sets up "
-        "keepalived](howto-shared-address.md) for the current address.",
+        "keepalived](lane/shared-address.md) for the current address.",
         "A second machine could take the address.")
     ADDRESS_CONTESTED = (_WARNING,
         "several machines hold the shared address {shared}: {nodes}",
@@ -332,7 +332,7 @@ class WarningKind(Enum):
         "The node reaches the device again.")
     NOTIFICATION_FAILED = (_WARNING,
         "notifications to {name} fail: `parkingd-ctl notify` shows why",
-        "Check the internet connection of the machines, and [the URL](howto-notifications.md). "
+        "Check the internet connection of the machines, and [the URL](operate/notifications.md). "
         "A warning that began and ended meanwhile is only in `parkingd-ctl log`.",
         "A retry or a test succeeds, or the recipient is replaced or removed.")
     MEMBER_OUTDATED = (_WARNING,
@@ -365,7 +365,7 @@ class WarningKind(Enum):
         "This node is upgraded.")
     ADMISSION_MISMATCH = (_WARNING,
         "the node at {address} uses a different --admission, so it keeps a separate record: see "
-        "docs/howto-strong.md",
+        "docs/operate/strong.md",
         "Give all nodes of one car park the same `--admission`.",
         "No such node has been in contact for a minute.")
     LOT_MISMATCH = (_WARNING,
@@ -380,15 +380,15 @@ class WarningKind(Enum):
         "This node reaches a member that has a share, or those members are forgotten.")
     NO_QUORUM = (_CRITICAL,
         "no quorum ({reason}): requests about cars are refused, except exits",
-        "[Restore the quorum of etcd](howto-strong.md#when-something-fails).",
+        "[Restore the quorum of etcd](operate/strong.md#when-something-fails).",
         "A quorum responds.")
     ENGINE_LOST = (_CRITICAL,
         "engine_lost: {reason}: {hint}",
-        "[Restore the log in etcd](howto-strong.md#when-something-fails).",
+        "[Restore the log in etcd](operate/strong.md#when-something-fails).",
         "A round with etcd succeeds.")
     ENGINE_FULL = (_CRITICAL,
         "engine_full: {reason}: {hint}",
-        "[Free space in etcd](howto-strong.md#when-something-fails).",
+        "[Free space in etcd](operate/strong.md#when-something-fails).",
         "A round with etcd succeeds.")
     # fmt: on
 

@@ -411,7 +411,7 @@ class Consensus:
         return Failure(
             ErrorCode.ENGINE_LOST,
             f"etcd has lost committed events: the log on this node ended with '{held}'",
-            "see docs/howto-strong.md: etcd must be restored to that head of the log",
+            "see docs/operate/strong.md: etcd must be restored to that head of the log",
         )
 
     def _set_failure(self, failure: Failure | None) -> None:
@@ -457,7 +457,7 @@ class Consensus:
             self._unresolved = None if fact.is_full else round_.head  # A full etcd takes no fence.
         if fact.is_full:
             self._note_response(round_, now)
-            hint = "see docs/howto-strong.md: compact and defragment etcd, then disarm the alarm"
+            hint = "see docs/operate/strong.md: compact and defragment etcd, then disarm the alarm"
             failure = Failure(ErrorCode.ENGINE_FULL, fact.reason, hint)
             self._set_failure(failure)
             self._next_ms = now.mono_ms + CATCH_UP_MS

@@ -1,6 +1,6 @@
 """Name conflicts: which of two running processes keeps a name, as with a cloned disk.
 
-A name belongs to the live process that holds it (docs/protocol-membership.md#names). A member
+A name belongs to the live process that holds it (docs/internals/membership.md#names). A member
 refuses every other process with that name, whatever its replica id and incarnation. A refusal
 carries the holder's address, so the two processes connect even if discovery does not show one to
 the other. The one with the lower process number then decides by seniority: a process that a member

@@ -2,7 +2,7 @@
 
 An `Approach` is what a gate remembers of one text: the passage of its latest readings, and the
 pauses between its earlier passages. A new reading is an `Approach` without a past. `predecessor`
-finds its past, and `continued` joins the two. See docs/reference-arm.md.
+finds its past, and `continued` joins the two. See docs/reference/arm.md.
 
 A parked car cannot be told from a driver who tries again, except by its rhythm. So after `TRIES`
 passages, only one that is out of step opens the arm. Each such passage doubles the range of the

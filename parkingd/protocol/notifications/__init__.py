@@ -1,1 +1,1 @@
-"""Decides which node notifies whom, of what and when. See docs/protocol-notifications.md."""
+"""Decides which node notifies whom, of what and when. See docs/internals/notifications.md."""

@@ -2,7 +2,7 @@
 
 A local event is applied when it is minted, so that the next decision sees it. But it is *shown* to
 no client and no other node before `Persisted` covers it: `shown_context` and every reply, delta,
-snapshot and head end at `durable_seq` (docs/protocol-replication.md#durability). A remote event is
+snapshot and head end at `durable_seq` (docs/internals/replication.md#durability). A remote event is
 applied at once and saved with the next batch. The vector that a committed batch covers is the
 durable vector, on which garbage collection may rely.
 

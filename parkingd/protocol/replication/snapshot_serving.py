@@ -1,6 +1,6 @@
 """The sending side of a snapshot transfer, with credit-based flow control.
 
-The sender freezes its state on request (docs/protocol-replication.md#snapshots). Records are
+The sender freezes its state on request (docs/internals/replication.md#snapshots). Records are
 immutable tuples, so a consistent cut is just a list. As soon as the events minted before the freeze
 are on disk, it sends a header (the frozen context with its intervals, early removals, the highest
 hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. Metadata that

@@ -1,6 +1,6 @@
 """The receiving side of a snapshot transfer, for a node that is too far behind for the log.
 
-A snapshot is the whole state with a frozen context (docs/protocol-replication.md#snapshots). It
+A snapshot is the whole state with a frozen context (docs/internals/replication.md#snapshots). It
 arrives as a header, chunks and a trailer, which `snapshot_serving` produces.
 
 A receiver that already has records stages all chunks first. It then joins them in one transaction,

@@ -8,7 +8,7 @@ when the disk has completed no commit for `STALL_MS`; then the first success ans
 The member submits the request to its own node under a negative handle, as if it came from a client,
 and sends the reply back. It never delegates further. The local disk may store the same request when
 it recovers, and the request id makes the two count once.
-See docs/protocol-replication.md#delegation.
+See docs/internals/replication.md#delegation.
 """
 
 from __future__ import annotations

@@ -445,7 +445,7 @@ NEW_CAR: Final = Earlier()
 
 
 class Passage(NamedTuple):
-    """What links the messages about one car at a gate: see docs/protocol-cars.md#passages."""
+    """What links the messages about one car at a gate: see docs/internals/cars.md#passages."""
 
     id: bytes
     revision: int | None = None

@@ -2,7 +2,7 @@
 
 No class can use the connections of another. Only lanes are served as fast as they come; the others
 take turns, so a flood of them leaves the event loop and the disk to the lanes. The table in
-docs/howto-api.md states the limits for users.
+docs/programs/http.md states the limits for users.
 """
 
 from __future__ import annotations

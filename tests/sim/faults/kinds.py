@@ -20,7 +20,7 @@ KINDS: Final[dict[str, Choice]] = {}
 kind = registrar(KINDS)
 
 ONLY_IN_STORMS: Final = ("copies", "clones", "stragglers", "addresses", "new-ids")
-"""The kinds that are outside the fault model of docs/promises.md."""
+"""The kinds that are outside the fault model of docs/internals/promises.md."""
 
 
 def _with(options: Options, rng: random.Random, **seconds: int) -> Options:

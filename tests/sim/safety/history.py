@@ -1,6 +1,6 @@
 """The reference model: every event ever minted, and the stays that a set of events must show.
 
-The reference function is a direct transcription of docs/protocol-cars.md#stays-and-exit-marks. It
+The reference function is a direct transcription of docs/internals/cars.md#stays-and-exit-marks. It
 works on indexes of all events, with no early set, no garbage collection and no incremental
 counters. At every step, a replica's view must equal its result for that replica's context.
 

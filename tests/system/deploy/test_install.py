@@ -31,7 +31,7 @@ from tests.system.upgrade.release import unpack
 
 pytestmark = pytest.mark.timeout(1_200)
 
-PAGE = ROOT / "docs/tutorial-permanent.md"
+PAGE = ROOT / "docs/start/install.md"
 SHARED, RELAY = "10.0.0.100", "10.0.0.21"
 PACKAGES = "sudo keepalived curl"
 TRIAL = """\
@@ -487,7 +487,7 @@ def test_a_join_that_fails_leaves_the_machine_blank(site: Site) -> None:
 def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(
     site: Site, clone: str
 ) -> None:
-    one, by_hand = site.machine(), blocks(ROOT / "docs/howto-systemd.md", "sh")[-1]
+    one, by_hand = site.machine(), blocks(ROOT / "docs/operate/service.md", "sh")[-1]
     one.type(f"cd ~/{clone}; sudo --preserve-env sh -e", stdin=by_hand)
     one.type("sudo parkingd-ctl wait --for ready --timeout 30; sudo parkingd-ctl track ABC123 1")
     one.type("parkingd install --office 0.0.0.0:9746")

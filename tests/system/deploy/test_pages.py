@@ -17,7 +17,7 @@ from tests.system.deploy.engine import tool
 from tests.system.deploy.rendering import CHART, OVERLAYS
 
 README = ROOT / "k8s/README.md"
-SYSTEMD = ROOT / "docs/howto-systemd.md"
+SYSTEMD = ROOT / "docs/operate/service.md"
 PAGES = [README, SYSTEMD]
 
 

@@ -18,7 +18,7 @@ from tests.system.deploy.engine import Engine
 pytestmark = pytest.mark.timeout(900)
 
 UNIT = ROOT / "examples/systemd/parkingd.service"
-PAGE = ROOT / "docs/howto-systemd.md"
+PAGE = ROOT / "docs/operate/service.md"
 EXPOSURE_MAX = 1.5
 """The exposure score of systemd-analyze; 10 is a service without any restriction."""
 WATCHDOG_S = 60.0

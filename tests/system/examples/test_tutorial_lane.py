@@ -1,4 +1,4 @@
-"""Types docs/tutorial-lane.md into one shell. Only its fixed ports are replaced by free ones."""
+"""Types docs/start/lane.md into one shell. Only its fixed ports are replaced by free ones."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import subprocess
 from parkingd.cli.demo.local_cluster import LocalCluster
 from tests import ROOT
 
-PAGE = (ROOT / "docs/tutorial-lane.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/start/lane.md").read_text(encoding="utf-8")
 PORTS = ("8081", "9745", "9746")
 PULSE = "relay 0 is on for 1 s  (shelly, from 127.0.0.1)"
 NEXT_BLOCK = "--- next block"

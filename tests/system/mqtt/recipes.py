@@ -7,7 +7,7 @@ from pathlib import Path
 
 from tests.support.markdown import FENCE, text_of
 
-PAGE = Path(__file__).parents[3] / "docs/howto-devices.md"
+PAGE = Path(__file__).parents[3] / "docs/lane/devices.md"
 ZIGBEE_TOPIC = "zigbee2mqtt/gate/set"
 
 SECTIONS = dict(it.split("\n", 1) for it in re.split(r"\n##+ ", text_of(PAGE))[1:])

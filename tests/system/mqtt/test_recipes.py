@@ -1,4 +1,4 @@
-"""Each recipe of docs/howto-devices.md is typed against a real daemon, and has its effect."""
+"""Each recipe of docs/lane/devices.md is typed against a real daemon, and has its effect."""
 
 from __future__ import annotations
 

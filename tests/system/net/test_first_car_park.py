@@ -1,4 +1,4 @@
-"""Runs docs/tutorial-two-machines.md verbatim: its commands and camera message."""
+"""Runs docs/start/trial.md verbatim: its commands and camera message."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.support.polling import until
 from tests.system.net.lab import TIMEOUT_S, NetLab
 from tests.system.net.network import Machine
 
-PAGE = (ROOT / "docs/tutorial-two-machines.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/start/trial.md").read_text(encoding="utf-8")
 
 
 def blocks(language: str) -> list[str]:

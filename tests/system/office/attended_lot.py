@@ -1,7 +1,7 @@
 """Three nodes with offices behind one address, four gates, and a stand-in relay.
 
 ``python -m tests.system.office.attended_lot FILE`` saves the first view as a picture:
-docs/office.png.
+docs/images/office.png.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A car park with one day of history, for the web page.
 
 ``python -m tests.system.office.office FOLDER`` saves screenshots of the page for a phone and a wall
-display, in light and dark themes. ``docs/page.png`` is the wall display in the light theme.
+display, in light and dark themes. ``docs/images/page.png`` is the wall display in the light theme.
 """
 
 from __future__ import annotations

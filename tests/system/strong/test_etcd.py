@@ -122,7 +122,7 @@ def test_a_node_authenticates_to_etcd_with_a_password(
 def test_a_new_etcd_continues_the_log_after_the_old_one_is_lost(
     cluster: Cluster, three: EtcdCluster, tmp_path: Path
 ) -> None:
-    """The procedure of docs/howto-strong.md for a permanently lost quorum."""
+    """The procedure of docs/operate/strong.md for a permanently lost quorum."""
     daemons = start_all(cluster, three)
     for number in range(9):
         persist(daemons, number, "enter", {"plate": f"KA{number}", "gate": 1})

@@ -1,4 +1,4 @@
-"""From the admission mode `local` to `strong` and back, as docs/howto-strong.md says."""
+"""From the admission mode `local` to `strong` and back, as docs/operate/strong.md says."""
 
 from __future__ import annotations
 

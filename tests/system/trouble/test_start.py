@@ -333,7 +333,7 @@ def test_the_documented_script_starts_a_daemon_and_waits_for_it(
     cluster: Cluster, spaces: str, status: int
 ) -> None:
     """The script of the manual must also exit when the daemon cannot start."""
-    text = (ROOT / "docs" / "howto-scripts.md").read_text("utf-8")
+    text = (ROOT / "docs" / "programs/scripts.md").read_text("utf-8")
     (script,) = (body for body in re.findall(r"```bash\n(.*?)```", text, re.S) if "kill -0" in body)
     search_path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     ended = subprocess.run(

@@ -23,7 +23,7 @@ COUNTS_DAYS: Final = RETENTION_DAYS + 400
 ABSENT_MARKS: Final = 50_000
 """While a member is away, expired marks are kept up to this number."""
 PEAK_BYTES_MAX: Final = 200_000_000
-"""What docs/operations.md tells an operator to reserve."""
+"""What docs/operate/machines.md tells an operator to reserve."""
 
 STAY_TOLERANCE_S: Final = 120
 """The real time that passes within a quarter."""

@@ -1,6 +1,6 @@
 """Gate assignment: which gates the plan moves, and the order of fencing tokens.
 
-The rules are those of docs/protocol-membership.md#gates. The plan is a pure function, so they are
+The rules are those of docs/internals/membership.md#gates. The plan is a pure function, so they are
 stated for all assignments and all sets of live nodes.
 """
 

@@ -1,6 +1,6 @@
 """Which cars are inside after each pair of entry, exit and correction, ordered or concurrent.
 
-The rules are those of docs/protocol-cars.md#stays-and-exit-marks. ``a -> b`` is written as one site
+The rules are those of docs/internals/cars.md#stays-and-exit-marks. ``a -> b`` is written as one site
 doing both, ``a || b`` as two sites that exchange events afterwards.
 """
 

@@ -88,7 +88,7 @@ def test_the_search_lists_exactly_its_parts_and_refuses_others() -> None:
     listed = subprocess.run([SEARCH], capture_output=True, text=True, check=True).stdout
     parts = re.findall(r"^  (\w+) ", listed, re.MULTILINE)
     assert parts == re.findall(r"^part_(\w+)\(\)", code_of(SEARCH), re.MULTILINE)
-    manual = (ROOT / "docs/testing.md").read_text().split("## The folders")[0]
+    manual = (ROOT / "docs/internals/testing.md").read_text().split("## The folders")[0]
     assert parts == re.findall(r"^\| `(\w+)` \|", manual, re.MULTILINE)
     refused = subprocess.run([SEARCH, "seeds", "sedes"], capture_output=True, text=True)
     assert (refused.returncode, refused.stdout) == (2, "")

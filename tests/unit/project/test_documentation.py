@@ -34,13 +34,13 @@ from tools.docs.pages import MADE
 from tools.docs.shell import calls
 
 README = ROOT / "README.md"
-ARCHITECTURE = ROOT / "docs/architecture.md"
+ARCHITECTURE = ROOT / "docs/internals/architecture.md"
 CHANGELOG = ROOT / "CHANGELOG.md"
-EVENT_PAGE = ROOT / "docs/reference-events.md"
-COMMAND_PAGE = ROOT / "docs/reference-commands.md"
-CONFIGURATION_PAGE = ROOT / "docs/reference-configuration.md"
-TESTING = ROOT / "docs/testing.md"
-MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").glob("*.md")))
+EVENT_PAGE = ROOT / "docs/reference/events.md"
+COMMAND_PAGE = ROOT / "docs/reference/commands.md"
+CONFIGURATION_PAGE = ROOT / "docs/reference/configuration.md"
+TESTING = ROOT / "docs/internals/testing.md"
+MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").rglob("*.md")))
 PAGES = (*MANUAL, CHANGELOG)
 
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)

@@ -80,7 +80,7 @@ HOOKS = ("--kill-after", "--stop-on-error")
 
 def commands_and_options() -> list[str]:
     """From the reference, which is generated from the parser."""
-    page = ROOT / "docs/reference-commands.md"
+    page = ROOT / "docs/reference/commands.md"
     found = []
     for section in page.read_text(encoding="utf-8").split("\n## `")[1:]:
         command = re.split("[ `]", section)[0]

@@ -21,7 +21,7 @@ ALERTS = DOCS / "monitoring/alerts.yaml"
 ALERT_TESTS = DOCS / "monitoring/alerts_test.yaml"
 DASHBOARD = DOCS / "monitoring/grafana-dashboard.json"
 PICTURE = DOCS / "monitoring/dashboard.svg"
-HOWTO = DOCS / "howto-monitoring.md"
+HOWTO = DOCS / "operate/monitoring.md"
 
 TARGET_LABELS = {"namespace", "job", "instance"}
 """Prometheus adds these to whatever it scrapes."""

@@ -1,5 +1,5 @@
 # Alerting rules for Prometheus. Each pair of namespace and job is one car park, so give each car
-# park its own job. The meaning and remedy of each alert are in ../howto-monitoring.md.
+# park its own job. The meaning and remedy of each alert are in docs/operate/monitoring.md.
 groups:
   - name: parkingd
     rules:

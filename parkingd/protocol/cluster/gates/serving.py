@@ -22,7 +22,7 @@ member. After a pause long enough for a failover, a node stops serving until it 
 exchange.
 
 A claim is not published, and no request is answered under it, before it is on disk. The states of a
-gate are in docs/protocol-membership.md#gates.
+gate are in docs/internals/membership.md#gates.
 """
 
 from __future__ import annotations

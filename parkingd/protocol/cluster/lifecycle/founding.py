@@ -105,7 +105,7 @@ class Founding:
         own = shared.settings.admission
         shared.outbox.end = Stop(
             f"the node at {address} uses a different --admission; this node uses {own}",
-            "give all nodes of a car park the same --admission: see docs/howto-strong.md",
+            "give all nodes of a car park the same --admission: see docs/operate/strong.md",
         )
 
     def _mint_join(self, now: Now) -> None:

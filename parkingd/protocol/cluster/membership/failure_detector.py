@@ -1,7 +1,7 @@
 """A SWIM-style failure detector with suspicion, confirmation and refutation.
 
 It follows SWIM (Das, Gupta and Motivala 2002, sections 4.2 and 4.3) and Lifeguard (Dadgar et al.
-2018), with a full mesh of heartbeats in place of probes (docs/protocol-membership.md#membership).
+2018), with a full mesh of heartbeats in place of probes (docs/internals/membership.md#membership).
 Each node decides for itself, and never copies a death from another node:
 
     alive -> suspect    1 s of silence, or a refused connection; announced in the heartbeat

@@ -2,7 +2,7 @@
 
 A node dials two ports of each member: one for its requests, and one to subscribe. If either fails
 while the member is still heard, the node uses the connection that the member has opened
-(docs/protocol-membership.md#members-that-cannot-be-dialled):
+(docs/internals/membership.md#members-that-cannot-be-dialled):
 
     requests        travel on the return route of that connection, until the member answers a hello
                     at its own address again

@@ -1,1 +1,1 @@
-"""The exchange of the shared past between nodes: see docs/protocol-past.md."""
+"""The exchange of the shared past between nodes: see docs/internals/journal.md."""

@@ -1,6 +1,6 @@
 """The model of a passage: what a message means, given the earlier messages about its car.
 
-`track`, `enter`, `exit` and `back_out` all ask `place`. See docs/protocol-cars.md#passages.
+`track`, `enter`, `exit` and `back_out` all ask `place`. See docs/internals/cars.md#passages.
 
 A passage has no storage of its own. It is a chain of remembered requests with derived ids, so it is
 on every disk and in snapshots, and nodes that get the same message at once record the same request:

@@ -1,6 +1,6 @@
 /**
  * Starts the office page: every change of the state draws the page, and drawing loads what the
- * views have asked for. docs/recipes.md describes the modules.
+ * views have asked for. docs/internals/recipes.md describes the modules.
  */
 
 import { loadWanted, session } from "./api/queries.js";

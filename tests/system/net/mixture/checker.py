@@ -1,4 +1,4 @@
-"""Checks the final state of the nodes against the history, using only docs/promises.md.
+"""Checks the final state of the nodes against the history, using only docs/internals/promises.md.
 
 After all faults are repaired and the nodes have had time to converge:
 

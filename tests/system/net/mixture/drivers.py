@@ -1,4 +1,4 @@
-"""Clients that record cars as docs/howto-scripts.md recommends.
+"""Clients that record cars as docs/programs/scripts.md recommends.
 
 A request is retried with its id, on any node, until a node has decided. So the real position of a
 car is always known; only whether it was recorded may be uncertain.

@@ -14,8 +14,8 @@ from parkingd.cli.top.app import glyphs_of
 from parkingd.cli.top.ink import ASCII, UNICODE, Glyphs
 from tests import ROOT
 
-PICTURE = ROOT / "docs/top.svg"
-PAGE = (ROOT / "docs/dashboard.md").read_text(encoding="utf-8")
+PICTURE = ROOT / "docs/images/top.svg"
+PAGE = (ROOT / "docs/operate/dashboard.md").read_text(encoding="utf-8")
 SVG = "{http://www.w3.org/2000/svg}"
 
 
@@ -23,7 +23,7 @@ def test_the_picture_in_the_manual_is_current(tmp_path: Path) -> None:
     made = tmp_path / "top.svg"
     assert main(["top", "--demo", "--svg", str(made)]) == 0
     assert made.read_text(encoding="utf-8") == PICTURE.read_text(encoding="utf-8"), (
-        "parkingd-ctl top --demo --svg docs/top.svg"
+        "parkingd-ctl top --demo --svg docs/images/top.svg"
     )
     assert "](top.svg)" in PAGE
     assert "`parkingd-ctl top --demo`" in PAGE

@@ -25,7 +25,7 @@ from tests.support.scripted import Box, Stage
 
 DAY_MS = 24 * 3_600_000
 REQUEST = b"q" * 16
-PAGE = ROOT / "docs/reference-events.md"
+PAGE = ROOT / "docs/reference/events.md"
 
 
 def alone(**settings: object) -> tuple[Stage, Box]:

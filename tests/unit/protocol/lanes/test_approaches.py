@@ -1,4 +1,4 @@
-"""The sentences of docs/reference-arm.md, from a camera's message to the relay."""
+"""The sentences of docs/reference/arm.md, from a camera's message to the relay."""
 
 from __future__ import annotations
 
