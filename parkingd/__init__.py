@@ -1,9 +1,9 @@
 """parkingd: the car park that no single machine can take down.
 
-Programs begin with `connect`; `docs/howto-python.md` shows how.
+Programs begin with `connect`; `docs/programs/python.md` shows how.
 """
 
-__version__ = "0.4.0.dev0"
+__version__ = "0.4.0"
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
