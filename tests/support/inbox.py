@@ -1,6 +1,7 @@
 """An SMTP server and a web server that append what they receive to one file, as JSON lines.
 
-`python -m tests.support.inbox HOST FILE` serves on the ports 25 and 8080.
+`python -m tests.support.inbox HOST FILE [SMTP_PORT WEB_PORT]` prints both addresses. The servers
+have their own process, so a connection that is still open at the end cannot leak into a later test.
 """
 
 from __future__ import annotations
@@ -9,13 +10,15 @@ import asyncio
 import contextlib
 import email.policy
 import json
-import signal
+import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from aiosmtpd.smtp import SMTP
+
+from tests import ROOT
 
 
 def received(file: Path, via: str) -> list[dict]:
@@ -24,8 +27,18 @@ def received(file: Path, via: str) -> list[dict]:
 
 
 @contextlib.contextmanager
-def inbox(file: Path, host: str = "127.0.0.1", smtp_port: int = 0, web_port: int = 0):
-    """Yields both addresses. The web server refuses a path that contains ``refuse``."""
+def inbox(file: Path):
+    """Serve on free ports of loopback, and yield both addresses."""
+    words = [sys.executable, "-m", __name__, "127.0.0.1", file, "0", "0"]
+    with subprocess.Popen(words, cwd=ROOT, stdout=subprocess.PIPE, text=True) as servers:
+        try:
+            yield servers.stdout.readline().split()
+        finally:
+            servers.kill()
+
+
+def _serve(host: str, file: Path, smtp_port: int = 25, web_port: int = 8080) -> None:
+    """The web server refuses a path that contains ``refuse``."""
 
     def keep(**message: object) -> None:
         with file.open("a") as out:
@@ -48,24 +61,15 @@ def inbox(file: Path, host: str = "127.0.0.1", smtp_port: int = 0, web_port: int
         def do_GET(self) -> None:
             self.do_POST()
 
-    file.touch()
     loop = asyncio.new_event_loop()
     serving = loop.create_server(lambda: SMTP(Mail(), hostname="inbox"), host, smtp_port)
     smtp = loop.run_until_complete(serving)
-    with ThreadingHTTPServer((host, web_port), Web) as web, contextlib.closing(loop):
-        threads = [threading.Thread(target=it) for it in (loop.run_forever, web.serve_forever)]
-        for thread in threads:
-            thread.start()
-        try:
-            yield f"{host}:{smtp.sockets[0].getsockname()[1]}", f"{host}:{web.server_port}"
-        finally:
-            web.shutdown()
-            loop.call_soon_threadsafe(loop.stop)
-            for thread in threads:
-                thread.join()
-            smtp.close()
+    web = ThreadingHTTPServer((host, web_port), Web)
+    threading.Thread(target=web.serve_forever, daemon=True).start()
+    file.touch()
+    print(f"{host}:{smtp.sockets[0].getsockname()[1]} {host}:{web.server_port}", flush=True)
+    loop.run_forever()
 
 
 if __name__ == "__main__":
-    with inbox(Path(sys.argv[2]), sys.argv[1], 25, 8080):
-        signal.pause()
+    _serve(sys.argv[1], Path(sys.argv[2]), *map(int, sys.argv[3:]))
