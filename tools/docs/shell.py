@@ -6,8 +6,8 @@ import re
 import shlex
 from collections.abc import Iterator
 
-_BEYOND = re.compile(r"\s(?:\d?>>?|<|\|)(?:\s|&|/dev/null)")
-"""The start of a redirection or a pipe, where the program's arguments end."""
+_BEYOND = re.compile(r"\s(?:\d?>>?|<|\|)(?:\s|&|/dev/null)|\s# ")
+"""The start of a redirection, a pipe or a comment, where the program's arguments end."""
 
 _VARIABLE = re.compile(r"\$\{?\w+\}?|\$[*@?]")
 

@@ -3,7 +3,8 @@
 `apply` is the delta join. It adds exactly the dot of the given event to the context, never a whole
 vector: joining a full context with only a part of its records loses data. `join_records`,
 `drop_closed` and `join_context` are the three steps of the full-state join with a snapshot. Only
-they merge a whole context, and only after all its records (docs/internals/replication.md#snapshots).
+they merge a whole context, and only after all its records
+(docs/internals/replication.md#snapshots).
 """
 
 from __future__ import annotations

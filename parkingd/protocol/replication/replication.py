@@ -1,8 +1,8 @@
 """Delta replication: push with gap repair, and push-pull anti-entropy.
 
 Each origin publishes its own events in order, as soon as they are durable, and its heartbeats carry
-its head (docs/internals/replication.md#replication). A node that detects a gap in an origin's events
-requests them after 20-50 ms: from the origin if it is alive, otherwise from any member.
+its head (docs/internals/replication.md#replication). A node that detects a gap in an origin's
+events requests them after 20-50 ms: from the origin if it is alive, otherwise from any member.
 
 Every two seconds a node runs an anti-entropy exchange with one random member. Its `Pull` carries
 its causal context. The `PullReply` carries the missing events and the member's context. The node

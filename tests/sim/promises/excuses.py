@@ -1,7 +1,8 @@
 """The cases in which a checker does not apply its strict rule, and how often each one occurs.
 
-Every excuse is a limit of a promise. Its value is the wording of that limit in docs/internals/promises.md,
-and a test checks that the page has it. A checker skips or weakens a rule only through `Excuses`.
+Every excuse is a limit of a promise. Its value is the wording of that limit in
+docs/internals/promises.md, and a test checks that the page has it. A checker skips or weakens a
+rule only through `Excuses`.
 """
 
 from __future__ import annotations

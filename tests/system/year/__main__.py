@@ -1,4 +1,4 @@
-"""Three real daemons go through 15 months of a car park, on clocks that leap. See docs/internals/testing.md.
+"""Three real daemons go through 15 months of a car park, on clocks that leap.
 
 ann runs without a break. bob restarts at the end of each month, after a power cut every other time.
 cid records a few cars while it is cut off, and is then away for 150 days. At the end all three

@@ -1,7 +1,7 @@
 """Which cars are inside after each pair of entry, exit and correction, ordered or concurrent.
 
-The rules are those of docs/internals/cars.md#stays-and-exit-marks. ``a -> b`` is written as one site
-doing both, ``a || b`` as two sites that exchange events afterwards.
+The rules are those of docs/internals/cars.md#stays-and-exit-marks. ``a -> b`` is written as one
+site doing both, ``a || b`` as two sites that exchange events afterwards.
 """
 
 from __future__ import annotations

@@ -33,6 +33,7 @@ from tests.support.programs import program_or_skip
 from tools.docs.pages import MADE
 from tools.docs.shell import calls
 
+DOCS = ROOT / "docs"
 README = ROOT / "README.md"
 ARCHITECTURE = ROOT / "docs/internals/architecture.md"
 CHANGELOG = ROOT / "CHANGELOG.md"
@@ -40,7 +41,7 @@ EVENT_PAGE = ROOT / "docs/reference/events.md"
 COMMAND_PAGE = ROOT / "docs/reference/commands.md"
 CONFIGURATION_PAGE = ROOT / "docs/reference/configuration.md"
 TESTING = ROOT / "docs/internals/testing.md"
-MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").rglob("*.md")))
+MANUAL = (README, ROOT / "examples/README.md", *sorted(DOCS.rglob("*.md")))
 PAGES = (*MANUAL, CHANGELOG)
 
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
@@ -201,10 +202,8 @@ def test_generated_files_are_current(path: str) -> None:
 
 
 def test_the_index_links_every_page() -> None:
-    linked = set(
-        re.findall(r"^- \[.*?\]\(([\w-]+\.md)\): ", text_of(ROOT / "docs/README.md"), re.M)
-    )
-    assert linked == {path.name for path in (ROOT / "docs").glob("*.md")} - {"README.md"}
+    linked = {DOCS / link for link in re.findall(r"\]\((.+?)\)", text_of(DOCS / "README.md"))}
+    assert set(DOCS.rglob("*.md")) - linked == {DOCS / "README.md"}
 
 
 @pytest.mark.parametrize("page", [path for path in MADE if path.endswith(".1")])
@@ -273,17 +272,14 @@ def test_every_heading_that_a_page_links_exists(page: Path) -> None:
     assert [(str(file), anchor) for file, anchor in targets if anchor not in anchors(file)] == []
 
 
-def test_every_rule_that_the_source_links_exists() -> None:
-    sources = [
-        path for top in ("parkingd", "tests", "tools") for path in (ROOT / top).rglob("*.py")
-    ]
-    linked = {
-        (ROOT / "docs" / page, anchor)
-        for path in sources
-        for page, anchor in re.findall(r"docs/([\w-]+\.md)#([\w-]+)", text_of(path))
-    }
+def test_every_page_that_a_message_an_alert_the_chart_or_a_comment_names_exists() -> None:
+    tops = ("parkingd", "tests", "tools", "k8s", "examples", ".ci", "docs/monitoring")
+    files = [it for top in tops for it in (ROOT / top).rglob("*") if it.is_file()]
+    texts = [it.read_text("utf-8", "replace") for it in files if it.suffix != ".pyc"]
+    linked = set(re.findall(r"docs/([\w/-]+\.md)(?:#([\w-]+))?", "\n".join(texts)))
     assert linked
-    assert [link for link in linked if link[1] not in anchors(link[0])] == []
+    assert [page for page, _ in linked if not (DOCS / page).exists()] == []
+    assert [it for it in linked if it[1] and it[1] not in anchors(DOCS / it[0])] == []
 
 
 def described_packages() -> list[str]:

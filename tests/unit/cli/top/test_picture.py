@@ -25,7 +25,7 @@ def test_the_picture_in_the_manual_is_current(tmp_path: Path) -> None:
     assert made.read_text(encoding="utf-8") == PICTURE.read_text(encoding="utf-8"), (
         "parkingd-ctl top --demo --svg docs/images/top.svg"
     )
-    assert "](top.svg)" in PAGE
+    assert "](../images/top.svg)" in PAGE
     assert "`parkingd-ctl top --demo`" in PAGE
 
 
