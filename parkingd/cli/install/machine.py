@@ -133,7 +133,7 @@ def property_of(unit: str, name: str) -> str:
 def require_systemd() -> None:
     """Raise ConfigError unless a systemd that is new enough has booted this machine."""
     if not Path("/run/systemd/system").is_dir():
-        hint = "let its service manager run `parkingd --config FILE`: see docs/operate/machines.md"
+        hint = "let its service manager run `parkingd --config FILE`: see docs/operate/service.md"
         raise ConfigError("this machine does not run systemd", hint)
     found = re.search(r"\d+", run("systemctl", "--version"))
     if found is not None and int(found[0]) < SYSTEMD_MIN:
