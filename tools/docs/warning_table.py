@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from string import Formatter
 from typing import Final
 
-from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, Severity, Value, WarningKind
 
 EXAMPLES: Final[dict[str, Value]] = {
     "change": "stay-hours 96",
@@ -13,7 +14,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "address": "10.0.0.2:7744",
     "addresses": "10.0.0.2:7744 and 10.0.0.2:7745",
     "are": "is",
-    "camera": "camera north at 10.0.0.21",
+    "camera": "camera gate-1",
     "cars": 3,
     "command": "set spaces 50",
     "commit_ms": 80,
@@ -30,9 +31,9 @@ EXAMPLES: Final[dict[str, Value]] = {
     "hint": "...",
     "key": "spaces",
     "mode": "turns",
-    "name": "joe",
-    "names": "joe",
-    "nodes": "gary, joe",
+    "name": "lane-2",
+    "names": "lane-2",
+    "nodes": "lane-1",
     "note": ": ...",
     "offset_s": 3600,
     "old": 50,
@@ -47,11 +48,33 @@ EXAMPLES: Final[dict[str, Value]] = {
     "size_mb": 50,
     "spaces_are": "spaces are",
     "value": 400,
-    "version": "0.1.0",
+    "version": "X.Y.Z",
     "way": "slow",
     "window_s": 60,
 }
 """An example value for each placeholder of the templates."""
+
+_OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
+    "camera_refused": {"name": "lane-2"},
+    "camera_": {"name": "gate-1", "count": 90},
+    "access_": {"names": "manager"},
+    "device_": {"name": "signs.street"},
+    "notification_": {"name": "mail"},
+    "replica_ids_": {"count": 4032},
+}
+"""The values that differ for the codes with a prefix. The first matching prefix applies."""
+
+_HEADINGS: Final = {
+    Severity.CRITICAL: "Critical warnings",
+    Severity.WARNING: "Other warnings",
+    Severity.INFO: "Notices",
+}
+
+_TAIL: Final = re.compile(r"(?<!\.\.\.)[:;] (?!\.\.\.)[^`]*$")
+"""The details or advice at the end of a text, which the page omits unless they name a command."""
+
+_TIMED: Final = re.compile(r"\b(a minute|an hour|a day|50 cars|30 days)\b")
+"""Matches the end of a warning that does not simply end with its repair."""
 
 
 def placeholders(kind: WarningKind) -> set[str]:
@@ -61,15 +84,24 @@ def placeholders(kind: WarningKind) -> set[str]:
 
 def example(kind: WarningKind) -> NodeWarning:
     """A warning of this kind with example values."""
-    return kind.of(**{name: EXAMPLES[name] for name in placeholders(kind)})
+    own = (it for prefix, it in _OWN_EXAMPLES.items() if kind.code.startswith(prefix))
+    values = EXAMPLES | next(own, {})
+    return kind.of(**{name: values[name] for name in placeholders(kind)})
+
+
+def _row(kind: WarningKind) -> str:
+    text = _TAIL.sub("", example(kind).text)
+    remedy = kind.remedy.format_map(EXAMPLES).replace("](", "](../")
+    if _TIMED.search(kind.end):
+        remedy += f" It ends when {kind.end[0].lower()}{kind.end[1:]}"
+    return f"| `{kind.code}`: {text} | {remedy} |"
 
 
 def table() -> str:
-    """One row for each kind, the most severe first."""
-    rows = [
-        f"| `{kind.code}` | {kind.severity.name.lower()} | {example(kind).text} "
-        f"| {kind.remedy.format_map(EXAMPLES).replace('](', '](../')} | {kind.end or '-'} |"
-        for kind in sorted(WarningKind, key=lambda kind: -kind.severity)
-    ]
-    head = "| code | severity | example of the text | what to do | it ends when |"
-    return "\n".join([head, "|---|---|---|---|---|", *rows])
+    """One section for each severity, with a row for each kind in the order of the codes."""
+    kinds = sorted(WarningKind, key=lambda kind: kind.code)
+    return "\n\n".join(
+        f"## {heading}\n\n| code and beginning of the text | what to do |\n|---|---|\n"
+        + "\n".join(_row(kind) for kind in kinds if kind.severity is severity)
+        for severity, heading in _HEADINGS.items()
+    )

@@ -4,7 +4,7 @@ A warning means that an operator has to act, and ends when its cause is over. Wh
 has the severity ``INFO``: it is a notice, which gets a journal line and is not shown by `status`.
 
 Code recognises a warning by its `WarningKind` or its code, never by its text. A released code keeps
-its meaning; a text may be reworded. The table in `docs/reference/warnings.md` is generated from this one.
+its meaning; a text may be reworded. `docs/reference/warnings.md` is generated from this table.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class WarningKind(Enum):
     OVERBOOKED = (_WARNING,
         "overbooked by {cars}",
         "If fewer cars are in the car park than are recorded, `parkingd-ctl unmatched` helps to "
-        "find the missed exits. If the lot has more spaces, correct their number with `set`.",
+        "find the missed exits. If there are more spaces, correct their number with `set`.",
         "The cars inside fit the spaces.")
     COUNT_DRIFTING = (_WARNING,
         "cars that have left seem to count as inside: run `parkingd-ctl set count likely` and "
@@ -70,7 +70,7 @@ class WarningKind(Enum):
         "One node serves the gate.")
     GATE_HELD_OPEN = (_WARNING,
         "gate {gate} is held open{note}",
-        "The gate admits cars into a full lot until you run `parkingd-ctl gate auto {gate}`.",
+        "The gate admits cars into a full car park until you run `parkingd-ctl gate auto {gate}`.",
         "The gate is no longer held open.")
     GATE_CLOSED = (_WARNING,
         "gate {gate} is closed{note}",
@@ -78,11 +78,11 @@ class WarningKind(Enum):
         "The gate is no longer closed.")
     CONFIGURATION_DIFFERS = (_WARNING,
         "{key} is {value} in the lot and {own} in this configuration{note}",
-        "The value in the lot applies. Change it, or remove the value from the configuration.",
+        "The car park's value applies. Change it, or remove the value from the configuration.",
         "An operator sets the value, or the node restarts with a corrected configuration.")
     CONFIGURATION_OVERRIDDEN = (_INFO,
         "{key} is {own} in this configuration, but was changed to {value} in the lot",
-        "The value in the configuration applies only when a node founds a lot.")
+        "The value in the configuration applies only when a node founds a car park.")
     LOTS_MERGED = (_INFO,
         "lots_merged: this node and {name} had separate records, which are now merged: see "
         "`vehicles` and `settings`",
@@ -96,7 +96,7 @@ class WarningKind(Enum):
         "a merged record has brought the tokens or accounts {names}: remove those that should have "
         "no access here",
         "Two records were merged, and the tokens and accounts of both are valid. `parkingd-ctl "
-        "tokens` and `users` list them.",
+        "tokens` and `users` list them. Remove those that should have no access.",
         "They are removed, a day has passed, or the node restarts.")
     ACCESS_UNCONFIRMED = (_WARNING,
         "this record comes from a backup or a copy, so it accepts only lane tokens and the token "
@@ -149,7 +149,7 @@ class WarningKind(Enum):
     MEMBER_FLAPPING = (_WARNING,
         "{name} failed {deaths} times within {window_s} s: it is assigned no gate until "
         "{penalty_s} s after its last failure",
-        "Find the cause in the log of that node.",
+        "Find the cause in the service log of that machine.",
         "The member has stayed up for the time that the text names.")
     NAME_CONFLICT = (_WARNING,
         "a second node uses the name {name} (replica {replica})",
@@ -238,8 +238,8 @@ class WarningKind(Enum):
     RECORD_INCOMPLETE = (_WARNING,
         "a part of the record was unreadable, and no other node is known to have it: compare "
         "`parkingd-ctl vehicles` and `settings` with the car park, or restore a backup",
-        "Record the missing cars with `track` or `import`, or [restore a backup](operate/backup.md). "
-        "Then restart this node.",
+        "Record the missing cars with `track` or `import`, or [restore a "
+        "backup](operate/backup.md). Then restart this node.",
         "Another node repairs the record, or this node restarts.")
     NEW_REPLICA_ID = (_INFO,
         "new replica id: {reason}",
@@ -279,7 +279,7 @@ class WarningKind(Enum):
     CAMERA_REFUSED = (_WARNING,
         "{name} refuses {camera}, because {reason}: {hint}",
         "`parkingd-ctl cameras` shows the refusal. [Correct the "
-        "camera](lane/camera.md#troubleshooting), or its table.",
+        "camera](operate/troubleshooting.md#the-car-was-not-admitted), or its table.",
         "The camera is accepted, or has not been refused for an hour.")
     CAMERA_OFFLINE = (_WARNING,
         "camera {name} is offline",
@@ -371,7 +371,7 @@ class WarningKind(Enum):
     LOT_MISMATCH = (_WARNING,
         "{name} belongs to a different lot: all nodes need the same --etcd",
         "Give all nodes of one car park the same `--etcd` and `--cluster`.",
-        "That node stops, or joins this lot.")
+        "That node stops, or joins this car park.")
     AWAITING_SHARE = (_CRITICAL,
         "this node admits no car: its share of the spaces is with {names}. "
         "Start one of them, or run `parkingd-ctl members forget NAME` for each",
@@ -410,7 +410,7 @@ _IDENTIFIERS: Final = ("gate", "gates", "name", "names")
 """The placeholders in which a number identifies something, and is not a measurement."""
 
 _LINK: Final = r"\[(.+?)\]\((.+?)\)"
-"""A Markdown link to a page of the documentation."""
+"""A Markdown link to a page of the manual. Its path is relative to ``docs/``."""
 
 
 class NodeWarning(NamedTuple):
