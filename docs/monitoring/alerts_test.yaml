@@ -208,7 +208,7 @@ tests:
           - exp_labels: {severity: critical, job: lot, instance: gary, reason: storage}
             exp_annotations:
               summary: The disk of gary rejects writes
-              description: The node records nothing until the disk has free space. Point its lane at another node.
+              description: Free space on that disk, or replace it. Members with a working disk record its cars meanwhile.
       - eval_time: 8m
         alertname: ClockSkew
         exp_alerts:

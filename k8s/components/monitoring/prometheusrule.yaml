@@ -102,7 +102,7 @@ spec:
             severity: critical
           annotations:
             summary: The disk of {{ $labels.instance }} rejects writes
-            description: The node records nothing until the disk has free space. Point its lane at another node.
+            description: Free space on that disk, or replace it. Members with a working disk record its cars meanwhile.
         - alert: NoMajority
           # Only in the admission mode strong. Without a quorum no gate admits a car.
           expr: max by (namespace, job) (parkingd_majority_heard) == 0

@@ -21,7 +21,7 @@ ALERTS = DOCS / "monitoring/alerts.yaml"
 ALERT_TESTS = DOCS / "monitoring/alerts_test.yaml"
 DASHBOARD = DOCS / "monitoring/grafana-dashboard.json"
 PICTURE = DOCS / "monitoring/dashboard.svg"
-HOWTO = DOCS / "operate/monitoring.md"
+REFERENCE = DOCS / "reference/metrics.md"
 
 TARGET_LABELS = {"namespace", "job", "instance"}
 """Prometheus adds these to whatever it scrapes."""
@@ -100,7 +100,7 @@ def test_every_alert_has_an_expression_a_severity_and_annotations() -> None:
     for word in ("expr", "severity", "summary", "description"):
         assert len(re.findall(rf"^ +{word}: ", text, re.MULTILINE)) == len(names), word
     assert set(re.findall(r"severity: (\w+)", text)) == {"critical", "warning", "info"}
-    explained = re.findall(r"^\| ((?:[A-Z]\w+(?:, )?)+) \|", HOWTO.read_text(), re.MULTILINE)
+    explained = re.findall(r"^\| ((?:[A-Z]\w+(?:, )?)+) \|", REFERENCE.read_text(), re.MULTILINE)
     assert {name for names in explained for name in names.split(", ")} == set(names)
 
 
@@ -110,7 +110,7 @@ def test_the_alerts_that_matter_most_are_tested() -> None:
 
 
 def test_the_page_lists_every_metric_and_no_other(shown: dict[str, set[str]]) -> None:
-    rows = re.findall(r"^\| (`parkingd_.*?) \| (.*?) \|", HOWTO.read_text(), re.MULTILINE)
+    rows = re.findall(r"^\| (`parkingd_.*?) \| (.*?) \|", REFERENCE.read_text(), re.MULTILINE)
     listed = {
         name: set(re.findall(r"`(\w+)`", labels))
         for names, labels in rows
@@ -126,7 +126,7 @@ def test_the_page_lists_every_metric_and_no_other(shown: dict[str, set[str]]) ->
 
 
 def test_the_page_names_every_degradation() -> None:
-    section = HOWTO.read_text().split("| degraded |")[1].split("\n\n")[0]
+    section = REFERENCE.read_text().split("| degraded |")[1].split("\n\n")[0]
     assert re.findall(r"^\| `(\w+)`", section, re.MULTILINE) == list(DEGRADATIONS)
 
 

@@ -1,5 +1,5 @@
 # Alerting rules for Prometheus. Each pair of namespace and job is one car park, so give each car
-# park its own job. The meaning and remedy of each alert are in docs/operate/monitoring.md.
+# park its own job. docs/reference/metrics.md describes the metrics, and links a guide for each alert.
 groups:
   - name: parkingd
     rules:
@@ -93,7 +93,7 @@ groups:
           severity: critical
         annotations:
           summary: The disk of {{ $labels.instance }} rejects writes
-          description: The node records nothing until the disk has free space. Point its lane at another node.
+          description: Free space on that disk, or replace it. Members with a working disk record its cars meanwhile.
       - alert: NoMajority
         # Only in the admission mode strong. Without a quorum no gate admits a car.
         expr: max by (namespace, job) (parkingd_majority_heard) == 0
