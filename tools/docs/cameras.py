@@ -13,8 +13,8 @@ def reference() -> str:
     lines = ["| key | meaning |", "|---|---|"]
     lines += [_row(f"`{key}`", about) for key, about in KEYS.items()]
     for name, known in FORMATS.items():
-        lines += ["", f"## Format `{name}`", "", known.about, "", "| what | where |", "|---|---|"]
-        lines += [_row(what, where) for what, where in _facts(known) if where]
+        lines += ["", f"## Format `{name}`", "", known.about, ""]
+        lines += [f"- {what}: {where}" for what, where in _facts(known) if where]
     return "\n".join(lines)
 
 
@@ -43,7 +43,7 @@ def _facts(known: Format) -> Iterator[tuple[str, str]]:
         values = f"`{known.towards[0]}` is towards the camera, and `{known.away[0]}` away from it"
     else:
         values = "degrees" if known.has_angles else "`in` or `out`, as set in the camera"
-    yield "direction", known.motion and f"{_path(known.motion)}: {values}"
+    yield "direction", known.motion and f"{_path(known.motion)} ({values})"
 
 
 def _path(path: str) -> str:

@@ -20,10 +20,19 @@ _TABLES = {
 def reference() -> str:
     lines = []
     for title, keys in _TABLES.items():
-        lines += [f"### {title}", "", "| key | value | meaning |", "|---|---|---|"]
+        lines += [f"### {title}", ""]
+        shared = [
+            name
+            for name, key in keys.items()
+            if keys is not relays.PRESET_KEYS and key == relays.PRESET_KEYS.get(name)
+        ]
         for name, key in keys.items():
-            required = " Required." * key.is_required
-            lines.append(f"| `{name}` | {key.wanted} | {key.about}{required} |")
+            if name not in shared:
+                required = "; required" * key.is_required
+                lines.append(f"- `{name}` ({key.wanted}{required}): {key.about}")
+        if shared:
+            names = ", ".join(f"`{name}`" for name in shared)
+            lines.append(f"- {names}: As for [a preset](#further-keys-of-a-preset).")
         lines.append("")
     lines += [
         "### Kinds of relays",

@@ -94,8 +94,7 @@ _TAG: Final = "tag|Wiegand.UID|payload"
 
 FORMATS: Final = {
     "axis": Format(
-        about="Push events of AXIS License Plate Verifier. Turn on `new`, `update` and `lost`: "
-        "`new` has no direction, and the others correct the plate.",
+        about="Push events of AXIS License Plate Verifier.",
         signature="carState|ALPV|identify",
         only={"carState": "new|update|updated|reliable|lost"},
         heartbeat={"ALPV|identify": "*"},
@@ -108,9 +107,8 @@ FORMATS: Final = {
         motion="carMoveDirection",
     ),
     "dahua": Format(
-        about="ANPR Info of ITSAPI. The heartbeat and the device information may go to the same "
-        "address. ITSAPI sends passwords as digests, so put the token in the address. "
-        "The protocol allows a confidence of 255; give `confidence_max` with `confidence_min`.",
+        about="ANPR Info of ITSAPI. Its confidence may reach 255, so give `confidence_max` with "
+        "`confidence_min`.",
         signature="Picture|Plate|DeviceID|Active",
         only={_in("Picture", "Plate"): "*"},
         unless={"Picture.ParkingInfo": "*"},
@@ -127,9 +125,8 @@ FORMATS: Final = {
         echo={"DeviceID": f"DeviceID|{_in('Picture', 'SnapInfo.DeviceID')}"},
     ),
     "frigate": Format(
-        about="The MQTT messages `events` or `tracked_object_update` of Frigate: give "
-        "`topic`, or post them as JSON. Frigate reports no direction. Choose one of its cameras "
-        "with `camera`, and [a zone](#zones) with `in_zone`.",
+        about="The MQTT messages `events` or `tracked_object_update` of Frigate, which may also "
+        "be posted as JSON.",
         signature="after.id|id",
         only={"plate|after.recognized_license_plate": "*"},
         unless={"after.false_positive": "true", "after.stationary": "true"},
@@ -144,9 +141,7 @@ FORMATS: Final = {
         confidence_max=1,
     ),
     "hikvision": Format(
-        about="Events of ISAPI (alarm server) as XML or JSON, with or without pictures. Choose "
-        "the method `base64` and a token of 16 characters (`openssl rand -hex 8`), or the method "
-        "`none` and the token in the address.",
+        about="Events of ISAPI (alarm server) as XML or JSON, with or without pictures.",
         signature=_alert("eventType"),
         only={_alert("eventType"): "ANPR"},
         heartbeat={_alert("eventType"): "heartBeat|videoloss"},
@@ -181,9 +176,7 @@ FORMATS: Final = {
         away=("away",),
     ),
     "openalpr": Format(
-        about="Plate groups of the Rekor Scout (OpenALPR) agent. For a barrier, turn on previews: "
-        "the final group then corrects the plate. Parked cars and single frames are passed over. "
-        "Put the token in the address.",
+        about="Plate groups of the Rekor Scout (OpenALPR) agent.",
         signature="data_type",
         only={"data_type": "alpr_group"},
         unless={"is_parked": "true"},
@@ -201,7 +194,7 @@ FORMATS: Final = {
     ),
     "platerecognizer": Format(
         about="Webhooks of Plate Recognizer Stream, with `detection_mode` `plate` or `vehicle`, "
-        "and of Snapshot. The header `Authorization: Token TOKEN` is accepted.",
+        "and of Snapshot.",
         signature="hook|data.timestamp|results|processing_time",
         only={_in("data", "results"): "*"},
         camera=_in("data", "camera_id"),
@@ -222,8 +215,7 @@ FORMATS: Final = {
         id=("Time", _TAG),
     ),
     "unifi": Format(
-        about="A webhook of the Alarm Manager of UniFi Protect. Make one alarm for each gate, for "
-        "known and unknown plates, with the method POST and the token in the address. `camera` is "
+        about="A webhook of the Alarm Manager of UniFi Protect. `camera` is "
         "the MAC address without colons. Similar plates in one message are one car.",
         signature="alarm",
         only={

@@ -17,7 +17,7 @@ from tests.support.markdown import blocks
 from tests.support.polling import until
 from tests.support.ports import free_port
 from tests.system.mqtt.broker import Mosquitto
-from tests.system.mqtt.recipes import PAGE, recipe
+from tests.system.mqtt.recipes import PAGES, recipe
 
 BUTTON, SWITCH, AVAILABILITY = (f"homeassistant/gate/{it}" for it in ("button", "switch", "online"))
 
@@ -53,7 +53,7 @@ def running(broker: Mosquitto) -> Iterator[HomeAssistant]:
     python = os.environ.get("HOME_ASSISTANT_PYTHON") or pytest.skip(
         "HOME_ASSISTANT_PYTHON is not set"
     )
-    (script,) = blocks(PAGE, "yaml")
+    (script,) = blocks(PAGES / "home-assistant.md", "yaml")
     (broker.folder / "scripts.yaml").write_text(script)
     broker.publish(AVAILABILITY, "online", retain=True)
     for platform, topic in (("button", BUTTON), ("switch", SWITCH)):

@@ -1,4 +1,4 @@
-"""Reads the page of recipes for devices."""
+"""Reads the recipes for devices in docs/lane."""
 
 from __future__ import annotations
 
@@ -7,10 +7,14 @@ from pathlib import Path
 
 from tests.support.markdown import FENCE, text_of
 
-PAGE = Path(__file__).parents[3] / "docs/lane/devices.md"
+PAGES = Path(__file__).parents[3] / "docs/lane"
 ZIGBEE_TOPIC = "zigbee2mqtt/gate/set"
 
-SECTIONS = dict(it.split("\n", 1) for it in re.split(r"\n##+ ", text_of(PAGE))[1:])
+SECTIONS = {
+    f"{page.stem}: {title}": text
+    for page in sorted(PAGES.glob("*.md"))
+    for title, text in (it.split("\n", 1) for it in re.split(r"\n##+ ", text_of(page))[1:])
+}
 RECIPES = {
     title: "".join(tables)
     for title, text in SECTIONS.items()
@@ -19,5 +23,5 @@ RECIPES = {
 
 
 def recipe(title: str, port: int = 0) -> str:
-    """The tables under this heading, with their device at this port of loopback."""
+    """The tables under "page: heading", with their device at this port of loopback."""
     return re.sub(r"\d+\.\d+\.\d+\.\d+(:\d+)?", f"127.0.0.1:{port}", RECIPES[title])

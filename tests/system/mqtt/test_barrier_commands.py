@@ -14,7 +14,7 @@ from tests.system.mqtt.broker import PULSE_WINDOW_S, Mosquitto
 from tests.system.mqtt.recipes import ZIGBEE_TOPIC, recipe
 from tests.system.net.lab import last
 
-RELAY = recipe("A Zigbee relay")
+RELAY = recipe("mqtt: A Zigbee relay")
 
 
 def barrier_for(node: Daemon, plate: str) -> str:

@@ -72,8 +72,8 @@ def test_each_car_is_one_command_and_at_least_one_while_nodes_are_killed(
     """Each car enters by a button of Home Assistant, and leaves by a Zigbee relay. All three nodes
     get each reading."""
     nodes = {it.name: it for it in cluster.start_all("ann", "bob", "cid")}
-    entry = home.recipe("A button in Home Assistant").partition("\n\n")[2]
-    exit_ = recipe("A Zigbee relay").partition("\n\n")[2].replace("gates.1", "gates.2")
+    entry = home.recipe("home-assistant: A button").partition("\n\n")[2]
+    exit_ = recipe("mqtt: A Zigbee relay").partition("\n\n")[2].replace("gates.1", "gates.2")
     broker.apply(nodes["ann"], LANES + entry + exit_)
     lanes = {"entry": BUTTON, "exit": ZIGBEE_TOPIC}
     plates = (f"{letter * 3}{digit * 3}" for digit in "347" for letter in "ACEFHJKLMNPRTUVWXY")
@@ -113,7 +113,7 @@ def test_a_stalled_home_assistant_presses_nothing_when_it_resumes(
     cluster: Cluster, broker: Mosquitto, home: HomeAssistant
 ) -> None:
     node, _, _ = cluster.start_all("ann", "bob", "cid")
-    broker.apply(node, home.recipe("A button in Home Assistant"))
+    broker.apply(node, home.recipe("home-assistant: A button"))
     with frozen(home):
         assert node.ctl("enter", "KA111", 1).document["barrier"] == "failed"
         last(1)
@@ -125,7 +125,7 @@ def test_a_stalled_home_assistant_presses_nothing_when_it_resumes(
 def test_a_button_that_is_not_pressed_is_a_failed_barrier(
     cluster: Cluster, broker: Mosquitto, home: HomeAssistant
 ) -> None:
-    node, tables = cluster.start("ann"), home.recipe("A button in Home Assistant")
+    node, tables = cluster.start("ann"), home.recipe("home-assistant: A button")
     for plate, wrong, status in (
         ("KA111", tables.replace(home.token, "wrong"), "401"),
         ("KB222", tables.replace("button.gate", "button.unknown"), "404"),
@@ -145,7 +145,7 @@ def test_a_script_confirms_while_it_is_running_and_also_without_its_switch(
     cluster: Cluster, broker: Mosquitto, home: HomeAssistant
 ) -> None:
     node = cluster.start("ann")
-    broker.apply(node, home.recipe("A switch in Home Assistant"))
+    broker.apply(node, home.recipe("home-assistant: A switch"))
     node.read("gate", "open", 1)  # Each run would last 10 s, and the next begins after 3 s.
     until(lambda: len(broker.texts(SWITCH)) >= 3, "the script has restarted twice")
     assert set(broker.texts(SWITCH)) == {"ON"}

@@ -1,4 +1,4 @@
-"""Each recipe of docs/lane/devices.md is typed against a real daemon, and has its effect."""
+"""Each recipe of docs/lane is typed against a real daemon, and has its effect."""
 
 from __future__ import annotations
 
@@ -21,11 +21,14 @@ from tests.support.markdown import FENCE, blocks, words
 from tests.support.polling import until
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.mqtt.home_assistant import BUTTON, SWITCH, running
-from tests.system.mqtt.recipes import PAGE, RECIPES, SECTIONS, ZIGBEE_TOPIC, recipe
+from tests.system.mqtt.recipes import PAGES, RECIPES, SECTIONS, ZIGBEE_TOPIC, recipe
 from tests.unit.devices.barriers.scripted_device import ScriptedDevice, http
 from tests.unit.formats.cameras.samples import frigate_event, hikvision
 
 FILE = Path("devices.toml")
+PASSWORD = 'password = "secret"'
+BARRIER, CAMERA = "barrier: Set it up", "camera: Set it up"
+SIGNS = "signs: A display and a lamp"
 
 
 class Installer:
@@ -49,22 +52,34 @@ class Installer:
         return [self.type(line) for line in "".join(scripts).splitlines()]
 
     def add(self, port: int = 0, token: str = "") -> None:
-        export, _, apply = blocks(PAGE, "sh")[0].splitlines()
-        tables = recipe(self.title, port).replace("TOKEN", token)
+        self.apply(recipe(self.title, port).replace("TOKEN", token))
+        self.type_section(self.title)
+
+    def add_preset(self, kind: str, port: int, *keys: str, camera: str = "") -> None:
+        """The example of a barrier, with another kind, and these keys in place of its password."""
+        assert f"`{kind}`" in SECTIONS["barrier: Presets"]
+        tables = recipe(BARRIER, port).replace("shelly", kind) + camera
+        self.apply(tables.replace(f"{PASSWORD}, ", "".join(f"{key}, " for key in keys)))
+
+    def add_product(self, name: str) -> None:
+        assert f"`{name}`" in SECTIONS["camera: Products"]
+        self.apply(recipe(CAMERA).replace("hikvision", name))
+
+    def apply(self, tables: str) -> None:
+        export, _, apply = blocks(PAGES / "devices.md", "sh")[0].splitlines()
         FILE.write_text(self.type(export.removesuffix(f" > {FILE}")) + tables)
         self.broker.messages.clear()
         self.type(apply)
         if re.search("plates.*topic", tables):  # The node connects again.
             self.broker.until_latest("nodes/ann", "online")
-        self.type_section(self.title)
 
     def pulse(self) -> None:
-        self.type_section("What opens the barrier")
+        self.type_section(BARRIER)
 
     def post_car(self, body: object, content_type: str = "application/json") -> None:
-        title = "What reports the cars"
-        token, _ = self.type_section(title)
-        path = re.search(r"/v1/[^`]+", SECTIONS[title])[0].replace("TOKEN", token.strip())
+        (token,) = self.type_section(CAMERA)
+        url = "".join(re.findall(r"(?:/v1/|\?token)[^`]+", SECTIONS[CAMERA]))
+        path = url.replace("TOKEN", token.strip())
         fetch(self.node.address("api"), path, body, {"Content-Type": content_type}).checked()
         assert self.node.plates() == ["KAPI314"]
 
@@ -77,7 +92,7 @@ def shelly(user: Installer) -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*make_certificate(Path(), "shelly"))
     with ScriptedDevice(http('{"output":false,"was_on":false}'), tls=tls) as device:
-        user.add(device.port)
+        user.add_preset("shelly", device.port, PASSWORD, "tls = true")
         (row,) = user.node.ctl("devices", "test", 1).document["items"]
         (pin,) = re.findall(r'fingerprint = "\w+"', row["reason"])
         FILE.write_text(FILE.read_text().replace("tls = true", pin))
@@ -88,7 +103,7 @@ def shelly(user: Installer) -> None:
 
 def tasmota(user: Installer) -> None:
     with ScriptedDevice(http('{"POWER":"ON"}')) as device:
-        user.add(device.port)
+        user.add_preset("tasmota", device.port)
         user.pulse()
     assert count(device, b"GET /cm?cmnd=TimedPower1%201000 ") == 1
 
@@ -99,7 +114,7 @@ def esphome(user: Installer) -> None:
         peer.sendall(http('{"value":false,"state":"OFF"}' if is_read else ""))
 
     with ScriptedDevice(respond) as device:
-        user.add(device.port)
+        user.add_preset("esphome", device.port, 'relay = "Gate relay"')
         user.pulse()
     assert count(device, b"POST /switch/Gate%20relay/turn_on ") == 1
 
@@ -107,7 +122,7 @@ def esphome(user: Installer) -> None:
 def waveshare(user: Installer) -> None:
     pulses: list[Received] = []
     with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
-        user.add(relay.port)
+        user.add_preset("waveshare", relay.port)
         user.pulse()
     assert [(it.kind, it.number, it.value) for it in pulses] == [("waveshare", 0, 1000)]
 
@@ -115,7 +130,8 @@ def waveshare(user: Installer) -> None:
 def camera_with_relay(user: Installer) -> None:
     response = http("<statusCode>1</statusCode><barrierGateStatus>1</barrierGateStatus>")
     with ScriptedDevice(response) as device:
-        user.add(device.port)
+        plates = recipe(CAMERA).splitlines()[-1]
+        user.add_preset("hikvision", device.port, PASSWORD, camera=plates)
         user.pulse()
         user.post_car(*reversed(hikvision("KAPI314")))
     assert count(device, b"PUT /ISAPI/Parking/channels/1/barrierGate ") == 2
@@ -147,13 +163,13 @@ def frigate(user: Installer) -> None:
 
 
 def unifi(user: Installer) -> None:
-    user.add()
+    user.add_product("unifi")
     trigger = {"key": "license_plate_unknown", "value": "KAPI314", "eventId": "68d0186b"}
     user.post_car({"alarm": {"triggers": [trigger]}, "timestamp": int(time.time() * 1000)})
 
 
 def milesight(user: Installer) -> None:
-    user.add()
+    user.add_product("milesight")
     car = {"license_plate": "KAPI314", "plate_confidence": "0.93", "direction": "Approach"}
     user.post_car(car | {"device_name": "Network Camera", "time": time.strftime("%F %T.000")})
 
@@ -168,32 +184,52 @@ def tag_reader(user: Installer) -> None:
 
 def loops(user: Installer) -> None:
     with StandInRelay("127.0.0.1", 0, lambda _: None) as sign:
-        user.add(sign.port)
+        user.type("parkingd-ctl set spaces 40")
+        user.apply(recipe(SIGNS, sign.port))
+        user.add()
         for lane, free in (("exit", 29), ("entry", 28)):
             for state in ("ON", "OFF"):
                 user.broker.publish(f"{lane}/binary_sensor/loop/state", state, retain=True)
             until(lambda n=free: sign.registers == {0: n}, lambda: f"the sign: {sign.registers}")
 
 
+def other_relay(user: Installer) -> None:
+    with ScriptedDevice(http("accepted")) as device:
+        user.add(device.port)
+        user.pulse()
+    assert count(device, b"POST /relay/1 ") == 1
+
+
+def other_camera(user: Installer) -> None:
+    user.add()
+    message = {"event": {"plate": "KAPI314", "car": "7", "way": "approach"}}
+    Path("message.json").write_text(json.dumps(message))
+    assert "admit KAPI314 at gate 2" in user.type("parkingd-ctl cameras try gate-2 message.json")
+
+
 TRIALS: dict[str, Callable[[Installer], None]] = {
-    "A new Shelly": shelly,
+    BARRIER: shelly,
     "Tasmota": tasmota,
     "ESPHome": esphome,
-    "A Waveshare board": waveshare,
-    "A camera with its own relay": camera_with_relay,
-    "A button in Home Assistant": partial(home_assistant, BUTTON, ["PRESS"]),
-    "A switch in Home Assistant": partial(home_assistant, SWITCH, ["ON", "OFF"]),
-    "A Zigbee relay": zigbee,
-    "An RTSP camera with Frigate": frigate,
+    "Waveshare": waveshare,
+    "barrier: Any other relay": other_relay,
+    "home-assistant: A button": partial(home_assistant, BUTTON, ["PRESS"]),
+    "home-assistant: A switch": partial(home_assistant, SWITCH, ["ON", "OFF"]),
+    "mqtt: A Zigbee relay": zigbee,
+    CAMERA: camera_with_relay,
     "UniFi Protect": unifi,
     "Milesight": milesight,
-    "A tag reader": tag_reader,
-    "A loop or light beam, and a sign": loops,
+    "camera: An RTSP camera with Frigate": frigate,
+    "camera: A tag reader": tag_reader,
+    "camera: A loop or light beam": loops,
+    "camera: Any other camera": other_camera,
 }
 
 
 def test_every_recipe_has_a_trial() -> None:
-    assert list(RECIPES) == list(TRIALS)
+    """Every trial has a broker, `loops` has the signs, and a local relay is not in devices.toml."""
+    others = {"mqtt: Connect", SIGNS, "barrier: A relay on one machine"}
+    assert RECIPES.keys() - TRIALS.keys() == others
 
 
 @pytest.mark.timeout(300)
