@@ -125,7 +125,7 @@ class Procedures:
 
     def _upgrade(self) -> None:
         self._under_load(lambda: self._manual.follow("Upgrade"))
-        assert self._image() == "parkingd:0.4.0"
+        assert self._image() == "parkingd:0.5.0"
 
     def _image(self) -> str:
         spec = self._cluster.api.ask("GET", STATEFULSET)["spec"]["template"]["spec"]
@@ -230,7 +230,7 @@ class Procedures:
         self._holds(3, self._load.inside | {"ABC123"})
         self._under_load(lambda: self._manual.follow("Scale", 1), nodes=5)
         self._under_load(lambda: self._manual.follow("Upgrade", 1), nodes=5)
-        assert self._image() == f"{REGISTRY}:0.4.0"
+        assert self._image() == f"{REGISTRY}:0.5.0"
         self._manual.follow("Take it all away and keep the cars", 1)
         self._manual.type("kubectl -n parking delete secret parkingd-cookie")
 
@@ -238,7 +238,7 @@ class Procedures:
         """If pods cannot find each other, the rollout stalls and the pods report why."""
         self._manual.follow("Take it all away and keep the cars")
         default = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
-        for tag in (default, "0.4.0"):
+        for tag in (default, "0.5.0"):
             self._cluster.name_image(f"{REGISTRY}:{tag}")
         shown = self._manual.type(STRANGERS)
         assert_shown(shown, "rollout has not ended", "elsewhere.test", "[-]met failed")
