@@ -109,5 +109,5 @@ def _refuse_outdated(config: Config, hellos: dict[Address, tuple[str, Hello]]) -
             f"{', '.join(sorted(outdated.values()))}, but this version works only beside 0.3.0 "
             "or later; nothing was changed",
             "upgrade every node to 0.3.0 first, one at a time; or stop all older nodes, and then "
-            "start this version on each: see docs/operate/upgrading.md",
+            "start this version on each: see docs/internals/versions.md",
         )

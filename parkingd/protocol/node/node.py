@@ -11,7 +11,20 @@
 `is_idle`, `can_defer_effects` and `is_disk_awaited` tell the daemon which work it may skip or
 delay. No call blocks, reads a clock or raises for anything a peer can do. Work per call is bounded:
 long responses and snapshot joins run in slices, one for each `tick`. The same object runs in the
-daemon and in the simulator.
+daemon and in the simulator. Such a driver must:
+
+1. Create the node with an incarnation that is greater than every earlier one, and already on disk.
+2. Report `DiscoveryReady` when the sockets are bound and every discovery source has finished its
+   first round. The node founds no lot before that.
+3. Call the node from one thread, with a monotonic time that never decreases.
+4. Take the effects after every call, execute them in order, and then stop if they say so. Each
+   `Consult` needs one `Consulted` or `ConsultFailed`. A `PastJob` runs after all earlier batches,
+   and needs one `PastDone`.
+5. Commit batches in order, and report `Persisted` for each. Report a failed commit, and retry it.
+6. Call `tick` from the loop that does everything else: a late call is how the node detects a pause.
+7. Report `ConnectionFailed`, and try one connection for each `Probe`. Messages may be lost,
+   duplicated and reordered.
+8. Submit every request, however old, with its deadline and its arrival.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ ASKED: Final = (
     "track TRACK2 9",
     "where ???",
     "enter ENTER1 2",
-    "enter ENTER1 3",  # At gate 2 it would be a second reading: see docs/operate/upgrading.md.
+    "enter ENTER1 3",  # At gate 2 it would be a second reading: see CHANGELOG.md.
     "exit ENTER1 2",
     "exit TRACKI 1",
     "unmatched",
