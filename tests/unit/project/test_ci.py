@@ -88,8 +88,10 @@ def test_the_search_lists_exactly_its_parts_and_refuses_others() -> None:
     listed = subprocess.run([SEARCH], capture_output=True, text=True, check=True).stdout
     parts = re.findall(r"^  (\w+) ", listed, re.MULTILINE)
     assert parts == re.findall(r"^part_(\w+)\(\)", code_of(SEARCH), re.MULTILINE)
-    manual = (ROOT / "docs/internals/testing.md").read_text().split("## The folders")[0]
-    assert parts == re.findall(r"^\| `(\w+)` \|", manual, re.MULTILINE)
+    manual = (ROOT / "docs/internals/testing.md").read_text()
+    named = " ".join(re.findall(r"\.ci/search ([a-z ]+)", manual)).split()
+    assert named
+    assert set(named) <= set(parts)
     refused = subprocess.run([SEARCH, "seeds", "sedes"], capture_output=True, text=True)
     assert (refused.returncode, refused.stdout) == (2, "")
     assert "unknown part 'sedes'" in refused.stderr

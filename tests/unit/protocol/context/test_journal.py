@@ -327,10 +327,9 @@ def test_a_duplicate_event_gets_no_second_line() -> None:
 
 
 def test_the_reference_documents_every_event_type_in_order() -> None:
-    headings = [
-        row[4:] for row in PAGE.read_text(encoding="utf-8").splitlines() if row[:4] == "### "
-    ]
-    explained = [name.strip("`") for heading in headings for name in heading.split(", ")]
+    section = PAGE.read_text(encoding="utf-8").split("\n## Types\n")[1].split("\n## ")[0]
+    terms = [row[2:].partition(":")[0] for row in section.splitlines() if row.startswith("- ")]
+    explained = [name.strip("`") for term in terms for name in term.split(", ")]
     assert explained == list(EVENT_TYPES)
 
 
