@@ -53,7 +53,7 @@ EXIT_INTERRUPTED: Final = 130
 
 
 EXIT_STATUS: Final = (
-    ("0", "The node handed over its gates and left the cluster."),
+    ("0", "The node handed over its gates and stopped."),
     ("2", "The node cannot start; one line gives the cause and the remedy."),
     ("70", "A bug."),
     ("130", "Interrupted during startup."),

@@ -29,96 +29,76 @@ class Option:
 
 NO_BACKUPS: Final = "none"
 
+_START: Final = "Getting started"
+_WEB: Final = "Web ports (on loopback unless ADDR is given; IPv6 in brackets)"
+_NETWORK: Final = "Network between nodes"
+_THRESHOLDS: Final = "Thresholds of a new car park"
+_STRONG: Final = "The mode strong, with etcd"
+
 OPTIONS: Final = (
-    Option("name", "--name", "PARKINGD_NAME", "NAME", "Identity",
-           "Name of this node, unique in its cluster.",
+    Option("name", "--name", "PARKINGD_NAME", "NAME", _START,
+           "Name of this node, unique in its car park.",
            "the name stored in --data-dir, else the host name"),
-    Option("cluster", "--cluster", "PARKINGD_CLUSTER", "NAME", "Identity",
-           "Name of the car park. This node ignores nodes of other clusters.", "default"),
-    Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", "Identity",
-           "Secret that all nodes of the cluster share. On a command line every user of the "
-           "machine can read it, so prefer --cookie-file.", "the cookie file"),
-    Option("cookie_file", "--cookie-file", "PARKINGD_COOKIE_FILE", "FILE", "Identity",
+    Option("spaces", "--spaces", "PARKINGD_SPACES", "N", _START,
+           "Number of spaces of a new car park.", "100"),
+    Option("gates", "--gates", "PARKINGD_GATES", "N", _START,
+           "Number of gates of a new car park.", "4"),
+    Option("join", "--join", "PARKINGD_JOIN", "INVITATION", _START,
+           "Join a car park, and save its cookie. Give the output of `parkingd-ctl invite`, a file "
+           "that holds it, or - for standard input.", "none"),
+    Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", _WEB,
+           "HTTP port for cameras and other programs.", "off"),
+    Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", _WEB,
+           "HTTPS port of the office, the attendants' page. Without --api-cert it makes its own "
+           "certificate.", "off"),
+    Option("ops", "--ops", "PARKINGD_OPS", "[ADDR:]PORT", _WEB,
+           "HTTP port for the status page, health checks and metrics.", "off"),
+    Option("api_cert", "--api-cert", "PARKINGD_API_CERT", "FILE", _WEB,
+           "PEM file with the certificate for HTTPS.", "none, so --api uses plain HTTP"),
+    Option("api_cert_key", "--api-cert-key", "PARKINGD_API_CERT_KEY", "FILE", _WEB,
+           "PEM file with its unencrypted private key.", "in the certificate file"),
+    Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", _WEB,
+           "File with tokens for this node alone. Each line has a role (read, lane, attendant or "
+           "operator), a token and an optional name.", "none"),
+    Option("cluster", "--cluster", "PARKINGD_CLUSTER", "NAME", "Membership",
+           "Name of the car park. Nodes of other car parks are ignored.", "default"),
+    Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", "Membership",
+           "Secret that all nodes share. Other users can read a command line, so prefer "
+           "--cookie-file.", "the cookie file"),
+    Option("cookie_file", "--cookie-file", "PARKINGD_COOKIE_FILE", "FILE", "Membership",
            "File that holds the secret.", "~/.parkingd.cookie, created if missing"),
-    Option("join", "--join", "PARKINGD_JOIN", "INVITATION", "Identity",
-           "The output of `parkingd-ctl invite` on another machine, a file that holds it, or "
-           "- to read it from standard input. It contains the cookie (saved for later starts), "
-           "the name of the car park and the addresses.", "none"),
-    Option("spaces", "--spaces", "PARKINGD_SPACES", "N", "The car park, when it is founded",
-           "Number of spaces.", "100"),
-    Option("gates", "--gates", "PARKINGD_GATES", "N", "The car park, when it is founded",
-           "Number of gates.", "4"),
-    Option("admission", "--admission", "PARKINGD_ADMISSION", "MODE",
-           "The car park, when it is founded",
-           "How cars are admitted. 'local': from this node's own state. 'strong': after an etcd "
-           "quorum has agreed; every node needs this and --etcd at each start.", "local"),
-    Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT",
-           "The car park, when it is founded",
-           "Occupancy at which the lot is shown as almost full.", "90"),
-    Option("almost_full_clear", "--almost-full-clear", "PARKINGD_ALMOST_FULL_CLEAR", "PERCENT",
-           "The car park, when it is founded",
-           "Occupancy below which the lot is no longer shown as almost full.",
-           "2 less than almost full"),
-    Option("full", "--full", "PARKINGD_FULL", "PERCENT", "The car park, when it is founded",
-           "Occupancy at which the lot is shown as full. Cars are admitted as long as "
-           "there is a space.", "100"),
-    Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT",
-           "The car park, when it is founded",
-           "Occupancy below which the lot is no longer shown as full.", "the same as full"),
-    Option("host", "--host", "PARKINGD_HOST", "ADDR", "Network",
-           "IP address on which this node listens and which it advertises to other nodes.",
+    Option("host", "--host", "PARKINGD_HOST", "ADDR", _NETWORK,
+           "IP address to listen on and to advertise.",
            "listen on all interfaces, advertise the routable addresses"),
-    Option("port", "--port", "PARKINGD_PORT", "N", "Network",
-           "Port on which this node listens. It uses the next port too. 0 takes any free pair.",
+    Option("port", "--port", "PARKINGD_PORT", "N", _NETWORK,
+           "First of two consecutive ports for other nodes; 0 takes any free pair.",
            "the first free pair from 7744"),
-    Option("advertise", "--advertise", "PARKINGD_ADVERTISE", "HOST:PORT", "Network",
+    Option("advertise", "--advertise", "PARKINGD_ADVERTISE", "HOST:PORT", _NETWORK,
            "IP address and port at which other nodes reach this one through NAT or a container's "
-           "port mapping. The next port must lead to this node's second port. With the value none, "
-           "this node only dials out, and no node warns that it cannot be reached.",
-           "the address and port on which this node listens"),
-    Option("peers", "--peer", "PARKINGD_PEERS", "HOST:PORT", "Network",
-           "Another node to connect to. Repeat the flag for several nodes; in the variable "
-           "separate them by commas.",
+           "port mapping. The next port must lead to this node's second port. With none, this node "
+           "only dials out, and no node warns that it is unreachable.",
+           "the listening address and port"),
+    Option("peers", "--peer", "PARKINGD_PEERS", "HOST:PORT", _NETWORK,
+           "Another node to connect to. Repeat the flag for several; in the variable, use commas.",
            "none"),
-    Option("mdns", "--no-mdns", "PARKINGD_MDNS", "", "Network",
-           "Do not announce this node by multicast DNS, and do not discover others with it. "
-           "Set the variable to 0 for that.", "announce and discover"),
-    Option("srv", "--srv", "PARKINGD_SRV", "NAME", "Network",
+    Option("mdns", "--no-mdns", "PARKINGD_MDNS", "", _NETWORK,
+           "Turn off discovery by multicast DNS. Set the key to false or the variable to 0 for "
+           "that.",
+           "discovery is on"),
+    Option("srv", "--srv", "PARKINGD_SRV", "NAME", _NETWORK,
            "DNS name whose SRV records list the nodes, such as _gossip._tcp.parking.example.org. "
-           "A short one, such as _gossip._tcp.parkingd, is completed with the search domains of "
-           "the system.", "none"),
-    Option("dns", "--dns", "PARKINGD_DNS", "ADDR[:PORT]", "Network",
+           "The system's search domains complete a short name.", "none"),
+    Option("dns", "--dns", "PARKINGD_DNS", "ADDR[:PORT]", _NETWORK,
            "IP address of the name server for --srv; IPv6 in brackets before a port.",
-           "the name servers of the system"),
-    Option("etcd", "--etcd", "PARKINGD_ETCD", "URL", "etcd, for --admission strong",
-           "Address of etcd, such as http://127.0.0.1:2379. Repeat the flag for several members; "
-           "in the variable separate them by commas.", "none"),
-    Option("etcd_ca", "--etcd-ca", "PARKINGD_ETCD_CA", "FILE",
-           "etcd, for --admission strong",
-           "CA certificates that verify etcd's certificate, as a PEM file.",
-           "the certificates that the system trusts"),
-    Option("etcd_cert", "--etcd-cert", "PARKINGD_ETCD_CERT", "FILE",
-           "etcd, for --admission strong",
-           "Client certificate of this node, if etcd requires one, as a PEM file.", "none"),
-    Option("etcd_cert_key", "--etcd-cert-key", "PARKINGD_ETCD_CERT_KEY", "FILE",
-           "etcd, for --admission strong",
-           "Private key of that certificate, as a PEM file without a password.",
-           "in the certificate file"),
-    Option("etcd_user", "--etcd-user", "PARKINGD_ETCD_USER", "NAME",
-           "etcd, for --admission strong",
-           "User name for etcd. Needs --etcd-password-file.", "none"),
-    Option("etcd_password_file", "--etcd-password-file", "PARKINGD_ETCD_PASSWORD_FILE", "FILE",
-           "etcd, for --admission strong",
-           "File that holds the password of that user.", "none"),
+           "the system's name servers"),
     Option("data_dir", "--data-dir", "PARKINGD_DATA_DIR", "DIR", "Files",
            "Directory of the database.", "$XDG_STATE_HOME/parkingd/<cluster>/<name>"),
     Option("ephemeral", "--ephemeral", "PARKINGD_EPHEMERAL", "", "Files",
            "Keep nothing on disk, for demonstrations. Set the variable to 1 for that.",
            "keep the database"),
     Option("journal_days", "--journal-days", "PARKINGD_JOURNAL_DAYS", "N", "Files",
-           "Retention of the journal in days. It records which car came and went, where, when "
-           "and why. Plates are personal data, so older events are deleted. The traffic counts "
-           "are kept for another 400 days.", "30"),
+           "Days after which the journal deletes an event, because plates are personal data. "
+           "Traffic counts are kept for another 400 days.", "30"),
     Option("backup_dir", "--backup-dir", "PARKINGD_BACKUP_DIR", "DIR", "Files",
            "Directory for a verified backup every day, preferably on another disk. The last seven "
            f"are kept; {NO_BACKUPS} turns them off.",
@@ -126,28 +106,36 @@ OPTIONS: Final = (
     Option("runtime_dir", "--runtime-dir", "PARKINGD_RUNTIME_DIR", "DIR", "Files",
            "Directory of the control socket, shared by the daemons of this machine.",
            "$XDG_RUNTIME_DIR/parkingd, else a private temporary directory"),
-    Option("log_level", "--log-level", "PARKINGD_LOG_LEVEL", "LEVEL", "Output",
-           "Minimum log level: debug, info, warning or error.", "info"),
-    Option("log_format", "--log-format", "PARKINGD_LOG_FORMAT", "FORMAT", "Output",
-           "Log format: text or json.", "text on a terminal, else json"),
-    Option("ops", "--ops", "PARKINGD_OPS", "[ADDR:]PORT", "Output",
-           "HTTP port for the status page, health checks and metrics, on loopback unless an "
-           "address is given. Write an IPv6 address in brackets.", "off"),
-    Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", "HTTP API",
-           "HTTP port for cameras, barriers and other programs, on loopback unless an address is "
-           "given.", "off"),
-    Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", "HTTP API",
-           "HTTPS port for the attendants' page, on loopback unless an address is given. It makes "
-           "its own certificate unless --api-cert is given.", "off"),
-    Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", "HTTP API",
-           "File with tokens for this node alone: a role, a token and perhaps a name on each line. "
-           "The roles are read, lane, attendant and operator.",
-           "none"),
-    Option("api_cert", "--api-cert", "PARKINGD_API_CERT", "FILE", "HTTP API",
-           "Certificate for HTTPS, as a PEM file.", "none: plain HTTP"),
-    Option("api_cert_key", "--api-cert-key", "PARKINGD_API_CERT_KEY", "FILE", "HTTP API",
-           "Private key of the certificate, as a PEM file without a password.",
-           "in the certificate file"),
+    Option("log_level", "--log-level", "PARKINGD_LOG_LEVEL", "LEVEL", "Service log",
+           "Minimum level: debug, info, warning or error.", "info"),
+    Option("log_format", "--log-format", "PARKINGD_LOG_FORMAT", "FORMAT", "Service log",
+           "Either text or json.", "text on a terminal, else json"),
+    Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT", _THRESHOLDS,
+           "Occupancy that is shown as almost full.", "90"),
+    Option("almost_full_clear", "--almost-full-clear", "PARKINGD_ALMOST_FULL_CLEAR", "PERCENT",
+           _THRESHOLDS,
+           "Occupancy below which that state ends.", "2 less than almost full"),
+    Option("full", "--full", "PARKINGD_FULL", "PERCENT", _THRESHOLDS,
+           "Occupancy that is shown as full. Cars are still admitted while a space is free.",
+           "100"),
+    Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT", _THRESHOLDS,
+           "Occupancy below which that state ends.", "the same as full"),
+    Option("admission", "--admission", "PARKINGD_ADMISSION", "MODE", _STRONG,
+           "How a new car park admits cars. 'local': each node decides. 'strong': an etcd quorum "
+           "must agree; every node needs this and --etcd at each start.", "local"),
+    Option("etcd", "--etcd", "PARKINGD_ETCD", "URL", _STRONG,
+           "Address of etcd, such as http://127.0.0.1:2379. Give several as with --peer.", "none"),
+    Option("etcd_ca", "--etcd-ca", "PARKINGD_ETCD_CA", "FILE", _STRONG,
+           "PEM file with the CA certificates that verify etcd.", "those of the system"),
+    Option("etcd_cert", "--etcd-cert", "PARKINGD_ETCD_CERT", "FILE", _STRONG,
+           "PEM file with this node's client certificate.", "none"),
+    Option("etcd_cert_key", "--etcd-cert-key", "PARKINGD_ETCD_CERT_KEY", "FILE", _STRONG,
+           "PEM file with its unencrypted private key.", "in the certificate file"),
+    Option("etcd_user", "--etcd-user", "PARKINGD_ETCD_USER", "NAME", _STRONG,
+           "User name for etcd. Needs --etcd-password-file.", "none"),
+    Option("etcd_password_file", "--etcd-password-file", "PARKINGD_ETCD_PASSWORD_FILE", "FILE",
+           _STRONG,
+           "File with that user's password.", "none"),
 )  # fmt: skip
 
 CAMERAS: Final = "cameras"

@@ -7,14 +7,14 @@ import textwrap
 from collections.abc import Iterable, Iterator
 
 from parkingd import __version__
-from parkingd.cli.grammar.commands import COMMANDS, RETRY_NOTES, overview_page, parser_of
+from parkingd.cli.grammar.commands import GROUPS, RETRY_NOTES, overview_page, parser_of
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS
 from parkingd.cli.parkingd import help_page
 from parkingd.cli.text.flag_parser import Example, HelpPage, Section
 from tests import ROOT
+from tools.docs.reference import settings, synopsis
 
 EXIT_STATUS = "Exit status"
-COMMANDS_TITLE = "Commands"
 
 CTL_VARIABLES = (
     ("PARKINGD_NAME, PARKINGD_CLUSTER, PARKINGD_RUNTIME_DIR", "as the flags of these names"),
@@ -22,7 +22,7 @@ CTL_VARIABLES = (
     ("NO_COLOR, FORCE_COLOR", "never or always colour what a terminal gets"),
 )
 FILES = (
-    ("~/.parkingd.cookie", "the secret that all nodes of a cluster share"),
+    ("~/.parkingd.cookie", "the secret that all nodes of a car park share"),
     ("$XDG_STATE_HOME/parkingd/CLUSTER/NAME/", "the database of a node"),
     ("$XDG_RUNTIME_DIR/parkingd/CLUSTER/NAME.ctl", "the control socket of a node"),
 )
@@ -49,7 +49,7 @@ def parkingd_ctl_1() -> str:
         page,
         [
             *_section("Description", _paragraphs(_SUMMARY)),
-            *_section(COMMANDS_TITLE, _commands()),
+            *(line for it in GROUPS for line in _section(it, _commands(GROUPS[it]))),
             *_section("Repeating a request", _paragraphs(RETRY_NOTES)),
             *_flags(page),
             *_section("Environment", _listed(CTL_VARIABLES)),
@@ -65,14 +65,18 @@ output, everything else to standard error.
 """
 
 
-def _commands() -> Iterator[str]:
+def _commands(names: Iterable[str]) -> Iterator[str]:
     """Each command with its own flags; the common flags have a separate section."""
-    for name in COMMANDS:
+    for name in names:
         page = parser_of(name).page()
-        yield f".SS {_text(page.usage.removeprefix('parkingd-ctl ').replace(' [flags]', ''))}"
+        yield f".SS {_text(synopsis(page))}"
         yield from _lines(page.summary)
         yield ".PP"
         yield from _examples(page.examples)
+        yield from _listed(
+            (setting, f"{meaning}. Values: {values}. Default: {default}")
+            for setting, values, default, meaning in settings(page.table)
+        )
         for section in page.sections:
             if section.title != GLOBAL_FLAGS:
                 if section.text:
@@ -108,7 +112,7 @@ def _released() -> str:
 def _flags(page: HelpPage) -> Iterator[str]:
     """Every section except the commands and the exit status, which comes last on each page."""
     for section in page.sections:
-        if section.title != COMMANDS_TITLE:
+        if section.title not in GROUPS:
             yield from _section(section.title, _listed(section.entries))
 
 

@@ -8,34 +8,35 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import re
+import textwrap
 from collections.abc import Iterator
 
-from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.outcomes import Failure, Outcome
-from tests.support.control_fake import NOON_MS, FakeNode
+from tests.support.control_fake import FakeNode
 from tests.support.rows import ROW_PLATE
 from tests.support.sample_requests import GOOD
+from tools.docs.reference import WIDTH
 
 _REFUSAL = Failure("unknown_gate", "the lot has 4 gates, not 9", "parkingd-ctl gates lists them")
 
 _COMMANDS = {
     "correct_to_exit": "correct --exit",
     "device_check": "devices test",
-    "forget_member": "members forget",
-    "forget_plate": "forget",
     "import_rows": "import",
-    "let_in": "let-in",
     "list_rows": "list import",
-    "name_gate": "set gate-name",
     "recipients": "notify",
-    "pulse_gate": "gate pulse",
-    "set_almost_full": "set almost-full",
-    "set_group_spaces": "set spaces --group",
-    "set_mode": "gate",
-    "set_reread_seconds": "set reread-seconds",
 }
 """Verb of the control socket -> its command, where the two differ."""
+
+_ASKED = {
+    "Change": "`set`, `gate`, `remove` and most other commands that change something",
+    "Error": "a command that fails",
+    "Status": "`status`, which also has a [Lot](#lot) under `lot`",
+}
+"""Kind -> the text that replaces the list of its commands."""
 
 _NOT_SHOWN = ("EventList",)
 """Documented on a separate page."""
@@ -48,16 +49,35 @@ def kinds() -> str:
     for verb, outcome in _answers():
         kind, body = to_document(outcome)
         if kind not in _NOT_SHOWN:
-            found.setdefault(kind, envelope(kind, "gary", NOON_MS, body))
+            found.setdefault(kind, body)
             verbs.setdefault(kind, []).append(verb)
     lines: list[str] = []
     for kind in sorted(found):
         commands = ", ".join(f"`{verb}`" for verb in dict.fromkeys(verbs[kind]))
-        asked = "a command that fails" if kind == "Error" else commands
-        shown = json.dumps(found[kind], indent=2, sort_keys=True, ensure_ascii=False)
-        shown = shown.replace("\\u001b[2J", "")  # The stand-in's test of terminal escaping.
-        lines += ["", f"## {kind}", "", f"The response to {asked}.", "", "```json", shown, "```"]
+        asked = _ASKED.get(kind, commands)
+        body = {key: it for key, it in found[kind].items() if (kind, key) != ("Status", "lot")}
+        lines += ["", f"## {kind}", "", f"From {asked}:", "", "```json", _example(body), "```"]
     return "\n".join(lines).lstrip("\n")
+
+
+def _example(body: Document) -> str:
+    """JSON whose lines break only before a key."""
+    text = json.dumps(_shortened(body), sort_keys=True, ensure_ascii=False)
+    text = text.replace("\\u001b[2J", "")  # The stand-in's test of terminal escaping.
+    glued = re.sub(r' (?!"\w+":)', "\0", text)
+    lines = textwrap.wrap(glued, WIDTH - 20, break_on_hyphens=False, break_long_words=False)
+    return "\n ".join(lines).replace("\0", " ")
+
+
+def _shortened(value: object) -> object:
+    """Reduce each list of objects to the object with the most values."""
+    if isinstance(value, dict):
+        return {key: _shortened(it) for key, it in value.items()}
+    if isinstance(value, list | tuple) and value and isinstance(value[0], dict):
+        fullest = max(value, key=lambda it: sum(field is not None for field in it.values()))
+        assert all(it.keys() <= fullest.keys() for it in value), "a field would be lost"
+        return [_shortened(fullest)]
+    return value
 
 
 def _answers() -> Iterator[tuple[str, Outcome]]:

@@ -33,12 +33,12 @@ add_user: Final = all_of(
         "add an account and print the link that sets its password; do the same in place of an"
         " existing account; or remove one for good",
     ),
-    argument("name_or_file", metavar="NAME", nargs="?", help="the name with which it signs in"),
+    argument("name_or_file", metavar="NAME", nargs="?", help="the name of the account"),
     argument(
         "role",
         metavar="ROLE",
         nargs="?",
-        help="read, attendant or operator; default of link: the present role, or attendant",
+        help="read, attendant or operator; link defaults to the present role, or else attendant",
     ),
 )
 add_access: Final = _action("access", "first check `tokens` and `users` for removed entries")

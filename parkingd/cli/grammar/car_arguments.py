@@ -38,7 +38,7 @@ def add_let_in(parser: argparse.ArgumentParser) -> None:
 def add_search(parser: argparse.ArgumentParser) -> None:
     """The arguments of `search`."""
     parser.add_argument("text", metavar="TEXT", help="a part of a plate, a holder or a note")
-    parser.add_argument("--limit", metavar="N", type=int, help="at most N plates; default: 8")
+    parser.add_argument("--limit", metavar="N", type=int, help="show at most N plates; default: 8")
 
 
 def add_where(parser: argparse.ArgumentParser) -> None:
@@ -57,7 +57,7 @@ def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--no-plate",
         action="store_true",
-        help="count one more car, without a plate; default: PLATE is required",
+        help="the car has no readable plate; omit PLATE",
     )
 
 
@@ -133,7 +133,7 @@ def add_correct(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--exit",
         action="store_true",
-        help="turn OLD's last entry into an exit, same gate and time; default: rename OLD to NEW",
+        help="turn OLD's last entry into an exit at the same gate and time",
     )
 
 
@@ -150,7 +150,7 @@ def add_remove(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--all",
         action="store_true",
-        help="remove every car, for example after a manual count; default: only PLATE",
+        help="remove every car, for example after a manual count",
     )
     parser.add_argument(
         "--older-than",

@@ -35,12 +35,12 @@ from parkingd.cli.grammar.shared_arguments import (
     argument,
     check_nothing,
 )
-from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section
+from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, Table
 
 RETRY_NOTES: Final = """\
-For scripts: choose one id per event and pass it with --request-id. After no
-response (exit status 3 or 4) or a disk failure (6), retry the same command with
-the same id, on any node. Within 24 hours it takes effect only once, and a retry
+For scripts: choose one id per event and pass it with --request-id. If there is
+no response (exit status 3 or 4) or a disk fails (6), retry the command with the
+same id, on any node. Within 24 hours it takes effect only once, and a retry
 returns the first response. Only a denied car gets a new decision.
 """
 """Part of the help of each command that takes a request id."""
@@ -63,79 +63,43 @@ class CommandHelp(NamedTuple):
     """
     sends: tuple[str, ...] = ()
     """The command-line arguments that are sent with ``verb``, under the same names."""
+    table: Table = ()
 
 
 _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 """The request id in the examples."""
 
-COMMANDS: Final = {
-    "track": CommandHelp(
-        "PLATE GATE",
-        "Record that a car entered, with no admission check.",
-        (
-            "track ABC123 1",
-            "track 'KA 12 AB 3456' --gate 2",
-            "track ABC123 1 --json",
-            "track ABC123 1 --time 2h",
-            "track --no-plate 1",
-            "track ABC123 1 --passage 4711",
-            f"track ABC123 1 --request-id {_ID}",
+_EVERYDAY: Final = {
+    "status": CommandHelp(
+        "",
+        "Show the health of this node and the car park.",
+        ("status", "status --json"),
+        verb="status",
+    ),
+    "doctor": CommandHelp(
+        "",
+        "Find faults and their remedies; exit status 1 if any.",
+        ("doctor", "doctor --json", "doctor --report bug.json"),
+        argument(
+            "--report",
+            metavar="FILE",
+            help="also write this new file for a bug report, without plates, names or secrets;"
+            " default: no file",
         ),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
     ),
-    "enter": CommandHelp(
-        "PLATE GATE",
-        "Request entry for a car; exit status 1 if denied.",
-        (
-            "enter ABC123 1",
-            "enter 'KA 12 AB 3456' --gate 2",
-            "enter ABC123 1 --json",
-            "enter --no-plate 1",
-            f"enter ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_enter,
-        car_arguments.check_gate_once,
-        changes=True,
-    ),
-    "exit": CommandHelp(
-        "PLATE GATE",
-        "Record that a car left, even an unknown one.",
-        (
-            "exit ABC123 1",
-            "exit ABC123 --gate 2 --json",
-            "exit ABC123 1 --time 2026-08-01T12:30",
-            "exit --no-plate 2",
-            f"exit ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
-    ),
-    "let-in": CommandHelp(
-        "PLATE GATE",
-        "Record a car despite the rules, and open the barrier.",
-        ("let-in ABC123 1", "let-in 'KA 12 AB 3456' 2 --reason 'ticket seen'"),
-        car_arguments.add_let_in,
-        changes=True,
-        verb="let_in",
-        sends=("plate", "gate", "reason"),
-    ),
-    "back-out": CommandHelp(
-        "PLATE GATE",
-        "Withdraw the entry or exit of a car that turned back.",
-        ("back-out ABC123 1", "back-out --no-plate 1 --passage 4711"),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
+    "top": CommandHelp(
+        "",
+        "Show a live dashboard; press q to quit, ? for help.",
+        ("top", "top --once", "top --svg car-park.svg"),
+        terminal_arguments.add_top,
+        terminal_arguments.check_top,
     ),
     "lot": CommandHelp(
         "", "Show how many spaces are taken and free.", ("lot", "lot --json"), verb="lot"
     ),
     "vehicles": CommandHelp(
         "",
-        "List every car inside, and those that are probably gone.",
+        "List the cars inside, and those probably gone.",
         (
             "vehicles",
             "vehicles --older-than 3d",
@@ -163,8 +127,142 @@ COMMANDS: Final = {
         verb="search",
         sends=("text", "limit"),
     ),
-    "office": CommandHelp(
-        "", "Show each gate with its last car.", ("office", "office --json"), verb="office"
+    "log": CommandHelp(
+        "",
+        "Show the journal of entries, exits and denials.",
+        (
+            "log --since 2h",
+            "log --since yesterday --until today --format csv > yesterday.csv",
+            "log --plate ABC123 --limit 20",
+            "log --shared --type denied --gate 1",
+            "log --type conflict,warning --follow",
+        ),
+        add_log_flags,
+        check_log,
+    ),
+    "report": CommandHelp(
+        "",
+        "Show traffic and occupancy by hour or by day.",
+        (
+            "report",
+            "report --by day --since 30d --format csv > month.csv",
+            "report --since yesterday --until today --each-gate",
+        ),
+        add_report_flags,
+    ),
+    "let-in": CommandHelp(
+        "PLATE GATE",
+        "Record a car despite the rules, and open the barrier.",
+        ("let-in ABC123 1 --reason 'ticket seen'",),
+        car_arguments.add_let_in,
+        changes=True,
+        verb="let_in",
+        sends=("plate", "gate", "reason"),
+    ),
+    "gate": CommandHelp(
+        "open|close|auto|pulse N",
+        "Hold a gate open or closed, or open it once.",
+        (
+            "gate close 2 --reason 'barrier is broken'",
+            "gate open 1 --reason fire",
+            "gate auto 1",
+            "gate pulse 1 --reason delivery",
+        ),
+        lot_arguments.add_gate,
+        lot_arguments.check_gate,
+        changes=True,
+    ),
+    "list": CommandHelp(
+        "[add|remove PLATE]",
+        "Show and change the list of known plates.",
+        (
+            "list",
+            "list add ABC123 --group season --until 2026-12-31",
+            "list add 'KA 12 AB 3456' --deny --reason 'unpaid since May'",
+            "list add ABC123 --from 2027-01-01 --days mon-fri --hours 7-19 --permit P17",
+            "list add ABC123 --merge --holder 'Example Ltd'",
+            "list --ending 30d",
+            "list remove ABC123",
+            "list export",
+            "list import season.csv --group season --dry-run",
+            "list import season.csv --group season --replace",
+        ),
+        list_arguments.add_list,
+        list_arguments.check_list,
+    ),
+}
+
+_CARS: Final = {
+    "track": CommandHelp(
+        "PLATE GATE",
+        "Record that a car entered, with no admission check.",
+        (
+            "track ABC123 1",
+            "track 'KA 12 AB 3456' --gate 2",
+            "track ABC123 1 --json",
+            "track ABC123 1 --time 2h",
+            "track --no-plate 1",
+            f"track ABC123 1 --request-id {_ID}",
+        ),
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
+        changes=True,
+    ),
+    "enter": CommandHelp(
+        "PLATE GATE",
+        "Request entry for a car; exit status 1 if denied.",
+        (
+            "enter ABC123 1",
+            "enter ABC123 1 --json",
+            "enter --no-plate 1",
+            f"enter ABC123 1 --request-id {_ID}",
+        ),
+        car_arguments.add_enter,
+        car_arguments.check_gate_once,
+        changes=True,
+    ),
+    "exit": CommandHelp(
+        "PLATE GATE",
+        "Record that a car left, even an unknown one.",
+        (
+            "exit ABC123 1",
+            "exit ABC123 --gate 2 --json",
+            "exit --no-plate 2",
+            f"exit ABC123 1 --request-id {_ID}",
+        ),
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
+        changes=True,
+    ),
+    "back-out": CommandHelp(
+        "PLATE GATE",
+        "Withdraw the entry or exit of a car that turned back.",
+        ("back-out ABC123 1", "back-out --no-plate 1 --passage 4711"),
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
+        changes=True,
+    ),
+    "correct": CommandHelp(
+        "OLD NEW|--exit",
+        "Correct a misread plate, or make an entry an exit.",
+        ("correct ABC123 ABC128", "correct ABC123 --exit"),
+        car_arguments.add_correct,
+        car_arguments.check_correct,
+        changes=True,
+    ),
+    "remove": CommandHelp(
+        "PLATE|--all",
+        "Remove cars that have left without a recorded exit.",
+        (
+            "remove ABC123",
+            "remove ABC123 --dot 00000000000000ab:17",
+            "remove ABC123 --exit 00000000000000ab:42",
+            "remove --older-than 3d --reason 'counted by hand'",
+            "remove --all --reason 'the barrier stood open'",
+        ),
+        car_arguments.add_remove,
+        car_arguments.check_remove,
+        changes=True,
     ),
     "conflicts": CommandHelp(
         "",
@@ -177,18 +275,68 @@ COMMANDS: Final = {
         ("unmatched", "unmatched --json"),
         verb="unmatched",
     ),
+    "import": CommandHelp(
+        "FILE",
+        "Record entries and exits from CSV, .xlsx or JSON.",
+        (
+            "import cars.csv --dry-run",
+            "import cars.csv",
+            "import cars.xlsx --dates day-first",
+            "import - < cars.jsonl",
+            "import cars.csv --json",
+        ),
+        file_arguments.add_import,
+        file_arguments.check_import,
+    ),
+    "export": CommandHelp(
+        "",
+        "Export the cars inside, in a form that import reads.",
+        ("export > cars.csv", "export --format jsonl", "export --log"),
+        file_arguments.add_export,
+    ),
+    "forget": CommandHelp(
+        "PLATE",
+        "Erase a plate on every node, but not in backups.",
+        ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
+        car_arguments.add_plate,
+        verb="forget_plate",
+        sends=("plate",),
+    ),
+}
+
+_SETUP: Final = {
+    "settings": CommandHelp(
+        "",
+        "Show what was set, by whom, when and why.",
+        ("settings", "settings --json"),
+        verb="settings",
+    ),
+    "set": CommandHelp(
+        "WHAT VALUE [NAME]",
+        "Change the settings of the car park.",
+        (
+            "set spaces 120 --reason 'level 2 is open again'",
+            "set spaces 80 --group season",
+            "set inside 63 --reason 'counted at closing time'",
+            "set almost-full 90 --clear 85",
+            "set gate-name 1 'Nord 1'",
+            "set time-zone Europe/Berlin",
+            "set policy strict",
+            "set spaces 120 --if-current 100 --json",
+        ),
+        lot_arguments.add_set,
+        lot_arguments.check_set,
+        changes=True,
+        table=lot_arguments.SETTING_TABLE,
+    ),
     "gates": CommandHelp(
         "",
         "List the gates and which node serves each.",
         ("gates", "gates --json", "gates -o tsv"),
         verb="gates",
     ),
-    "members": CommandHelp(
-        "[forget NAME]",
-        "List the members, or forget a dead one.",
-        ("members", "members --json", "members forget joe"),
-        lot_arguments.add_members,
-        lot_arguments.check_members,
+    "office": CommandHelp(
+        "", "Show each gate with its last car.", ("office", "office --json"), verb="office"
     ),
     "devices": CommandHelp(
         "[apply FILE | export | test GATE]",
@@ -210,24 +358,9 @@ COMMANDS: Final = {
         device_arguments.add_cameras,
         device_arguments.check_cameras,
     ),
-    "status": CommandHelp(
-        "", "Show this node's and the cluster's health.", ("status", "status --json"), verb="status"
-    ),
-    "digest": CommandHelp(
-        "",
-        "Compare the state checksums of all members.",
-        ("digest", "digest --json"),
-        verb="digest",
-    ),
-    "discover": CommandHelp(
-        "",
-        "List the peer addresses tried, with the results.",
-        ("discover", "discover -o tsv"),
-        verb="discover",
-    ),
     "notify": CommandHelp(
         "[add|remove|test ...]",
-        "Show, set or test who is told of a fault.",
+        "Show, set or test the recipients of notifications.",
         (
             "notify",
             "notify add mail mailtos://USER:PASSWORD@example.com",
@@ -239,16 +372,9 @@ COMMANDS: Final = {
         notify_arguments.add_notify,
         notify_arguments.check_notify,
     ),
-    "tokens": CommandHelp(
-        "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"
-    ),
-    "token": CommandHelp(
-        "add|remove|adopt ...",
-        "Add or remove a token on all nodes.",
-        ("token add north-camera lane", "token remove north-camera", "token adopt tokens.txt"),
-        access_arguments.add_token,
-        access_arguments.check_access,
-    ),
+}
+
+_ACCESS: Final = {
     "users": CommandHelp(
         "", "List the accounts of the office.", ("users", "users --json"), verb="users"
     ),
@@ -264,12 +390,32 @@ COMMANDS: Final = {
         access_arguments.add_user,
         access_arguments.check_access,
     ),
+    "tokens": CommandHelp(
+        "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"
+    ),
+    "token": CommandHelp(
+        "add|remove|adopt ...",
+        "Add or remove a token on all nodes.",
+        ("token add north-camera lane", "token remove north-camera", "token adopt tokens.txt"),
+        access_arguments.add_token,
+        access_arguments.check_access,
+    ),
     "access": CommandHelp(
         "confirm",
         "Accept the tokens and accounts of a restored backup.",
         ("access confirm",),
         access_arguments.add_access,
         access_arguments.check_access,
+    ),
+}
+
+_NODES: Final = {
+    "members": CommandHelp(
+        "[forget NAME]",
+        "List the nodes of the car park, or forget a dead one.",
+        ("members", "members --json", "members forget joe"),
+        lot_arguments.add_members,
+        lot_arguments.check_members,
     ),
     "invite": CommandHelp(
         "[NODE]",
@@ -300,168 +446,29 @@ COMMANDS: Final = {
             help="the address of the other node; the port defaults to 7744",
         ),
     ),
-    "set": CommandHelp(
-        "WHAT VALUE [NAME]",
-        "Change the settings of the car park.",
-        (
-            "set spaces 120 --reason 'level 2 is open again'",
-            "set spaces 80 --group season",
-            "set inside 63 --reason 'counted at closing time'",
-            "set gates 6",
-            "set almost-full 90 --clear 85",
-            "set gate-name 1 'Nord 1'",
-            "set title 'Market Street'",
-            "set apart share",
-            "set reread-seconds 20",
-            "set policy strict",
-            "set count likely",
-            "set stay-hours 168",
-            "set spaces 120 --if-current 100 --json",
-        ),
-        lot_arguments.add_set,
-        lot_arguments.check_set,
-        changes=True,
-    ),
-    "settings": CommandHelp(
-        "",
-        "Show what was set, by whom, when and why.",
-        ("settings", "settings --json"),
-        verb="settings",
-    ),
-    "gate": CommandHelp(
-        "open|close|auto|pulse N",
-        "Hold a gate open or closed, or open it once.",
-        (
-            "gate close 2 --reason 'barrier is broken'",
-            "gate open 1 --reason fire",
-            "gate auto 1",
-            "gate pulse 1 --reason delivery",
-            "gate auto 2 --if-current closed",
-        ),
-        lot_arguments.add_gate,
-        lot_arguments.check_gate,
-        changes=True,
-    ),
-    "correct": CommandHelp(
-        "OLD NEW|--exit",
-        "Correct a misread plate, or make an entry an exit.",
-        ("correct ABC123 ABC128", "correct ABC123 --exit"),
-        car_arguments.add_correct,
-        car_arguments.check_correct,
-        changes=True,
-    ),
-    "remove": CommandHelp(
-        "PLATE|--all",
-        "Remove cars that are recorded as inside but are gone.",
-        (
-            "remove ABC123",
-            "remove ABC123 --dot 00000000000000ab:17",
-            "remove ABC123 --exit 00000000000000ab:42",
-            "remove --older-than 3d --reason 'counted by hand'",
-            "remove --all --reason 'the barrier stood open'",
-        ),
-        car_arguments.add_remove,
-        car_arguments.check_remove,
-        changes=True,
-    ),
-    "list": CommandHelp(
-        "[add|remove PLATE]",
-        "Show and change the list of known plates.",
-        (
-            "list",
-            "list --group season",
-            "list add ABC123 --group season --until 2026-12-31",
-            "list add 'KA 12 AB 3456' --deny --reason 'unpaid since May'",
-            "list add ABC123 --from 2027-01-01 --days mon-fri --hours 7-19 --permit P17",
-            "list add ABC123 --merge --holder 'Example Ltd'",
-            "list --ending 30d",
-            "list remove ABC123",
-            "list export",
-            "list import season.csv --group season --dry-run",
-            "list import season.csv --group season",
-            "list import season.csv --group season --replace",
-        ),
-        list_arguments.add_list,
-        list_arguments.check_list,
-    ),
-    "forget": CommandHelp(
-        "PLATE",
-        "Erase a plate on every node, but not in backups.",
-        ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
-        car_arguments.add_plate,
-        verb="forget_plate",
-        sends=("plate",),
-    ),
-    "wait": CommandHelp(
-        "--for COND",
-        "Wait for conditions; exit status 4 on timeout.",
-        (
-            "wait --for ready",
-            "wait --for members=3 --for synced --timeout 10",
-            "wait --for 'gates>=4'",
-            "wait --for past --timeout 600",
-        ),
-        argument(
-            "--for",
-            metavar="COND",
-            action="append",
-            dest="conditions",
-            help="members=N, gates=N (gates that exactly one node serves), inside=N, synced, ready,"
-            " balanced (the running nodes share the gates evenly, so no gate is about to move)"
-            " or past (this node has copied the journal and the counts of the others); KEY>=N works"
-            " too; repeat the flag for several conditions; at least one is needed; default: none",
-        ),
-    ),
-    "import": CommandHelp(
-        "FILE",
-        "Record entries and exits from CSV, .xlsx or JSON.",
-        (
-            "import cars.csv --dry-run",
-            "import cars.csv",
-            "import cars.xlsx --dates day-first",
-            "import - < cars.jsonl",
-            "import cars.csv --json",
-        ),
-        file_arguments.add_import,
-        file_arguments.check_import,
-    ),
-    "export": CommandHelp(
-        "",
-        "Export the cars inside (for import) or the event log.",
-        ("export > cars.csv", "export --format jsonl", "export --log"),
-        file_arguments.add_export,
-    ),
-    "doctor": CommandHelp(
-        "",
-        "Check this node, and say what to do; exit status 1 on a fault.",
-        ("doctor", "doctor --json", "doctor --report bug.json"),
-        argument(
-            "--report",
-            metavar="FILE",
-            help="also write this new file for a bug report, without plates, names or secrets;"
-            " default: no file",
-        ),
-    ),
+    "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
     "backup": CommandHelp(
         "FILE",
         "Copy this node's database while it runs.",
         ("backup gary.db", "backup - > gary.db"),
         argument("file", metavar="FILE", help="the new file to write; - is standard output"),
     ),
-    "top": CommandHelp(
+    "discover": CommandHelp(
         "",
-        "Show a live dashboard; press q to quit, ? for help.",
-        ("top", "top --name gary --interval 2", "top --once", "top --svg car-park.svg"),
-        terminal_arguments.add_top,
-        terminal_arguments.check_top,
+        "List the peer addresses tried, with the results.",
+        ("discover", "discover -o tsv"),
+        verb="discover",
     ),
-    "demo": CommandHelp(
+    "digest": CommandHelp(
         "",
-        "Replay a real day on three temporary daemons, with barriers.",
-        ("demo", "demo --speed 60 --minutes 10 --kill-every 60", "demo --day trier"),
-        terminal_arguments.add_demo,
-        terminal_arguments.check_demo,
+        "Compare the state checksums of all nodes.",
+        ("digest", "digest --json"),
+        verb="digest",
     ),
+    "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
+}
+
+_TOOLS: Final = {
     "watch": CommandHelp(
         "[-- CMD ARG...]",
         "Follow events, or run a program for each of them.",
@@ -474,38 +481,51 @@ COMMANDS: Final = {
         add_watch_flags,
         check_watch,
     ),
-    "log": CommandHelp(
-        "",
-        "List past events from the journal.",
+    "wait": CommandHelp(
+        "--for COND",
+        "Wait for conditions; exit status 4 on timeout.",
         (
-            "log --since 2h",
-            "log --since yesterday --until today --format csv > yesterday.csv",
-            "log --plate ABC123 --limit 20",
-            "log --shared --type denied --gate 1",
-            "log --type conflict,warning --follow",
+            "wait --for ready",
+            "wait --for members=3 --for synced --timeout 10",
+            "wait --for 'gates>=4'",
         ),
-        add_log_flags,
-        check_log,
-    ),
-    "report": CommandHelp(
-        "",
-        "Count cars by hour or day: in, out, peak, stay.",
-        (
-            "report",
-            "report --by day --since 30d --format csv > month.csv",
-            "report --since yesterday --until today --each-gate",
+        argument(
+            "--for",
+            metavar="COND",
+            action="append",
+            dest="conditions",
+            help="members=N, gates=N (gates that exactly one node serves), inside=N, synced, ready,"
+            " balanced (the running nodes share the gates evenly, so no gate is about to move)"
+            " or past (this node has copied the journal and the counts of the others); KEY>=N works"
+            " too; repeat the flag for several conditions; at least one is needed; default: none",
         ),
-        add_report_flags,
     ),
-    "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
     "completion": CommandHelp(
         "SHELL",
-        "Print a shell completion script for both commands.",
+        "Print a shell completion script for both programs.",
         ("completion bash", "completion zsh", "completion fish | source"),
         terminal_arguments.add_completion,
     ),
-    "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
+    "demo": CommandHelp(
+        "",
+        "Replay a real day on three temporary nodes.",
+        ("demo", "demo --speed 60 --minutes 10 --kill-every 60", "demo --day trier"),
+        terminal_arguments.add_demo,
+        terminal_arguments.check_demo,
+    ),
 }
+
+GROUPS: Final = {
+    "Everyday commands": _EVERYDAY,
+    "Entries, exits and corrections": _CARS,
+    "Settings, gates and devices": _SETUP,
+    "Accounts and tokens": _ACCESS,
+    "Machines and nodes": _NODES,
+    "Scripts and tools": _TOOLS,
+}
+"""The commands under each heading of the help, the man page and the reference."""
+
+COMMANDS: Final = {name: it for group in GROUPS.values() for name, it in group.items()}
 
 _ABOUT_ONE_NODE: Final = frozenset(
     "access backup discover doctor invite join leave status version wait".split()  # noqa: SIM905
@@ -531,6 +551,7 @@ def parser_of(command: str) -> FlagParser:
         described.summary,
         [Example(f"{PROGRAM} {example}") for example in described.examples],
         RETRY_NOTES if described.changes else "",
+        table=described.table,
     )
     add_flags(parser, described)
     return parser
@@ -549,7 +570,7 @@ def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
 
 
 EXIT_STATUS: Final = (
-    ("0", "done, admitted, true"),
+    ("0", "done, admitted, or the answer is yes"),
     ("1", "denied, the answer is no, or the output could not be written"),
     ("2", "invalid command line"),
     ("3", "no daemon is running"),
@@ -562,10 +583,9 @@ EXIT_STATUS: Final = (
 )
 
 EXAMPLES: Final = (
+    Example(f"{PROGRAM} doctor", "Find out what is wrong, and what to do about it."),
     Example(f"{PROGRAM} track ABC123 1", "Record that a car entered at gate 1."),
-    Example(f"{PROGRAM} enter ABC123 1", "Ask whether the car may enter, and record it if so."),
-    Example(f"{PROGRAM} --name gary lot --json", "Print the occupancy as one JSON object."),
-    Example(f"{PROGRAM} wait --for members=3 --for synced", "Wait until three nodes agree."),
+    Example(f"{PROGRAM} --name gary lot --json", "Ask the node gary for the occupancy, as JSON."),
 )
 
 
@@ -576,20 +596,23 @@ def overview_page() -> HelpPage:
         "COMMAND [flags]",
         "Query and control a running parkingd daemon, and record entries and exits.",
         EXAMPLES,
-        f"{PROGRAM} COMMAND --help describes one command in detail.",
+        f"{PROGRAM} COMMAND --help describes one command in detail.\n"
+        f"If the node is an installed service, run {PROGRAM} with sudo.",
     )
     add_global_flags(parser)
     page = parser.page()
-    commands = tuple(
-        Entry(f"{name} {described.arguments}".strip(), described.summary)
-        for name, described in COMMANDS.items()
-    )
+    commands = []
+    for title, group in GROUPS.items():
+        entries = (
+            Entry(f"{name} {it.arguments}".strip(), it.summary) for name, it in group.items()
+        )
+        commands.append(Section(title, tuple(entries)))
     (flags,) = page.sections
     version = Entry("--version", "print the version of this command and exit")
     statuses = tuple(Entry(status, meaning) for status, meaning in EXIT_STATUS)
     return page._replace(
         sections=(
-            Section("Commands", commands),
+            *commands,
             Section(flags.title, (*flags.entries, version)),
             Section("Exit status", statuses),
         )

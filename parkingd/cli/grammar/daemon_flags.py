@@ -22,26 +22,32 @@ from parkingd.peers.secrets.invitation import MARK, is_complete
 SUMMARY: Final = "Run one node of a car park that no single machine can take down."
 EXAMPLES: Final = (
     Example(
-        "parkingd --name gary",
-        "Start a node. `parkingd-ctl invite` prints the command for other machines.",
+        "parkingd --name gary --spaces 100 --gates 2",
+        "Start a node in the foreground. Ctrl-C hands over its gates and stops it.",
     ),
     Example(
-        "parkingd --name north --cluster airport --spaces 400 --gates 6",
-        "Create a car park, or join it if it exists.",
+        "parkingd --name gary --api 0.0.0.0:9745 --office 0.0.0.0:9746",
+        "Also open the port for cameras and the port of the office.",
     ),
     Example(
-        "parkingd --name south --no-mdns --peer 10.0.0.2:7744 --peer 10.0.0.3:7744",
-        "Join by address, where multicast is not available.",
+        "parkingd --name larry --peer 10.0.0.1:7744",
+        "Find another node by its address, where multicast is not available.",
+    ),
+    Example(
+        "parkingd install --name lane-1 --spaces 100 --gates 2",
+        "Install the node as a systemd service, with its ports open.",
+    ),
+    Example(
+        "parkingd install --join",
+        "Add this machine to a car park: paste what `parkingd-ctl invite` prints.",
     ),
 )
 NOTES: Final = """\
-The daemon stays in the foreground; Ctrl-C hands over its gates and stops it.
-Control it with parkingd-ctl. Settings come from flags, environment variables
-and a TOML file (try --print-config). A flag overrides a variable, and a
-variable overrides the file.
+Control a running node with parkingd-ctl. `parkingd install` and
+`parkingd uninstall` each have their own --help.
 
-`parkingd install` makes the node a service of systemd, and `parkingd uninstall`
-removes that service. Each has its own --help.
+Every setting is optional. A flag overrides its environment variable, and the
+variable overrides the TOML file of --config.
 """
 _ACTION_FLAGS: Final = (
     ("--check-config", "Run the checks of a start without changing anything, and exit."),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 
 from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.shared_arguments import add_reason
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
 
@@ -53,13 +54,13 @@ def add_devices(parser: argparse.ArgumentParser) -> None:
         "subject",
         metavar="FILE|GATE",
         nargs="?",
-        help="a TOML file or - for standard input; a gate",
+        help="for apply, a TOML file or - for standard input; for test, the gate number",
     )
     parser.add_argument("--dry-run", action="store_true", help="only say what apply would change")
     parser.add_argument(
         "--yes", action="store_true", help="on a terminal, do not ask before apply removes a device"
     )
-    parser.add_argument("--reason", metavar="TEXT", help="why, for the journal; default: none")
+    add_reason(parser)
 
 
 def check_devices(_: str, given: argparse.Namespace) -> None:

@@ -78,8 +78,8 @@ def add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--log",
         action="store_true",
-        help="write the events that some member has not saved to disk yet; for the full history use"
-        " the log command",
+        help="write the events that some node has not saved to disk yet; for the journal, use the"
+        " log command",
     )
     parser.add_argument(
         "--format",

@@ -31,13 +31,13 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--name",
         metavar="NODE",
-        help="the daemon to use; default: the only one on this machine, or for a command about the"
-        " car park any that keeps it (PARKINGD_NAME)",
+        help="the node to ask; default: the only one on this machine, or any of them if the command"
+        " is about their common car park (PARKINGD_NAME)",
     )
     group.add_argument(
         "--cluster",
         metavar="NAME",
-        help="the cluster of that daemon; default: any (PARKINGD_CLUSTER)",
+        help="the name of that node's car park; default: any (PARKINGD_CLUSTER)",
     )
     group.add_argument(
         "--runtime-dir",

@@ -108,22 +108,22 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--shared",
         action="store_true",
-        help="list the events and denials of all nodes, by time and without seq; the list is the"
-        " same on every node. Default: this node's journal",
+        help="show the journal of the whole car park, which is the same on every node and has no"
+        " sequence numbers; default: this node's journal",
     )
     parser.add_argument(
-        "--gate", metavar="N", type=int, help="with --shared: only this gate; default: all"
+        "--gate", metavar="N", type=int, help="with --shared, list only this gate; default: all"
     )
     parser.add_argument(
         "--manual",
         action="store_true",
-        help="with --shared: only what people did at gates: pulses, changes of mode, and cars that"
-        " they let in",
+        help="with --shared, list only what people did at gates: pulses, changes of mode, and cars"
+        " that they let in",
     )
     parser.add_argument(
         "--local",
         action="store_true",
-        help="with --plate: leave out what only other nodes have recorded, which has the seq 0",
+        help="with --plate, omit the events that only other nodes have recorded (seq 0)",
     )
 
 

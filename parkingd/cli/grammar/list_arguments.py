@@ -99,7 +99,7 @@ def add_list(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--deny",
         action="store_true",
-        help="make enter deny this car; default: it is admitted if a space is free",
+        help="deny entry to this car",
     )
     parser.add_argument(
         "--reason",
@@ -111,7 +111,7 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         "--ending",
         metavar="TIME",
         help="show only the tickets that end by then and are not renewed, the earliest first: 30d"
-        " or 2026-12-31; default: all entries",
+        " or 2026-12-31; default: all",
     )
     for flag, about in _SWITCHES.items():
         parser.add_argument(flag, action="store_true", help=about)

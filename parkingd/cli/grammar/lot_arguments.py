@@ -10,8 +10,9 @@ from parkingd.cli.grammar.mistakes import setting_hint
 from parkingd.cli.grammar.shared_arguments import (
     add_reason,
 )
-from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.cli.text.flag_parser import Table, did_you_mean
 from parkingd.client.operations.conventions import THRESHOLDS
+from parkingd.core.lot import registers
 from parkingd.core.lot.registers import ADDRESS, RULES, TIME_ZONE
 from parkingd.errors import UsageError
 
@@ -19,20 +20,37 @@ GATE_NAME: Final = "gate-name"
 _ZONE: Final = RULES[TIME_ZONE].name
 _ENUM_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, dict)}
 """The settings with an enumerated value: for each, its values and their meanings."""
-_NUMERIC_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
 _NAME_SETTINGS: Final = tuple(r.name for r in RULES.values() if r.values is None)
-SETTINGS: Final = (
-    "spaces",
-    "inside",
-    "gates",
-    *THRESHOLDS,
-    *_NUMERIC_SETTINGS,
-    ADDRESS,
-    _ZONE,
-    GATE_NAME,
-    *_ENUM_SETTINGS,
-    *_NAME_SETTINGS,
-)
+
+
+def _rows(rule: registers.Rule) -> Table:
+    """The row of a setting, and one more for each word that it accepts."""
+    values = {ADDRESS: "IPv4, or none", _ZONE: "zone, or none"}.get(rule.name, "a name, or ''")
+    words = rule.values if isinstance(rule.values, dict) else {}
+    if isinstance(rule.values, range):
+        values = f"{rule.values[0]} to {rule.values[-1]}"
+    about = rule.about
+    if with_camera := registers.CAMERA_DEFAULTS.get(rule.key):
+        about += f" (adding the first camera normally sets `{with_camera}`)"
+    first = (rule.name, "one of:" if words else values, str(rule.default) or "''", about)
+    return (first, *(("", f"  {word}", "", meaning) for word, meaning in words.items()))
+
+
+SETTING_TABLE: Final[Table] = (
+    ("SETTING", "VALUES", "DEFAULT", "MEANING"),
+    ("spaces", f"1 to {registers.SPACES_MAX}", str(registers.DEFAULT_SPACES),
+     "the number of spaces"),
+    ("inside", f"0 to {registers.SPACES_MAX}", "-",
+     "the number of cars after a count by hand; the recorded plates stay"),
+    ("gates", f"1 to {registers.GATES_MAX}", str(registers.DEFAULT_GATES), "the number of gates"),
+    (GATE_NAME, "GATE NAME", "''", "the name of a gate, for people and imported files"),
+    ("almost-full", "1 to 100", str(registers.DEFAULT_THRESHOLDS.almost_full),
+     "the occupancy, in percent, that is shown as almost full"),
+    ("full", "1 to 100", str(registers.DEFAULT_THRESHOLDS.full),
+     "the occupancy, in percent, that is shown as full"),
+    *(row for rule in RULES.values() for row in _rows(rule)),
+)  # fmt: skip
+SETTINGS: Final = tuple(row[0] for row in SETTING_TABLE[1:] if row[0])
 """The settings that `set` can change."""
 MODES: Final = ("open", "close", "auto", "pulse")
 """The modes that `gate` can set."""
@@ -40,47 +58,26 @@ MODES: Final = ("open", "close", "auto", "pulse")
 
 def add_set(parser: argparse.ArgumentParser) -> None:
     """The arguments of `set`."""
-    subjects = ". ".join(f"{rule.name}: {rule.about}" for rule in RULES.values())
-    values = [
-        f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMERIC_SETTINGS.items()
-    ]
-    values.append(f"{ADDRESS}: a free IPv4 address of the cameras' network, or none")
-    values.append(f"{_ZONE}: a name such as Europe/Berlin, or none")
-    for name, words in _ENUM_SETTINGS.items():
-        values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
-    values += [f"{name}: any name; '' removes it" for name in _NAME_SETTINGS]
-    parser.add_argument(
-        "what",
-        metavar="WHAT",
-        help=f"one of {', '.join(SETTINGS)}. inside: the number of cars after a count by hand; the"
-        " list of plates stays as it is. almost-full, full: the occupancy at which the lot"
-        f" enters that state. {subjects}",
-    )
-    parser.add_argument(
-        "number",
-        metavar="VALUE",
-        type=_number_or_word,
-        help="the new value. almost-full, full: the percentage of spaces taken. gate-name: the"
-        f" gate number. {'. '.join(values)}",
-    )
+    parser.add_argument("what", metavar="WHAT", help="a setting from the table")
+    parser.add_argument("number", metavar="VALUE", type=_number_or_word, help="its new value")
     parser.add_argument(
         "gate_name",
         metavar="NAME",
         nargs="?",
-        help="only for gate-name: the name that people and imported files use; '' removes it",
+        help="for gate-name, the new name; '' removes it",
     )
     parser.add_argument(
         "--group",
         metavar="GROUP",
-        help="only for spaces: reserve the spaces for this group of known plates (see list), 0"
+        help="for spaces, reserve the spaces for this group of known plates (see list), 0"
         " for none; default: set the spaces of the whole car park",
     )
     parser.add_argument(
         "--clear",
         metavar="PERCENT",
         type=int,
-        help="the occupancy below which the lot leaves that state; default: the same distance"
-        " below the threshold as now",
+        help="for almost-full and full, the occupancy below which that state ends; default:"
+        " the same distance below the threshold as now",
     )
     parser.add_argument(
         "--if-current",
@@ -181,8 +178,15 @@ def check_gate(_: str, given: argparse.Namespace) -> None:
 
 def add_members(parser: argparse.ArgumentParser) -> None:
     """The arguments of `members`."""
-    parser.add_argument("action", metavar="forget", nargs="?", help="decommission a dead member")
-    parser.add_argument("member", metavar="NAME", nargs="?", help="the member to forget")
+    parser.add_argument(
+        "action", metavar="forget", nargs="?", help="remove a dead node from the car park"
+    )
+    parser.add_argument(
+        "member",
+        metavar="NAME",
+        nargs="?",
+        help="the name of that node, or its replica id if no node knows the name",
+    )
 
 
 def check_members(_: str, given: argparse.Namespace) -> None:

@@ -19,14 +19,14 @@ add_notify: Final = all_of(
         nargs="?",
         help="add or replace a recipient, remove one, or send a test message",
     ),
-    argument("recipient", metavar="NAME", nargs="?", help="any name; default of test: all"),
+    argument("recipient", metavar="NAME", nargs="?", help="the recipient; test defaults to all"),
     argument(
         "url",
         metavar="URL",
         nargs="?",
         help="an Apprise URL; default: ask for it, or read standard input",
     ),
-    argument("--blocked", action="store_true", help="also report a blocked plate that comes"),
+    argument("--blocked", action="store_true", help="also report when a blocked plate arrives"),
     argument(
         "--marked",
         metavar="WORD",

@@ -42,5 +42,5 @@ def add_reason(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--reason",
         metavar="TEXT",
-        help="the reason for the change, recorded with it; default: none",
+        help="the reason for the change, for the journal; default: none",
     )

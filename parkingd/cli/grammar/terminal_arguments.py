@@ -109,5 +109,6 @@ def add_completion(parser: argparse.ArgumentParser) -> None:
         metavar="SHELL",
         choices=_Shells(SHELLS),
         help="bash, zsh or fish. For bash and zsh add this line to ~/.bashrc, or to ~/.zshrc"
-        ' after compinit: eval "$(parkingd-ctl completion bash)". For fish, see the example above.',
+        ' after compinit: eval "$(parkingd-ctl completion bash)". In zsh, load a saved script with'
+        " eval too, not with source. For fish, see the example above.",
     )

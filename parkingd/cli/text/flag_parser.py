@@ -13,8 +13,8 @@ from __future__ import annotations
 import argparse
 import difflib
 import textwrap
-from collections.abc import Iterable, Sequence
-from typing import Any, Final, NamedTuple, NoReturn
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, Final, NamedTuple, NoReturn, TypeAlias
 
 from parkingd.errors import UsageError
 
@@ -42,6 +42,9 @@ argument can contain NUL.
 
 _MISSING: Final = "the following arguments are required: "
 _NUMBERS: Final = {int: "a whole number", float: "a number"}
+
+Table: TypeAlias = tuple[tuple[str, ...], ...]
+"""Rows of cells. The first row has the headings."""
 
 
 class Example(NamedTuple):
@@ -78,13 +81,21 @@ class HelpPage(NamedTuple):
     notes: str
     """Paragraphs between the usage and the flags; usually empty."""
     sections: tuple[Section, ...]
+    table: Table = ()
 
 
 class FlagParser(argparse.ArgumentParser):
     """An argparse parser that raises UsageError, suggests corrections and shows examples first."""
 
     def __init__(
-        self, program: str, arguments: str, summary: str, examples: Iterable[Example], notes: str
+        self,
+        program: str,
+        arguments: str,
+        summary: str,
+        examples: Iterable[Example],
+        notes: str,
+        *,
+        table: Table = (),
     ) -> None:
         super().__init__(
             prog=program, usage=f"{program} {arguments}", allow_abbrev=False, add_help=False
@@ -92,6 +103,7 @@ class FlagParser(argparse.ArgumentParser):
         self._summary = summary
         self._examples = tuple(examples)
         self._notes = notes
+        self._table = table
 
     def error(self, message: str) -> NoReturn:
         """Raise argparse's error as a UsageError with a clearer message."""
@@ -157,7 +169,13 @@ class FlagParser(argparse.ArgumentParser):
                 sections.append(Section(title, entries, group.description or ""))
         usage = self.usage or self.prog
         return HelpPage(
-            self.prog, self._summary, self._examples, usage, self._notes, tuple(sections)
+            self.prog,
+            self._summary,
+            self._examples,
+            usage,
+            self._notes,
+            tuple(sections),
+            self._table,
         )
 
     def _check_value(self, action: argparse.Action, value: Any) -> None:
@@ -229,6 +247,8 @@ def as_text(page: HelpPage) -> str:
         if example.text:
             lines.append(f"      {example.text}")
     lines += ["", *textwrap.wrap(f"Usage: {page.usage}", WIDTH, subsequent_indent="         ")]
+    if page.table:
+        lines += ["", *_table_lines(page.table)]
     if page.notes:
         lines += ["", page.notes.rstrip("\n")]
     for section in page.sections:
@@ -245,6 +265,14 @@ def as_text(page: HelpPage) -> str:
             lines.append(f"{flags:<{column}}{text.pop(0)}" if beside and text else flags)
             lines += [" " * column + line for line in text]
     return "\n".join(lines) + "\n"
+
+
+def _table_lines(table: Table) -> Iterator[str]:
+    """Align the columns, and wrap the last one."""
+    widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
+    for *cells, text in table:
+        left = "  " + "".join(map(str.ljust, cells, widths))
+        yield textwrap.fill(text, WIDTH, initial_indent=left, subsequent_indent=" " * len(left))
 
 
 def _invocation(action: argparse.Action) -> str:

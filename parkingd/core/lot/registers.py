@@ -118,9 +118,9 @@ PICTURES: Final = "pictures"
 TIME_ZONE: Final = "timezone"
 
 RULES: Final = {rule.key: rule for rule in (
-    Rule(APART_KEY, "apart", "how nodes admit cars during a partition",
+    Rule(APART_KEY, "apart", "how nodes admit cars during a network partition",
          {"admit": "a node admits cars while it shows a free space",
-          SHARE: "it reserves a share of the free spaces for unreachable members"},
+          SHARE: "it reserves a share of the free spaces for unreachable nodes"},
          default="admit"),
     # With half the default, a camera that corrects itself late makes a second entry. With double,
     # a car that turns round at once, and was not read when it left, is not seen to come back.
@@ -142,14 +142,14 @@ RULES: Final = {rule.key: rule for rule in (
     Rule(ADMIT, "admit", "which cars may come in",
          {"all": "visitors too", KNOWN: "only cars whose entry in the list is in effect"},
          default="all", decides_admission=True),
-    Rule(NEAR_MATCH, "near-match", "when a reading counts as the only listed plate that is like it",
+    Rule(NEAR_MATCH, "near-match", "when a misread plate matches the only similar known plate",
          {OFF: "never",
           LOOK_ALIKES: "if they differ only in characters such as O and 0",
           "on": "also if one character is wrong, missing or extra"},
          default=OFF, decides_admission=True),
     Rule(PICTURES, PICTURES, "whether the office shows the pictures that cameras send",
          {OFF: "they are discarded",
-          "on": "the receiving node keeps the last few in its memory, for minutes"},
+          "on": "the receiving node keeps the last few in memory for some minutes"},
          default=OFF),
     Rule(TIME_ZONE, "time-zone", "the time zone of tickets, the office and reports", NamedZones(),
          default=NO_ZONE, about_value="A name such as Europe/Berlin, or none"),

@@ -1,1 +1,1 @@
-"""The HTTP API: the verbs of the control socket for cameras, barriers and ticket systems."""
+"""The HTTP API: the verbs of the control socket for cameras, ticket systems and other programs."""

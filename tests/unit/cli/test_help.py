@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 import argparse
+import re
 
 import pytest
 
 from parkingd.cli.ctl import main as ctl_main
-from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
+from parkingd.cli.grammar.commands import COMMANDS, GROUPS, overview_page, parser_of
 from parkingd.cli.grammar.daemon_flags import daemon_parser
+from parkingd.cli.grammar.lot_arguments import SETTING_TABLE
 from parkingd.cli.grammar.parsing import parse
+from parkingd.cli.install.command import PARSERS as INSTALLERS
 from parkingd.cli.parkingd import help_page
 from parkingd.cli.session.ctl_session import EXIT_DONE
 from parkingd.cli.text.flag_parser import Example, FlagParser, HelpPage, as_text
-from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S
+from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S, setting_of
+from parkingd.protocol.api.arguments import Choice, Number
+from parkingd.protocol.api.commands import VERBS
+from tools.docs import reference
 from tools.docs.shell import typed
 
 PARSERS: dict[str, FlagParser] = {
@@ -46,7 +52,8 @@ def test_every_example_is_accepted_by_the_real_parser(name: str) -> None:
         program, *words = typed(example.command)
         if name == "parkingd":
             assert program == "parkingd"
-            assert daemon_parser().parse_known_args(words)[1] == []
+            parser = INSTALLERS[words.pop(0)] if words[0] in INSTALLERS else daemon_parser
+            assert parser().parse_known_args(words)[1] == []
         else:
             assert program == "parkingd-ctl"
             assert name in ("parkingd-ctl", f"parkingd-ctl {parse(words)[0]}")
@@ -85,7 +92,7 @@ def test_the_help_states_every_default_timeout() -> None:
 
 def test_the_overview_has_every_command_and_the_exit_statuses() -> None:
     sections = {section.title: section.entries for section in overview_page().sections}
-    assert [entry.flags.split()[0] for entry in sections["Commands"]] == list(COMMANDS)
+    assert [entry.flags.split()[0] for it in GROUPS for entry in sections[it]] == list(COMMANDS)
     assert {"0", "1", "2", "3", "4", "5", "6", "7"} <= {
         entry.flags for entry in sections["Exit status"]
     }
@@ -114,3 +121,54 @@ def test_commands_with_a_request_id_explain_retries(command: str) -> None:
     page = PAGES[f"parkingd-ctl {command}"]
     assert "--request-id" in page.notes
     assert "Within 24 hours" in page.notes
+
+
+def first_screen(name: str) -> str:
+    return "\n".join(as_text(PAGES[name]).splitlines()[:24])
+
+
+def test_the_first_screen_of_the_client_has_the_everyday_commands() -> None:
+    listed = first_screen("parkingd-ctl").partition("Everyday commands:")[2]
+    assert {"status", "doctor", "top", "lot", "log"} <= set(re.findall(r"\n  (\w+)", listed))
+
+
+def test_the_help_of_the_daemon_begins_with_the_first_steps_and_ends_with_etcd() -> None:
+    needed = {"install", "--name", "--spaces", "--gates", "--api", "--office", "--join"}
+    assert needed <= set(first_screen("parkingd").split())
+    flags = [entry.flags.split()[0] for it in help_page().sections for entry in it.entries]
+    assert flags[:6] == ["--name", "--spaces", "--gates", "--join", "--api", "--office"]
+    assert flags.index("--data-dir") < flags.index("--almost-full") < flags.index("--etcd")
+
+
+def test_the_help_of_set_is_a_table() -> None:
+    assert (
+        "  SETTING         VALUES         DEFAULT  MEANING\n"
+        "  spaces          1 to 10000000  100      the number of spaces\n"
+        "  inside          0 to 10000000  -        the number of cars after a count by\n"
+        "                                          hand; the recorded plates stay\n"
+    ) in as_text(PAGES["parkingd-ctl set"])
+
+
+def test_the_table_of_set_has_the_values_that_the_daemon_accepts() -> None:
+    for name, values, _, _ in reference.settings(SETTING_TABLE):
+        if name == "gate-name":
+            continue
+        match VERBS[setting_of(name, 1, None)[0]].arguments[0].type:
+            case Number(low, high):
+                assert values == f"{low} to {high}"
+            case Choice(words):
+                assert tuple(re.findall("`(.*?)`", values)) == words
+
+
+@pytest.mark.parametrize("name", PAGES)
+def test_a_help_calls_the_car_park_by_one_name(name: str) -> None:
+    assert not re.findall(r"\b(?:the|a|its|other)\s+(?:lot|cluster)s?\b", as_text(PAGES[name]))
+
+
+def test_the_reference_names_every_flag_under_its_command() -> None:
+    text = reference.commands()
+    everywhere = text.partition("\n## Flags, before")[2].partition("\n#")[0]
+    for name in COMMANDS:
+        parser = parser_of(name)
+        own = text.partition(f"### `{reference.synopsis(parser.page())}`")[2].partition("\n#")[0]
+        assert set(parser._option_string_actions) <= set(re.findall(r"-[\w-]+", own + everywhere))

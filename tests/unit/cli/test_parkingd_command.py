@@ -312,6 +312,7 @@ def test_the_examples_of_the_help_are_valid(
     main(["-h"])
     text = capsys.readouterr().out
     examples = [line.split()[1:] for line in text.splitlines() if line.startswith("  parkingd ")]
+    examples = [it for it in examples if it[0].startswith("--")]  # Never install a service here.
     assert len(examples) >= 3
     for example in examples:
         assert main(example) == 0

@@ -8,10 +8,10 @@ import re
 import pytest
 
 import parkingd
-from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.cli.grammar.commands import COMMANDS, parser_of
+from parkingd.cli.grammar.flags import GLOBAL_FLAGS
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.service import PATHS
-from tests import ROOT
 
 NONE = "-"
 
@@ -79,12 +79,10 @@ HOOKS = ("--kill-after", "--stop-on-error")
 
 
 def commands_and_options() -> list[str]:
-    """From the reference, which is generated from the parser."""
-    page = ROOT / "docs/reference/commands.md"
     found = []
-    for section in page.read_text(encoding="utf-8").split("\n## `")[1:]:
-        command = re.split("[ `]", section)[0]
-        options = re.findall(r"^\| `(?:-\w, )?(--[a-z-]+)", section.split("\n## ")[0], re.M)
+    for command in COMMANDS:
+        own = [it for it in parser_of(command).page().sections if it.title != GLOBAL_FLAGS]
+        options = re.findall(r"--[a-z-]+", " ".join(e.flags for it in own for e in it.entries))
         if command not in TERMINAL:
             ignored = (*PART_OF_PLATE, *FILES_AND_OUTPUT, *HOOKS)
             found += [command, *(f"{command} {it}" for it in options if it not in ignored)]
