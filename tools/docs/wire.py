@@ -28,8 +28,10 @@ def tables() -> str:
             "",
             "## Bounds",
             "",
-            "| bound | value | why |",
-            "|---|---|---|",
+            "`parkingd/protocol/values/limits.py` explains these bounds.",
+            "",
+            "| bound | value |",
+            "|---|---|",
             *_bounds(),
         ]
     )
@@ -46,13 +48,13 @@ def _table(kinds: Mapping[int, tuple[type, int]]) -> Iterator[str]:
 
 
 def _summary(text: str) -> str:
-    """The first paragraph, on one line, as Markdown."""
+    """The first sentence, on one line, as Markdown."""
     first = " ".join(text.split("\n\n")[0].split())
+    first = re.split(r"(?<=\.) ", first)[0]
     return first.replace("``", "`").replace("|", "\\|")
 
 
 def _bounds() -> Iterator[str]:
-    """Every constant of `limits`, with its docstring."""
-    source = inspect.getsource(limits)
-    for name, text in re.findall(r'^(\w+): Final = .*\n(?:"""((?:.|\n)*?)""")?', source, re.M):
-        yield f"| `{name}` | {getattr(limits, name):,} | {_summary(text)} |"
+    """Every constant of `limits`, with its value."""
+    for name in inspect.get_annotations(limits):
+        yield f"| `{name}` | {getattr(limits, name):,} |"

@@ -193,15 +193,15 @@ class Transfer(NamedTuple):
 
 
 class Freeze(NamedTuple):
-    """Only version 0.1.0 creates it, as the first phase of forgetting a replica: members freeze the
-    events that they hold of that replica."""
+    """Obsolete. Only version 0.1.0 creates it, as the first phase of forgetting a replica: members
+    freeze the events that they hold of that replica."""
 
     replica: ReplicaId
 
 
 class Seal(NamedTuple):
-    """Only version 0.1.0 creates it, as the second phase of forgetting a replica: exactly these
-    dots of the replica exist, and a dot that no node holds is void."""
+    """Obsolete. Only version 0.1.0 creates it, as the second phase of forgetting a replica: exactly
+    these dots of the replica exist, and a dot that no node holds is void."""
 
     replica: ReplicaId
     upto: int

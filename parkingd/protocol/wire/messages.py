@@ -421,7 +421,7 @@ class RootAnswer:
 
 
 class FreezeReport(NamedTuple):
-    """Only version 0.1.0 creates it; later versions ignore it. The sender has received the `Freeze`
+    """Obsolete and ignored. Only version 0.1.0 creates it. The sender has received the `Freeze`
     of a replica, and reports which events of that replica it holds."""
 
     held: Part
