@@ -178,7 +178,7 @@ def test_the_variables_of_watch_match_the_reference_and_are_not_settings() -> No
 
 def test_the_table_of_commands_has_every_command_and_no_other() -> None:
     table = text_of(COMMAND_PAGE).split("\n## ")[0]
-    rows = re.findall(r"^\| `([a-z-]+)", table, re.MULTILINE)
+    rows = re.findall(r"\[([a-z-]+)\]\(#", table)
     assert set(rows) == set(COMMANDS)
 
 
