@@ -24,7 +24,7 @@ _COMMANDS: Final = {
     "start run up serve daemon init": "`parkingd` starts a daemon",
     "restart": f"run `{PROGRAM} leave` and then `parkingd`, or `systemctl restart parkingd`",
     "reload": "the daemon reloads tokens and certificates by itself; other settings need a restart",
-    "open": f"`{PROGRAM} gate open N` holds a gate open: it then admits cars even when full",
+    "open": f"`{PROGRAM} gate open N` holds a gate open, even when the car park is full",
     "close block": f"`{PROGRAM} gate close N` closes a gate",
     "auto": f"`{PROGRAM} gate auto N` resets a gate",
     "find search locate lookup plate car": f"`{PROGRAM} where PLATE` finds a car; * matches a part",
@@ -41,7 +41,7 @@ _COMMANDS: Final = {
     "rename edit fix": f"`{PROGRAM} correct OLD NEW` corrects a plate",
     "history events journal tail": f"`{PROGRAM} log` lists past events, and `watch` follows them",
     "stats statistics": f"`{PROGRAM} report` counts cars by hour or day",
-    "config get": f"`{PROGRAM} settings` shows the car park's; see also parkingd --print-config",
+    "config get": f"`{PROGRAM} settings` shows those of the car park; see parkingd --print-config",
     "connect": f"`{PROGRAM} join HOST` connects this node to another one",
     "restore": "for a service, run `parkingd install --restore FILE`; see docs/operate/backup.md",
 }
