@@ -123,6 +123,9 @@ class Lot(Cluster):
         self.nodes: dict[str, Node] = {}
 
     def close(self) -> None:
+        for node in self.nodes.values():
+            if (status := node.process.poll()) not in (None, 0, -signal.SIGKILL):
+                print(f"{node.name} ended with {status}: {node.stderr()[-1000:]}", file=sys.stderr)
         # Stop all at once. In sequence, each would wait to hand its gates over.
         for node in self.running():
             node.process.terminate()
