@@ -61,7 +61,7 @@ def install_parser() -> FlagParser:
             ),
             Example(
                 "parkingd install --name lane-2 --join",
-                "Join a car park: paste what `parkingd-ctl invite` prints on another machine.",
+                "Add this machine to a car park: paste what `parkingd-ctl invite` prints.",
             ),
         ),
         "Type it without sudo, which it calls by itself. It also takes the settings of\n"

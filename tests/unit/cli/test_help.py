@@ -172,3 +172,8 @@ def test_the_reference_names_every_flag_under_its_command() -> None:
         parser = parser_of(name)
         own = text.partition(f"### `{reference.synopsis(parser.page())}`")[2].partition("\n#")[0]
         assert set(parser._option_string_actions) <= set(re.findall(r"-[\w-]+", own + everywhere))
+
+
+@pytest.mark.parametrize("name", INSTALLERS)
+def test_the_help_of_an_installer_fits_a_terminal(name: str) -> None:
+    assert max(map(len, INSTALLERS[name]().format_help().splitlines())) <= 80
