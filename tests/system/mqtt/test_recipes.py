@@ -204,7 +204,7 @@ def other_camera(user: Installer) -> None:
     user.add()
     message = {"event": {"plate": "KAPI314", "car": "7", "way": "approach"}}
     Path("message.json").write_text(json.dumps(message))
-    assert "admit KAPI314 at gate 2" in user.type("parkingd-ctl cameras try gate-2 message.json")
+    assert "enter\tKAPI314\t2\t" in user.type("parkingd-ctl cameras try gate-2 message.json")
 
 
 TRIALS: dict[str, Callable[[Installer], None]] = {
