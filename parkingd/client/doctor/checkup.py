@@ -66,8 +66,9 @@ def examine(readings: Readings) -> Document:
         results = [_unanswered(status, lacking[0])] if lacking else measure(readings)
         more = [Finding(check, *it) for it in results]
         is_faulty = any(it.state in (WARNING, CRITICAL) for it in found + more)
+        texts = {it.text for it in found}
         items += found + [
-            it for it in more if it not in found and not (is_faulty and it.state == OK)
+            it for it in more if it.text not in texts and not (is_faulty and it.state == OK)
         ]
     return checkup(status["node"], items)
 

@@ -9,6 +9,7 @@ import pytest
 
 from parkingd.client.doctor.checkup import examine
 from parkingd.client.doctor.findings import check_of
+from parkingd.protocol.api.node_warnings import WarningKind
 
 STATUS = {"node": "gary", "cluster": "default", "ready": True, "synced": True, "lot": None}
 STATUS |= {"warnings": [], "warning_codes": [], "warning_remedies": []}
@@ -48,6 +49,16 @@ def test_only_a_yes_to_failover_is_ok(answer: str | None, state: str) -> None:
 
 def test_a_check_without_its_answer_is_not_ok() -> None:
     assert found("backup") == [("warning", "unanswered")]
+
+
+def test_a_missing_member_is_one_finding_although_the_service_amends_its_remedy() -> None:
+    missing = WarningKind.MEMBER_MISSING.of(name="joe")
+    status = STATUS | {"warnings": [missing.text], "warning_codes": [missing.kind.code]}
+    status |= {"warning_remedies": [f"{missing.remedy} For the service, restart it."]}
+    members = [("gary", "alive"), ("joe", "dead")]
+    items = [{"name": name, "state": state, "version": ""} for name, state in members]
+    findings = found("members", status=status, members={"items": items})
+    assert findings == [("warning", "member_missing")]
 
 
 def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
