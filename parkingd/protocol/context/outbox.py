@@ -25,7 +25,9 @@ from parkingd.protocol.api.effects import (
 )
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
+    Change,
     Decision,
+    DeviceChangeList,
     Entry,
     ErrorCode,
     Exit,
@@ -33,6 +35,9 @@ from parkingd.protocol.api.outcomes import (
     ImportResult,
     Lot,
     Outcome,
+    Revocation,
+    Token,
+    UserLink,
     Vehicle,
 )
 from parkingd.protocol.replica.replica import Replica
@@ -45,7 +50,7 @@ STALL_WARNING = "the disk is very slow: the data shown may not be on disk yet"
 
 NOTHING: Final = Effects()
 
-_RECORDED: Final = (Entry, Exit, ImportResult, Decision)
+_RECORDED: Final = (Entry, Exit, ImportResult, Decision, Change, Token, UserLink, Revocation)
 """The outcomes of requests whose event was minted, though it may not be durable yet."""
 
 
@@ -239,7 +244,8 @@ def _while_failing(outcome: Outcome, *, is_read: bool) -> Outcome:
     if isinstance(outcome, Failure):
         return outcome
     assert not isinstance(outcome, Lot)
-    return storage_failure(recorded=isinstance(outcome, _RECORDED))
+    is_applied = isinstance(outcome, DeviceChangeList) and not outcome.dry_run
+    return storage_failure(recorded=is_applied or isinstance(outcome, _RECORDED))
 
 
 def draining() -> Failure:

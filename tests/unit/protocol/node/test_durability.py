@@ -11,6 +11,7 @@ from parkingd.protocol.api.commands import (
     ReadStatus,
     ReadVehicles,
     RecordExit,
+    SetSpaces,
     Track,
     Where,
 )
@@ -243,6 +244,17 @@ def test_a_failed_commit_fails_waiting_and_new_writes_but_not_reads() -> None:
     vehicles = a.answer(listing)
     assert isinstance(vehicles, VehicleList)
     assert vehicles.warnings == lot.warnings
+
+
+def test_a_setting_whose_commit_fails_is_not_reported_as_unrecorded() -> None:
+    _, a, _, _ = with_an_uncommitted_entry()
+    handle = a.submit(SetSpaces(120, None))
+    a.disk.fail("disk full")
+    a.persist()
+    failure = a.answer(handle)
+    assert isinstance(failure, Failure)
+    assert a.ask(ReadLot(), Lot).spaces == 120
+    assert "will be recorded" in failure.reason
 
 
 def test_a_stalled_disk_delays_writes_but_not_reads() -> None:
