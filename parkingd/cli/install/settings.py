@@ -192,7 +192,7 @@ class Settings:
             if "/" in relay.command[0] and is_hidden(relay.command[0]):
                 what = f"the service cannot read {relay.command[0]}, which opens gate {relay.gate}"
                 raise ConfigError(what, "move it to /usr/local/bin")
-        held = set() if running is None else {it.port for _, it in _listeners(running)}
+        held = set() if running is None else held_ports(running, is_service=bool(self._old))
         for key, address in _listeners(config):
             if 0 < address.port < 1024 and self.values.get(key) != self._old.get(key):
                 what = f"the service may not listen on port {address.port} ({BY_KEY[key].flag})"
@@ -261,6 +261,17 @@ def _listeners(config: Config) -> Iterator[tuple[str, Address]]:
             yield key, address
     for port in (config.port, config.port + 1) if config.port else ():
         yield "port", Address(config.host or "0.0.0.0", port)
+
+
+def held_ports(running: Config, *, is_service: bool) -> set[int]:
+    """The ports that become free when this daemon stops.
+
+    A service without `port` is assumed to have the default pair: if that is wrong, its start fails
+    and is undone. The take-over of a trial cannot be undone.
+    """
+    if is_service and running.port is None:
+        running = replace(running, port=DEFAULT_PORT)
+    return {address.port for _, address in _listeners(running)}
 
 
 def _require_free(key: str, address: Address) -> None:

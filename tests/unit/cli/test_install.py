@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import shared_address, summary
+from parkingd.cli.install import settings, shared_address, summary
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.machine import File
 from parkingd.config import Config, load_config
@@ -101,6 +101,12 @@ def test_a_file_gets_its_earlier_state_back(tmp_path: Path, before: bytes | Path
     assert not new.is_change
     earlier.write()
     assert File.read(tmp_path / "file").content == before
+
+
+def test_a_running_service_can_be_given_the_port_that_it_has_by_default() -> None:
+    assert settings.held_ports(config_of(api="9745"), is_service=True) == {7744, 7745, 9745}
+    assert settings.held_ports(config_of(port="8000"), is_service=True) == {8000, 8001}
+    assert settings.held_ports(config_of(), is_service=False) == set()
 
 
 def test_the_examples_of_the_help_parse() -> None:
