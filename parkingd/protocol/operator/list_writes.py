@@ -179,5 +179,5 @@ def _in_words(lost: Losses, *, has_values: bool) -> str:
         if was:
             parts.append(f"the {name} {was!r}" if has_values else f"the {name}")
         else:
-            parts.append("an unshared permit" if name == "permit" else f"unrestricted {name}")
+            parts.append("its own permit" if name == "permit" else f"unrestricted {name}")
     return ", ".join(parts)
