@@ -77,7 +77,8 @@ class Installation:
     def plan(self) -> Iterator[Step]:
         """The steps. The later ones depend on what the earlier ones have brought, so a dry run
         shows them as far as they are known before."""
-        if self._changes or self._restore or not self._was_active or self._is_new_program:
+        is_current = self._was_active and not service.has_unread_settings(self._control)
+        if self._changes or self._restore or not is_current or self._is_new_program:
             yield from self._preparation()
             name = self._config.name
             yield Step(f"start {SERVICE}, and wait until {name} is ready", self._start)

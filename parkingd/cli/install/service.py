@@ -14,9 +14,10 @@ from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.cli.install.machine import LOCK, SERVICE, property_of, run
+from parkingd.cli.install.machine import ENVIRONMENT, LOCK, SERVICE, property_of, run
 from parkingd.client import CarPark, Error
 from parkingd.errors import ConfigError
+from parkingd.system.service import SERVICE_CONFIG
 
 READY_S: Final = 60.0
 POLL_S: Final = 0.25
@@ -32,6 +33,12 @@ def connect(control: Path) -> CarPark:
 def is_active(unit: str = SERVICE) -> bool:
     """Whether the unit runs."""
     return property_of(unit, "ActiveState") == "active"
+
+
+def has_unread_settings(control: Path) -> bool:
+    """Whether the settings were edited after the running node created its control socket."""
+    edited = (it.stat().st_mtime for it in (SERVICE_CONFIG, ENVIRONMENT) if it.exists())
+    return control.exists() and max(edited, default=0) > control.stat().st_mtime
 
 
 def resist_signals() -> None:
