@@ -8,30 +8,38 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import itertools
 import json
 import os
+import random
 import re
 import shutil
+import string
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
+from parkingd import __version__
 from parkingd.peers.secrets.invitation import read_invitation
 from tests import ROOT
 from tests.support.inbox import received
 from tests.support.markdown import blocks
 from tests.support.polling import until
+from tests.support.samples import is_in
 from tests.system.deploy.booted import START_S, Machine, booted, build
 from tests.system.deploy.engine import BUILD_S, Engine, download
-from tests.system.upgrade.release import unpack
+from tests.system.upgrade.release import PREVIOUS, unpack
 
 pytestmark = pytest.mark.timeout(1_200)
 
 PAGE = ROOT / "docs/start/install.md"
+UPGRADING = ROOT / "docs/operate/upgrading.md"
 SHARED, RELAY = "10.0.0.100", "10.0.0.21"
 PACKAGES = "sudo keepalived curl"
 TRIAL = """\
@@ -62,6 +70,8 @@ RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv &&
 PACKAGE = ".venv/lib/python3*/site-packages/parkingd"
 FILES = "sudo find /etc /opt /usr/local /var/lib /home/tech/.local -name '*parkingd*' | sort"
 SETTINGS = "sudo cat /etc/parkingd/parkingd.toml"
+HEADWAY_S = 1.0
+"""From the pulse for one car to the arrival of the next."""
 CAR = (
     "<EventNotificationAlert><eventType>ANPR</eventType>"
     "<ANPR><licensePlate>{}</licensePlate></ANPR></EventNotificationAlert>"
@@ -153,11 +163,11 @@ class Site:
     def opens_for(self, token: str, plate: str) -> None:
         """The camera repeats its message until a node takes it."""
         (url,) = re.findall(r"`(http://\S+/plates)`", PAGE.read_text())
-        before = self._count_pulses()
+        before = self.count_pulses()
         until(lambda: self.post(url, token, plate), "a node takes the plate", START_S)
-        until(lambda: self._count_pulses() > before, "the relay gets a pulse", START_S)
+        until(lambda: self.count_pulses() > before, "the relay gets a pulse", START_S)
 
-    def _count_pulses(self) -> int:
+    def count_pulses(self) -> int:
         return self._pulses.read_text().count("\n")
 
 
@@ -188,6 +198,32 @@ def plates(terminal: Terminal) -> set[str]:
 
 def holds_address(terminal: Terminal) -> Callable[[], bool]:
     return lambda: SHARED in terminal.machine.run("ip -brief address")
+
+
+@contextlib.contextmanager
+def traffic(site: Site, token: str, passed: dict[str, float]) -> Iterator[None]:
+    """A queue of cars, each of which must get a pulse. Adds their plates and times to `passed`."""
+    ended, first, pulses = threading.Event(), len(passed), site.count_pulses()
+
+    def drive() -> None:
+        is_last = False
+        while not is_last:
+            is_last = ended.wait(HEADWAY_S)
+            # Similar plates would be taken for one car.
+            plate = "".join(random.Random(len(passed)).choices(string.ascii_uppercase, k=8))
+            site.opens_for(token, plate)
+            passed[plate] = time.monotonic()
+
+    with ThreadPoolExecutor() as pool:
+        queue = pool.submit(drive)
+        try:
+            yield
+        finally:
+            ended.set()
+        queue.result()
+    times = list(passed.values())[first:]
+    gap_s = max(later - earlier for earlier, later in itertools.pairwise(times))
+    print(f"{len(times)} cars, {site.count_pulses() - pulses} pulses, longest gap {gap_s:.1f} s")
 
 
 def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site: Site) -> None:
@@ -329,6 +365,56 @@ def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> N
     assert current() == versions[-1]
     assert "journal_days" not in one.type(SETTINGS)
     assert plates(one) == {"ABC123"}
+
+
+def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traffic(
+    site: Site, engine: Engine, tmp_path: Path
+) -> None:
+    upgrade, check, way_back = blocks(UPGRADING, "bash")
+    one, two = both = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
+    unpack(PREVIOUS, tmp_path / "previous")
+    for it in both:
+        engine.run("cp", tmp_path / "previous", f"{it.machine.name}:/previous")
+        it.type("mkdir ~/new; mv * ~/new; cp -r /previous/* .")
+        it.type("python3 -m venv .venv; .venv/bin/pip install --quiet '.[ops]'")
+        it.type("rm -r $(ls /previous); cp -r ~/new/* .")  # `git pull` also leaves build/.
+    one.type(f"parkingd install --name lane-1 --spaces 2000 --gates 2 --address {SHARED}")
+    one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
+    one.ask("devices apply devices.toml")
+    token = one.type("sudo parkingd-ctl token add camera lane 2> /dev/null").strip()
+    one.ask("list add SEASON1 --group season --days mon-fri")
+    one.ask("list add DENIED1 --deny --reason unpaid")
+    two.type(one.ask("invite lane-2")["command"])
+    kept = {command: one.ask(command)["items"] for command in ("list", "tokens", "users")}
+    assert all(kept.values())
+    passed: dict[str, float] = {}
+
+    def assert_both_have_everything(version: str) -> None:
+        for it in both:
+            it.type("sudo parkingd-ctl wait --for synced --timeout 60")
+            assert [member["version"] for member in it.ask("members")["items"]] == [version] * 2
+            assert plates(it) == set(passed)
+            assert is_in(kept, {command: it.ask(command)["items"] for command in kept})
+        until(lambda: one.ask("status")["root"] == two.ask("status")["root"], "one root", START_S)
+
+    needs_new_level = "sudo parkingd-ctl --output json set time-zone Europe/Berlin"
+    with traffic(site, token, passed):
+        assert f"over {PREVIOUS}" in one.type(upgrade)
+        assert "old_member" in one.attempt(needs_new_level)[1]
+        two.type(upgrade)
+        one.type(needs_new_level)
+        until(lambda: "would survive" in one.ask("status")["failover"]["text"], "failover", START_S)
+    assert_both_have_everything(__version__)
+    for it in both:
+        assert "could take it over" in it.type(check)
+        assert "Nothing has to be changed" in it.type("parkingd install")
+        it.type(f"diff --recursive --brief --exclude=__pycache__ parkingd {PACKAGE}")
+
+    with traffic(site, token, passed):
+        for it in both:
+            it.type("rm -r $(ls ~/new); cp -r /previous/* .")
+            it.type(way_back)
+    assert_both_have_everything(PREVIOUS)
 
 
 def test_whatever_ends_an_installation_after_the_stop_leaves_a_running_service(site: Site) -> None:
