@@ -2,7 +2,8 @@
 
 The samples ``local`` have a list of known plates, a group with its own spaces, plates with a region
 and a forgotten plate. The sample ``cameras`` has devices, a token, an account, and a count that was
-corrected by misread exits and by hand. `tests.system.upgrade.make_samples` has their histories, and
+corrected by misread exits and by hand; from 0.4.0 on also a ticket with a holder and two periods.
+`tests.system.upgrade.make_samples` has their histories, and
 `tests.system.strong.test_stored_by_releases` opens the first in the admission mode strong.
 """
 
@@ -20,8 +21,8 @@ from tests.support.samples import (
     is_in,
 )
 
-LOCAL = ("0.2.0/local", "0.3.0/local")
-CAMERAS = ("0.3.0/cameras",)
+LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local")
+CAMERAS = ("0.3.0/cameras", "0.4.0/cameras")
 
 
 @pytest.fixture(params=(*LOCAL, *CAMERAS))

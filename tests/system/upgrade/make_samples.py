@@ -3,8 +3,8 @@
 The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
 mode local, one of a lot with cameras and a corrected count, a data directory and the etcd keys of
 the mode strong, and the responses that tests compare with. Run it once for each release; it needs
-the program ``etcd``. With ``format-N`` as VERSION, the working tree writes a sample of its database
-format, in the mode local only.
+the program ``etcd``. While the release is being made, it has no commit yet, so the working tree
+writes the stored data; a second run adds the responses to commands once the commit is known.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests.support.samples import GOLDEN, PLAIN_FILES
 from tests.system.strong.etcd import EtcdCluster
 from tests.system.upgrade import commands
 from tests.system.upgrade.ctl import DEVICES, FILES, Ctl
-from tests.system.upgrade.release import Release, installed
+from tests.system.upgrade.release import COMMITS, Release, installed
 
 NODE: Final = "gary"
 HISTORY: Final = (
@@ -70,6 +70,15 @@ WITH_CAMERAS: Final = (
     "wait --for inside=1",
 )
 """Three misread exits lower the count: two before a count by hand, and one after it."""
+OF_LEVEL_4: Final = (
+    "set policy forgiving",
+    "set stay-hours 72",
+    "set time-zone Europe/Berlin",
+    "set pictures on",
+    "list add TICKET1 --holder Example --until 2090-12-31",
+    "list add TICKET1 --merge --from 2092-01-01 --until 2092-12-31",
+)
+"""No recipient and no relay: every daemon that opens the sample would connect to them."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
 DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
@@ -131,20 +140,28 @@ def record_commands(release: Release, scratch: Path) -> None:
     (GOLDEN / release.version / "commands.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
+def record_stored(release: Release, folder: Path, scratch: Path) -> None:
+    """Write the data directories and the keys of etcd."""
+    record(release, folder / "local", scratch / "local")
+    record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS + OF_LEVEL_4)
+    with EtcdCluster(scratch / "etcd") as etcd:
+        flags = ("--admission", "strong", *etcd.flags)
+        record(release, folder / "strong", scratch / "strong", flags)
+        (folder / "strong/etcd.json").write_text(json.dumps(etcd_keys(etcd), indent=1) + "\n")
+
+
 def main(version: str) -> None:
     with tempfile.TemporaryDirectory() as name:
         scratch, folder = Path(name), GOLDEN / version
-        if version.startswith("format-"):
-            record(Release(__version__, COMMAND, sys.executable), folder, scratch / "local")
-            return
-        release = installed(version, scratch)
-        record(release, folder / "local", scratch / "local")
-        record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS)
-        record_commands(release, scratch / "commands")
-        with EtcdCluster(scratch / "etcd") as etcd:
-            flags = ("--admission", "strong", *etcd.flags)
-            record(release, folder / "strong", scratch / "strong", flags)
-            (folder / "strong/etcd.json").write_text(json.dumps(etcd_keys(etcd), indent=1) + "\n")
+        if version in COMMITS:
+            release = installed(version, scratch)
+        else:
+            assert version == __version__, f"{version} is neither released nor this version"
+            release = Release(version, COMMAND, sys.executable)
+        if not folder.exists():
+            record_stored(release, folder, scratch)
+        if version in COMMITS:
+            record_commands(release, scratch / "commands")
 
 
 if __name__ == "__main__":
