@@ -339,7 +339,7 @@ _STATUS = Status(
     warnings=("clock joe +3600 s",),
     warning_codes=("clock_skew",),
     counters=(("control_requests", 1),),
-    versions=(VersionNodes("0.1.0", ("joe",)), VersionNodes("0.2.0", ("gary",))),
+    versions=(VersionNodes("0.4.0", ("joe",)), VersionNodes("0.4.1", ("gary",))),
 )
 
 
