@@ -30,8 +30,8 @@ PORTS: Final = ("--api", "0", "--office", "0")
 LATE_STAY_DAYS: Final = (1, 70, None)
 """The stays of the cars that only cid has recorded; None: the car never leaves."""
 LATE_CARS: Final = len(LATE_STAY_DAYS)
-FILLING_DAYS: Final = 50
-"""After so many days of an absence nothing grows, at 2,000 cars a day."""
+FILLING_CARS: Final = 100_000
+"""After so many cars during an absence, the marks have reached their limit and nothing grows."""
 FREE_BYTES: Final = 15_000_000
 """Expiry takes real time, so a month that is played fast can leave free pages in the file."""
 ASKING_DAYS: Final = 10
@@ -59,7 +59,7 @@ class Year:
         """The cars that only cid knows."""
         self._faults = 0
 
-    def run(self, days: int) -> int:
+    def run(self, days: int, cars_a_day: int) -> int:
         """Play this many days, and return the number of faults."""
         site = self._site
         self._leap(0)
@@ -86,7 +86,7 @@ class Year:
         self._late_plates.clear()
         self._check(days - 1)
         for where, period, free_bytes in (
-            ("while cid was away", self._away[FILLING_DAYS:], FREE_BYTES),
+            ("while cid was away", self._away[FILLING_CARS // cars_a_day :], FREE_BYTES),
             ("at the end", range(self._away.stop + 1, days), 0),
         ):
             if len(level := [it for it in months if it.day in period]) > 2:
@@ -213,7 +213,7 @@ def main() -> int:
     with Cluster(root) as cluster:
         away = range(options.away, options.away + options.away_days)
         year = Year(Site(cluster, options.seed), Cars(options.seed, options.cars), away)
-        faults = year.run(options.days)
+        faults = year.run(options.days, options.cars)
     print(f"{faults} faults")
     if not faults:
         shutil.rmtree(root)
