@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import json
-import re
 from dataclasses import dataclass
 from typing import Annotated
 
+from parkingd.formats.documents.document_values import envelope
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
-from tools.docs.objects import kinds
+from tests.support.control_fake import NOON_MS
+from tools.docs.objects import examples
 
-SHOWN = [json.loads(body) for body in re.findall(r"```json\n(.*?)```", kinds(), re.DOTALL)]
+SHOWN = [
+    json.loads(json.dumps(envelope(kind, "gary", NOON_MS, body)).replace("\\u001b[2J", ""))
+    for kind, body in examples()[0].items()
+]
 
 
 @dataclass(frozen=True)

@@ -42,8 +42,8 @@ _NOT_SHOWN = ("EventList",)
 """Documented on a separate page."""
 
 
-def kinds() -> str:
-    """One section for each kind."""
+def examples() -> tuple[dict[str, Document], dict[str, list[str]]]:
+    """For each kind, one complete body, and the commands that print it."""
     found: dict[str, Document] = {}
     verbs: dict[str, list[str]] = {}
     for verb, outcome in _answers():
@@ -51,6 +51,12 @@ def kinds() -> str:
         if kind not in _NOT_SHOWN:
             found.setdefault(kind, body)
             verbs.setdefault(kind, []).append(verb)
+    return found, verbs
+
+
+def kinds() -> str:
+    """One section for each kind."""
+    found, verbs = examples()
     lines: list[str] = []
     for kind in sorted(found):
         commands = ", ".join(f"`{verb}`" for verb in dict.fromkeys(verbs[kind]))
