@@ -34,9 +34,8 @@ from parkingd.protocol.wire.messages import Address
 from parkingd.system.descriptors import EXHAUSTED
 
 IDLE_LINKS_MAX: Final = 16
-"""An idle link holds four descriptors, and its ZMTP heartbeats cost 90 B/s each way. With half the
-limit, every second exchange among ten members opens a link, which takes a few milliseconds. With
-twice the limit, the links of a large cluster cost more than its heartbeats."""
+"""An idle link holds four descriptors, and exchanges TCP keepalives. With half the limit, every
+second exchange among ten members opens a link, which takes a few milliseconds."""
 
 CLOSED_AT_ONCE_MAX: Final = 4
 """The number of idle links closed per message sent. After a start there is a link to every member,

@@ -4,15 +4,14 @@ Invariants and their reasons:
 
 - No message is queued for an absent peer. A DEALER is IMMEDIATE and never reconnects: it lives for
   one connection (`dealers`), so a stale message cannot reach the next process at that address.
-- Only the SUB reconnects automatically. A session that reconnects keeps its inbound pipe, and in
-  libzmq 4.3.5 a pipe that was full when the connection broke aborts the *process* (libzmq issue
-  3937): the old pipe tries to resume a libzmq engine that never stopped. A connection with a full
-  pipe breaks when a ZMTP heartbeat times out because its reply is not read. So the SUB sends no
-  heartbeats, and its pipe is never full: RCVHWM is 0. Its backlog is bounded by what the peers
-  publish while the event loop is stalled, at worst a few MB per second; the loop itself consumes
-  all of it and keeps no queue.
-- Listening sockets keep no session after a broken connection, so the ROUTER can have heartbeats and
-  a finite RCVHWM. Beyond that limit, TCP backpressure makes the peer's sends fail.
+- No socket sends ZMTP heartbeats, and no inbound queue has a limit. libzmq stops reading a
+  connection whose inbound queue is full, or whose socket is closing. If that connection then
+  breaks, libzmq aborts the *process* at the next heartbeat that it sends or answers (libzmq issue
+  4364), or when a SUB has reconnected (issue 3937). Both rules are needed: a closing socket stops
+  reading whatever its limit, and nodes of version 0.3.0 send heartbeats.
+- So only the senders bound the inbound queues. These hold what members send while the event loop is
+  stalled, at worst a few MB per second; the loop consumes all of it and keeps no queue.
+- A link to a frozen process stays open. The failure detector, not the transport, notices that.
 - A partition is detected by the sender (TCP_MAXRT: data unacknowledged for 3 s) and by the receiver
   (TCP keepalive after 2 s of silence, which costs nothing while node heartbeats arrive every 250
   ms). Otherwise a SUB whose peer gave up would wait forever, and after a partition shorter than the
@@ -54,9 +53,6 @@ RECONNECT_NEVER: Final = 24 * 3_600_000
 """A link is closed long before this time. With -1, its own value for "never", libzmq lists the
 network adapters when a connection ends, and aborts the process if no descriptor is left."""
 
-HEARTBEAT_MS: Final = 1_000
-HEARTBEAT_TIMEOUT_MS: Final = 3_000
-
 UNACKNOWLEDGED_MS_MAX: Final = 3_000
 KEEPALIVE_IDLE_S: Final = 2
 KEEPALIVE_INTERVAL_S: Final = 1
@@ -65,7 +61,7 @@ KEEPALIVE_COUNT: Final = 2
 PUB_QUEUE_MAX: Final = 2_000
 """Frames queued per subscriber. PUB drops further frames, and anti-entropy repairs the gap."""
 LINK_QUEUE_MAX: Final = 200
-"""Frames queued per peer on ROUTER and DEALER, in each direction."""
+"""Outgoing frames queued per peer on ROUTER and DEALER. Further sends fail."""
 
 HOSTS_CACHED_MAX: Final = 1_024
 """The size of the cache of `canonical_host`, which is called for every message."""
@@ -85,10 +81,8 @@ def new_router(context: Context, keys: KeyPair, cluster: str) -> Socket:
     """A ROUTER, which receives requests and sends each reply along the route of its request."""
     socket = _new_socket(context, zmq.ROUTER)
     _set_curve_server(socket, keys, cluster)
-    _enable_heartbeats(socket)
     socket.setsockopt(zmq.ROUTER_MANDATORY, 1)
     socket.setsockopt(zmq.SNDHWM, LINK_QUEUE_MAX)
-    socket.setsockopt(zmq.RCVHWM, LINK_QUEUE_MAX)
     return socket
 
 
@@ -101,10 +95,9 @@ def new_pub(context: Context, keys: KeyPair, cluster: str) -> Socket:
 
 
 def new_sub(context: Context, keys: KeyPair) -> Socket:
-    """A SUB for all peers. Never set HEARTBEAT_IVL or a finite RCVHWM: see the module header."""
+    """A SUB for all peers. It is the only socket that reconnects automatically."""
     socket = _new_socket(context, zmq.SUB)
     _set_curve_client(socket, keys)
-    socket.setsockopt(zmq.RCVHWM, 0)
     socket.setsockopt(zmq.RECONNECT_IVL, RECONNECT_MS)
     socket.setsockopt(zmq.RECONNECT_IVL_MAX, RECONNECT_MS_MAX)
     socket.setsockopt(zmq.SUBSCRIBE, b"")
@@ -115,11 +108,9 @@ def new_dealer(context: Context, keys: KeyPair) -> Socket:
     """A DEALER, for one connection to one peer."""
     socket = _new_socket(context, zmq.DEALER)
     _set_curve_client(socket, keys)
-    _enable_heartbeats(socket)
     socket.setsockopt(zmq.IMMEDIATE, 1)
     socket.setsockopt(zmq.RECONNECT_IVL, RECONNECT_NEVER)
     socket.setsockopt(zmq.SNDHWM, LINK_QUEUE_MAX)
-    socket.setsockopt(zmq.RCVHWM, LINK_QUEUE_MAX)
     return socket
 
 
@@ -171,6 +162,7 @@ def _new_socket(context: Context, kind: int) -> Socket:
     for option, value in (
         (zmq.LINGER, 0),
         (zmq.IPV6, 1),
+        (zmq.RCVHWM, 0),  # Never set a limit, or HEARTBEAT_IVL: see the module header.
         (zmq.MAXMSGSIZE, CHUNK_FRAME_BYTES_MAX + FRAME_BYTES_SLACK),
         (zmq.HANDSHAKE_IVL, HANDSHAKE_TIMEOUT_MS),
         (zmq.CONNECT_TIMEOUT, CONNECT_TIMEOUT_MS),
@@ -196,8 +188,3 @@ def _set_curve_client(socket: Socket, keys: KeyPair) -> None:
     socket.setsockopt(zmq.CURVE_PUBLICKEY, keys.public_z85)
     socket.setsockopt(zmq.CURVE_SECRETKEY, keys.secret_z85)
     socket.setsockopt(zmq.CURVE_SERVERKEY, keys.public_z85)
-
-
-def _enable_heartbeats(socket: Socket) -> None:
-    socket.setsockopt(zmq.HEARTBEAT_IVL, HEARTBEAT_MS)
-    socket.setsockopt(zmq.HEARTBEAT_TIMEOUT, HEARTBEAT_TIMEOUT_MS)

@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import gc
 import socket
-import subprocess
-import sys
 
 import pytest
 import zmq
@@ -585,80 +583,23 @@ def test_an_invalid_address_is_refused_and_counted() -> None:
     play(act)
 
 
-def test_zmtp_heartbeats_are_on_router_and_dealer_and_never_on_a_sub() -> None:
+def test_every_socket_is_encrypted_and_has_no_heartbeats_and_no_inbound_limit() -> None:
     with new_context() as context:
-        for socket_, heartbeat_ms in (
-            (new_router(context, KEYS, CLUSTER), 1_000),
-            (new_dealer(context, KEYS), 1_000),
-            (new_pub(context, KEYS, CLUSTER), 0),
-            (new_sub(context, KEYS), 0),
+        for socket_ in (
+            new_router(context, KEYS, CLUSTER),
+            new_dealer(context, KEYS),
+            new_pub(context, KEYS, CLUSTER),
+            new_sub(context, KEYS),
         ):
             with socket_:
-                assert socket_.getsockopt(zmq.HEARTBEAT_IVL) == heartbeat_ms
+                assert socket_.getsockopt(zmq.HEARTBEAT_IVL) == 0
+                assert socket_.getsockopt(zmq.RCVHWM) == 0
                 assert socket_.getsockopt(zmq.HANDSHAKE_IVL) == 2_000
                 assert socket_.getsockopt(zmq.LINGER) == 0
                 assert socket_.getsockopt(zmq.MECHANISM) == zmq.CURVE
         with new_dealer(context, KEYS) as dealer:
             assert dealer.getsockopt(zmq.RECONNECT_IVL) >= 3_600_000
             assert dealer.getsockopt(zmq.IMMEDIATE) == 1
-        with new_sub(context, KEYS) as sub:
-            assert sub.getsockopt(zmq.RCVHWM) == 0
-
-
-LAGGING_CONSUMER = """
-import sys, time, zmq
-from parkingd.peers.transport.curve import key_pair
-from parkingd.peers.transport.sockets import new_context, new_pub, new_sub
-
-keys = key_pair(bytes(32))
-pub_context, sub_context = new_context(), new_context()
-pub = pub_context.socket(zmq.PUB)
-pub.setsockopt(zmq.CURVE_SERVER, 1)
-pub.setsockopt(zmq.CURVE_SECRETKEY, keys.secret_z85)
-pub.setsockopt(zmq.SNDHWM, 0)
-port = pub.bind_to_random_port("tcp://127.0.0.1")
-sub = new_sub(sub_context, keys)
-if sys.argv[1] == "forbidden":
-    sub.setsockopt(zmq.RCVHWM, 10)
-    sub.setsockopt(zmq.HEARTBEAT_IVL, 100)
-    sub.setsockopt(zmq.HEARTBEAT_TIMEOUT, 200)
-sub.connect(f"tcp://127.0.0.1:{port}")
-for _ in range(6):
-    for _ in range(200):
-        pub.send(bytes(2000))
-    time.sleep(0.45)
-    for _ in range(12):
-        if sub.poll(0):
-            sub.recv()
-print("survived")
-pub.close(0)
-sub.close(0)
-"""
-
-
-def lagging_consumer(options: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, "-c", LAGGING_CONSUMER, options],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        check=False,
-    )
-
-
-@pytest.mark.slow
-def test_a_consumer_that_lags_does_not_abort_the_process() -> None:
-    """libzmq issue 3937; the next test shows that this one can fail."""
-    outcome = lagging_consumer("ours")
-    assert outcome.returncode == 0, outcome.stderr
-    assert outcome.stdout == "survived\n"
-
-
-@pytest.mark.skipif(zmq.zmq_version_info() > (4, 3, 5), reason="may be mended in later libzmq")
-def test_heartbeats_and_a_finite_queue_on_a_sub_do_abort_the_process() -> None:
-    outcome = lagging_consumer("forbidden")
-    assert outcome.returncode < 0
-    assert "_input_stopped" in outcome.stderr
 
 
 def has_ipv6() -> bool:
@@ -672,17 +613,22 @@ def has_ipv6() -> bool:
 @pytest.mark.slow
 def test_a_burst_to_a_peer_that_does_not_read_is_bounded_and_counted() -> None:
     async def act(scene: Scene) -> None:
-        node, client = scene.station(), scene.station()
-        node.bind()
-        client.transport.send(node.address, b"hello")
-        await until_async(lambda: client.links)
-        frame = bytes(CHUNK_FRAME_BYTES_MAX)
-        sent = 0  # The loop does not run here, so the node does not read.
-        while sent < 2_000 and client.transport.send(node.address, frame):
-            sent += 1
-        assert sent < 2_000
-        assert client.counted("dropped_full") == 1
-        await until_async(lambda: len(node.messages) == sent + 1)
+        client = scene.station()
+        with new_context() as context, new_router(context, KEYS, CLUSTER) as router:
+            router.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 0)
+            router.setsockopt(zmq.RCVHWM, 1)  # Like a frozen process, it stops reading.
+            address = Address("127.0.0.1", router.bind_to_random_port("tcp://127.0.0.1"))
+            client.transport.send(address, b"hello")
+            await until_async(lambda: client.links)
+            frame = bytes(CHUNK_FRAME_BYTES_MAX)
+            sent = 0
+            while sent < 2_000 and client.transport.send(address, frame):
+                sent += 1
+            assert sent < 2_000
+            assert client.counted("dropped_full") == 1
+            for _ in range(sent + 1):
+                assert router.poll(10_000)
+                router.recv_multipart()
 
     play(act)
 
