@@ -34,7 +34,8 @@ def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
     if not park.wait("synced", timeout=1):
         notes.append("this node has not caught up yet; see `sudo parkingd-ctl status`")
     for member in park.members().items:
-        _row("member", f"{member.name}: {member.state}, version {member.version}")
+        version = f", version {member.version}" if member.version else ""
+        _row("member", f"{member.name}: {member.state}{version}")
     for it in _devices(park, config.name):
         _row("device", f"{it.device}: {it.state}" + (f" ({it.reason})" if it.reason else ""))
     hosts = advertised_addresses(config.host)

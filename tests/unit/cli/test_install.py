@@ -144,6 +144,18 @@ def test_a_time_zone_is_proposed_but_never_set(
     park.set.assert_not_called()
 
 
+def test_the_summary_omits_the_version_of_a_member_that_has_not_answered(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    park = MagicMock()
+    park.members().items = [
+        SimpleNamespace(name="a", state="alive", version="1.2.3"),
+        SimpleNamespace(name="b", state="suspect", version=""),
+    ]
+    summary.print_summary(park, config_of(host="10.0.5.1"), is_new=False)
+    assert "a: alive, version 1.2.3\n  member   b: suspect\n" in capsys.readouterr().out
+
+
 @pytest.mark.parametrize("is_held", [False, True])
 def test_the_first_link_also_works_before_a_node_holds_the_shared_address(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_held: bool
