@@ -157,8 +157,8 @@ def test_the_dashboard_goes_on_when_its_own_node_is_killed() -> None:
         pid = int(re.findall(r"kill -9 (\d+)", window.screen.text)[0])
         assert pid in session_of(window.process)
         os.kill(pid, signal.SIGKILL)
+        window.until(lambda: "seen by gary" in window.screen.text, "shown by gary")
         window.until(lambda: re.search(r"dead +larry", window.screen.text), "shown without larry")
-        assert "seen by gary" in window.screen.text
         assert "DISCONNECTED" not in window.screen.text
         window.process.terminate()
         window.until(lambda: window.process.poll() is not None, "ended")
