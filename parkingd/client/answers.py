@@ -397,6 +397,14 @@ class Status(Answer):
     past: PastState | None = None
     failover: Verdict | None = None
     address_roles: Mapping[str, str] = field(default_factory=dict)
+    isolated_s: float | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Isolation(Answer):
+    """Whether `isolate` cuts this node off from its peers."""
+
+    isolated_s: float | None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
+from math import ceil
 from pathlib import Path
 from time import monotonic
 from types import TracebackType
@@ -36,6 +37,7 @@ from parkingd.client.answers import (
     GateList,
     ImportResult,
     Invitation,
+    Isolation,
     Join,
     KnownPlate,
     Left,
@@ -96,6 +98,7 @@ from parkingd.system.clock import wall_ms
 RECONNECT_S: Final = 60.0
 """A daemon restarts within seconds, and a machine reboots within a minute."""
 
+ISOLATION_TIME: Final = timedelta(seconds=30)
 INVITATION_TIME: Final = timedelta(hours=1)
 
 AnswerT = TypeVar("AnswerT", bound=Answer | Lot)
@@ -610,6 +613,12 @@ class Requests:
         """Create an invitation for a new machine. Its ``command("lane-2")`` is the command to run
         there. Keep it secret: it contains the cookie."""
         return self._ask(Invitation, "invite", valid_s=round(valid.total_seconds()))
+
+    @_request
+    def isolate(self, duration: timedelta = ISOLATION_TIME) -> Isolation:
+        """Cut the node off from its peers for at most ten minutes, to try a partition. A duration
+        of zero ends the isolation."""
+        return self._ask(Isolation, "isolate", duration_s=ceil(duration.total_seconds()))
 
     @_request
     def forget_member(self, name: str) -> Change:

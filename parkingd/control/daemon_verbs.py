@@ -11,6 +11,7 @@ from typing import assert_never
 
 from parkingd import __version__
 from parkingd.control.backup_parts import BackupParts
+from parkingd.control.isolation import IsolationSwitch
 from parkingd.control.office_verbs import OfficeVerbs
 from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
@@ -23,6 +24,7 @@ from parkingd.protocol.api.commands import (
     Backup,
     Direct,
     Invite,
+    Isolate,
     Join,
     ReadCounts,
     ReadJournal,
@@ -55,6 +57,7 @@ class DaemonVerbs:
         store: CurrentStore,
         invite: Callable[[int], Invitation],
         search: Search,
+        isolation: IsolationSwitch,
         cameras: Mapping[str, CameraReader],
         observe: Callable[[Fact], None],
         machine: Callable[[], Document],
@@ -69,11 +72,12 @@ class DaemonVerbs:
         self._backup_parts = BackupParts(control, store.open_copy)
         self._invite = invite
         self._search = search
+        self._isolation = isolation
         self._cameras = cameras
         self._observe = observe
         self._machine = machine
 
-    def ask(self, handle: int, verb: Direct) -> None:
+    def ask(self, handle: int, verb: Direct) -> None:  # noqa: C901 - one arm per verb
         """Handle a request. The reply is sent at once, or when the disk I/O completes."""
         match verb:
             case Version():
@@ -87,6 +91,8 @@ class DaemonVerbs:
             case Join(host=host, port=port):
                 self._observe(ActionTaken("join", verb.by))
                 self._join(handle, Address(host, port))
+            case Isolate(duration_s=duration_s):
+                self._control.reply(handle, self._isolation.set(duration_s))
             case TryCamera():
                 self._try_camera(handle, verb)
             case ReadJournal():

@@ -60,10 +60,12 @@ class EffectExecutor:
         order: Callable[[DeviceOrder], None],
         notify: Callable[[Notify], None],
         encode: Callable[[Message], bytes],
+        annotate: Callable[[Status], Status],
         show: Show | None,
     ) -> None:
         """``order`` passes an order to its device. ``encode`` turns a message into a frame with
-        this node as the sender. ``show`` receives the new journal lines."""
+        this node as the sender. ``annotate`` adds to a status what the node does not know. ``show``
+        receives the new journal lines."""
         self._store = store
         self._transport = transport
         self._control = control
@@ -74,6 +76,7 @@ class EffectExecutor:
         self._order = order
         self._notify = notify
         self._encode = encode
+        self._annotate = annotate
         self._show = show
 
     def execute(self, effects: Effects) -> None:
@@ -145,6 +148,10 @@ class EffectExecutor:
 
     def _reply(self, replies: Sequence[Reply]) -> None:
         """Route each reply to its requester. Positive handles belong to the control server."""
+        replies = [
+            it._replace(outcome=self._annotate(it.outcome)) if type(it.outcome) is Status else it
+            for it in replies
+        ]
         self._control.reply_all(reply for reply in replies if reply.handle > 0)
         for reply in replies:
             if reply.handle == MANAGER_HANDLE and isinstance(reply.outcome, Status):

@@ -25,6 +25,7 @@ from parkingd.protocol.api.commands import (
     ForgetMember,
     ForgetPlate,
     ImportRows,
+    Isolate,
     Leave,
     LetIn,
     ListPlate,
@@ -84,6 +85,7 @@ from parkingd.protocol.api.outcomes import (
     GateList,
     GateRow,
     ImportResult,
+    Isolation,
     Left,
     LogPage,
     Lot,
@@ -394,6 +396,8 @@ class RunningServer:
         match direct:
             case Version():
                 self.server.reply_document(handle, "Version", {"version": "0.1", "wire": 1})
+            case Isolate(duration_s=seconds):
+                self.server.reply(handle, Isolation(float(seconds) if seconds else None))
             case Backup(path=None):
                 part = {"copy": "1", "bytes": 4096, "data": bytes(4096)}
                 self.server.reply_document(handle, "BackupPart", part)

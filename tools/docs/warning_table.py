@@ -50,6 +50,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "value": 400,
     "version": "X.Y.Z",
     "way": "slow",
+    "duration_s": 30,
     "window_s": 60,
 }
 """An example value for each placeholder of the templates."""

@@ -298,6 +298,12 @@ def _join(session: Session) -> int:
     return run_join(session)
 
 
+def _isolate(session: Session) -> int:
+    from parkingd.cli.commands.isolating import run_isolate
+
+    return run_isolate(session)
+
+
 def _import(session: Session) -> int:
     from parkingd.cli.commands.importing import run_import
 
@@ -418,6 +424,7 @@ _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {
     **{name: partial(_access, name) for name in ("token", "user", "access")},
     "invite": _invite,
     "join": _join,
+    "isolate": _isolate,
     "set": _set,
     "gate": _gate,
     "correct": _correct,

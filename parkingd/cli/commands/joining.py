@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from datetime import UTC, datetime
 from typing import Any, Final
@@ -12,20 +11,20 @@ from parkingd.cli.session.ctl_session import (
     EXIT_TIMED_OUT,
     Session,
 )
+from parkingd.cli.text.times import duration_s
 from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_ip_address, is_loopback
 from parkingd.peers.discovery.static import system_lookup
 from parkingd.peers.secrets.invitation import joining_command, peer_address
+from parkingd.protocol.api.commands import INVITATION_S_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
 from parkingd.system.rundir import SYSTEM_DIR, check_name
 from parkingd.system.service import has_service
 
 POLL_S: Final = 0.1
 
-_TIME: Final = re.compile(r"([0-9]{1,7})([smhd])")
-_UNIT_S: Final = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 _FINAL_STATES: Final = {
     "other_cookie": (
@@ -147,10 +146,10 @@ def _rank(item: dict[str, Any]) -> int:
 
 
 def _seconds(text: str) -> int:
-    found = _TIME.fullmatch(text.strip())
-    if found is None or not 0 < int(found[1]) * _UNIT_S[found[2]] <= 30 * _UNIT_S["d"]:
+    seconds = duration_s(text)
+    if not seconds or seconds > INVITATION_S_MAX:
         raise UsageError(f"--valid: {text!r} is not a valid duration", "30m, 2h or 7d; at most 30d")
-    return int(found[1]) * _UNIT_S[found[2]]
+    return seconds
 
 
 def _free_name(taken: set[str]) -> str:

@@ -448,6 +448,17 @@ _NODES: Final = {
             help="the address of the other node; the port defaults to 7744",
         ),
     ),
+    "isolate": CommandHelp(
+        "TIME|off",
+        "Cut this node off from its peers, to try a partition.",
+        ("isolate 30s --name gary", "isolate off --name gary"),
+        argument(
+            "time",
+            metavar="TIME|off",
+            help="how long the node drops all frames to and from its peers, such as 30s, at most"
+            " 10m; off or a restart ends that early; clients still reach the node",
+        ),
+    ),
     "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
     "backup": CommandHelp(
         "FILE",
@@ -530,7 +541,7 @@ GROUPS: Final = {
 COMMANDS: Final = {name: it for group in GROUPS.values() for name, it in group.items()}
 
 _ABOUT_ONE_NODE: Final = frozenset(
-    "access backup discover doctor invite join leave status version wait".split()  # noqa: SIM905
+    "access backup discover doctor invite isolate join leave status version wait".split()  # noqa: SIM905
 )
 
 

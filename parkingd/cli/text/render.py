@@ -283,7 +283,7 @@ def _is_shown(field: str, value: object) -> bool:
         return len(value) > 1
     if field.endswith(("gate_names", "kept", "groups", "failover")):
         return bool(value)
-    if field.endswith(("free_for_all", "time_zone")):
+    if field.endswith(("free_for_all", "time_zone", "isolated_s")):
         return value is not None
     return field not in ("closed", "created", "alike") or value not in ([], ())
 

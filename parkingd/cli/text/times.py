@@ -39,6 +39,12 @@ def local_time(text: str) -> str:
     return moment.replace(tzinfo=None).isoformat(timespec="milliseconds")
 
 
+def duration_s(text: str) -> int | None:
+    """The seconds of a duration such as ``90s`` or ``2h``; None for any other text."""
+    found = _AGO.fullmatch(text.strip().lower())
+    return None if found is None else int(found["count"]) * _UNIT_MS[found["unit"]] // 1_000
+
+
 def parse_start(flag: str, text: str, now_ms: int) -> int:
     """Like `parse_end`, but a date means the start of that day."""
     word = text.strip().lower()

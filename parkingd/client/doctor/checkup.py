@@ -93,6 +93,10 @@ def _unanswered(status: Document, verb: str) -> Result:
 
 def _node(readings: Readings) -> Results:
     status = readings["status"]
+    if (isolated_s := status.get("isolated_s")) is not None:
+        text = f"`isolate` cuts this node off from its peers for another {isolated_s:.0f} s"
+        remedy = "Wait, or run `parkingd-ctl isolate off`. Until then, all members seem missing."
+        yield WARNING, "isolation", text, remedy
     if not status["ready"]:
         remedy = "Wait a minute. If this lasts, `parkingd-ctl discover` shows whom it waits for."
         yield WARNING, "not_ready", "this node is starting or stopping, and admits no car", remedy

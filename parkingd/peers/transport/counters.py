@@ -19,7 +19,8 @@ class Counters:
     ``multipart``)."""
     dropped: Counter[str] = field(default_factory=Counter)
     """Outgoing messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
-    ``waiting``, ``links``, ``address``, ``oversize``)."""
+    ``waiting``, ``links``, ``address``, ``oversize``). The reason ``isolated`` also counts the
+    incoming messages."""
 
     def count_received(self, size: int) -> None:
         """Count a received message of ``size`` bytes."""

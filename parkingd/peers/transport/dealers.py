@@ -231,6 +231,4 @@ class _Link:
             self._refuse("multipart")
             return
         self.last_used_s = self._loop.time()
-        frame = frames[0].bytes
-        self._counters.count_received(len(frame))
-        self._deliver(frame)
+        self._deliver(frames[0].bytes)

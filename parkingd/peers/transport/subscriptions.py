@@ -17,7 +17,6 @@ from typing import Final
 
 import zmq
 
-from parkingd.peers.transport.counters import Counters
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.drain import Drain
 from parkingd.peers.transport.monitor import CONNECTION_EVENTS, Connection, LinkEvent, Monitor
@@ -36,14 +35,12 @@ class Subscriptions:
         loop: asyncio.AbstractEventLoop,
         context: Context,
         keys: KeyPair,
-        counters: Counters,
         refuse: Callable[[str, str | None], None],
         on_frame: Callable[[bytes], None],
         on_lost: Callable[[Address], None],
     ) -> None:
         """``on_lost`` receives the PUB address of a peer whose established connection has ended."""
         self._loop = loop
-        self._counters = counters
         self._refuse = refuse
         self._on_frame = on_frame
         self._on_lost = on_lost
@@ -120,6 +117,4 @@ class Subscriptions:
         if len(frames) > 1:
             self._refuse("multipart", canonical_host(str(frames[-1].get("Peer-Address"))))
             return
-        frame = frames[0].bytes
-        self._counters.count_received(len(frame))
-        self._on_frame(frame)
+        self._on_frame(frames[0].bytes)

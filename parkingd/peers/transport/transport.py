@@ -9,6 +9,11 @@ The transport never blocks, queues for an absent peer, retries without bound or 
 Delivery is at most once: a message may be lost at any step, and the protocol tolerates that. A
 message is one frame. Both ends of every connection are authenticated by the cluster's cookie.
 
+While the transport is isolated, it drops every frame in both directions, dials no ROUTER and
+reports nothing about links: behind a real partition, a node would not learn that a peer has died.
+Its ports stay open, because a refused connection would tell the peers that this process has ended.
+The subscriptions of both sides stay connected, so the first heartbeat after the isolation arrives.
+
 An exception in a callback is a bug. It reaches the loop's exception handler, which must end the
 program, because the socket may never be read again.
 """
@@ -25,6 +30,7 @@ from parkingd.peers.transport.counters import Counters
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.dealers import Dealers
 from parkingd.peers.transport.drain import Drain
+from parkingd.peers.transport.isolation import IsolationTimer
 from parkingd.peers.transport.monitor import (
     LISTENER_EVENTS,
     LinkEvent,
@@ -85,19 +91,19 @@ class Transport:
         self._on_refused = on_refused
         self._closed = False
         self._bound = False
+        self._isolation = IsolationTimer(loop)
         self._probes: dict[Address, LinkEvent] = {}
         self._probing: set[asyncio.Task[None]] = set()
         raise_descriptor_limit()
         context = self._context = new_context()
         self._zap_handler = ZapHandler(loop, context, keys, cluster)
         self._dealers = Dealers(
-            loop, context, keys, self.counters, self._refuse, on_message, self._dealer_event
+            loop, context, keys, self.counters, self._refuse, self._deliver, self._dealer_event
         )
         self._subscriptions = Subscriptions(
             loop,
             context,
             keys,
-            self.counters,
             self._refuse,
             self._on_broadcast,
             self._subscription_lost,
@@ -126,6 +132,8 @@ class Transport:
         if self._closed or canonical is None:
             self.counters.dropped["address" if canonical is None else "gone"] += 1
             return False
+        if self._drops_frame():
+            return False
         return self._dealers.send(canonical, frame)
 
     def reply(self, route: Route, frame: bytes) -> bool:
@@ -134,6 +142,8 @@ class Transport:
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
         if self._closed:
             self.counters.dropped["gone"] += 1
+            return False
+        if self._drops_frame():
             return False
         failure = self._try_reply(route.id, frame)
         self._router.schedule_poll()
@@ -145,10 +155,12 @@ class Transport:
 
     def publish(self, frame: bytes) -> bool:
         """Send a frame to every subscriber whose queue has room. Return False if this node is not
-        listening."""
+        listening, or is isolated."""
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
         if self._closed or not self._bound:
             self.counters.dropped["gone"] += 1
+            return False
+        if self._drops_frame():
             return False
         self._pub.send(frame, zmq.NOBLOCK)
         self.counters.count_sent(len(frame))
@@ -180,12 +192,28 @@ class Transport:
         if canonical is not None:
             self._probe(canonical, LinkEvent.DOWN)
 
+    @property
+    def isolated_s(self) -> float | None:
+        """The time until the isolation ends; None if the transport is not isolated."""
+        return self._isolation.remaining_s
+
+    def isolate(self, duration_s: float, on_expiry: Callable[[], None]) -> None:
+        """Drop all frames for this time from now, also those that wait for a connection. A further
+        call replaces the time and ``on_expiry``, which is called when the time is up."""
+        self._isolation.start(duration_s, on_expiry)
+        self._dealers.close(linger_ms=0)
+
+    def end_isolation(self) -> None:
+        """End the isolation early, without a call of its ``on_expiry``. Idempotent."""
+        self._isolation.cancel()
+
     def close(self) -> None:
         """Close all sockets, blocking for at most `CLOSE_LINGER_MS` while queued frames are sent.
         No callback is called afterwards. Idempotent."""
         if self._closed:
             return
         self._closed = True
+        self._isolation.cancel()
         for task in self._probing:
             task.cancel()
         for monitor in self._monitors:
@@ -218,13 +246,26 @@ class Transport:
         if route[0] != AUTOMATIC_ROUTE:
             self._refuse("routing_id", host)
             return
-        frame = frames[1].bytes
-        self.counters.count_received(len(frame))
         assert host is not None, "libzmq names every peer"
-        self._on_message(Route(route, host), frame)
+        self._deliver(Route(route, host), frames[1].bytes)
 
     def _on_broadcast(self, frame: bytes) -> None:
-        self._on_message(None, frame)
+        self._deliver(None, frame)
+
+    def _deliver(self, link: Address | Route | None, frame: bytes) -> None:
+        if not self._drops_frame():
+            self.counters.count_received(len(frame))
+            self._on_message(link, frame)
+
+    def _drops_frame(self) -> bool:
+        """Whether the isolation drops the present frame, which is then counted."""
+        if self._isolation.is_running:
+            self.counters.dropped["isolated"] += 1
+        return self._isolation.is_running
+
+    def _report(self, address: Address, state: LinkState) -> None:
+        if not (self._closed or self._isolation.is_running):
+            self._on_link(address, state)
 
     def _on_handshake_failed(self, code: int, value: int, _: Address | None) -> None:
         self._refuse(refusal_reason(code, value))
@@ -239,21 +280,21 @@ class Transport:
     def _dealer_event(self, address: Address, event: LinkEvent) -> None:
         match event:
             case LinkEvent.UP:
-                self._on_link(address, LinkState.CONNECTED)
+                self._report(address, LinkState.CONNECTED)
             case LinkEvent.DOWN:
                 self._probe(address, event)
-                self._on_link(address, LinkState.DISCONNECTED)
+                self._report(address, LinkState.DISCONNECTED)
             case LinkEvent.CONNECT_FAILED | LinkEvent.HUNG_UP:
                 self._probe(address, event)
             case LinkEvent.SILENT:
-                self._on_link(address, LinkState.TIMEOUT)
+                self._report(address, LinkState.TIMEOUT)
             case LinkEvent.MALFORMED:
-                self._on_link(address, LinkState.PROTOCOL_VERSION)
+                self._report(address, LinkState.PROTOCOL_VERSION)
             case LinkEvent.UNAUTHORISED:
-                self._on_link(address, LinkState.OTHER_COOKIE)
+                self._report(address, LinkState.OTHER_COOKIE)
 
     def _probe(self, address: Address, cause: LinkEvent) -> None:
-        if self._closed:
+        if self._closed or self._isolation.is_running:
             return
         if address in self._probes:
             if cause is not LinkEvent.DOWN:
@@ -281,8 +322,8 @@ class Transport:
             await asyncio.sleep(pause_s)
             result = await probe_address(self._loop, address)
         state = _diagnose(self._probes.pop(address), result)
-        if state is not None and not self._closed:
-            self._on_link(address, state)
+        if state is not None:
+            self._report(address, state)
 
 
 def _diagnose(cause: LinkEvent, result: ProbeResult) -> LinkState | None:

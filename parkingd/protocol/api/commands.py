@@ -498,6 +498,12 @@ class Join(Attributed):
     port: int
 
 
+class Isolate(NamedTuple):
+    """Drop all frames to and from the peers for this time; 0 ends the isolation."""
+
+    duration_s: int
+
+
 class TryCamera(NamedTuple):
     """Read a message as this camera of the node would, without recording it."""
 
@@ -599,6 +605,7 @@ Command: TypeAlias = (
 Direct: TypeAlias = (
     Backup
     | Invite
+    | Isolate
     | Join
     | ReadCounts
     | ReadJournal
@@ -625,6 +632,8 @@ has gone."""
 CAMERA_TEXT_MAX: Final = 60_000
 """The characters of a camera's message without pictures that fit into one request."""
 INVITATION_S_MAX: Final = 30 * 86_400
+ISOLATION_S_MAX: Final = 600
+"""The longest time for which `isolate` cuts a node off, so that a forgotten trial ends soon."""
 
 Fields: TypeAlias = dict[str, object]
 """Checked arguments, by the name of their field."""
@@ -997,6 +1006,9 @@ VERBS: Final = {verb.name: verb for verb in (
          "Join", _OPERATORS,
          (required("host", nonempty_text(253), "A name or an IP address"),
           required("port", Number(1, PORT_MAX), "The port of that node, usually 7744")),
+         changes=True, needs_quorum=False),
+    Verb("isolate", Isolate, "Cut this node off from its peers for a time", "Isolation", (),
+         (required("duration_s", Number(0, ISOLATION_S_MAX), "Seconds from now; 0 ends it"),),
          changes=True, needs_quorum=False),
     Verb("forget_member", ForgetMember, "Decommission a node that will not return", "Change",
          _OPERATORS, (required("name", nonempty_text(NAME_LENGTH_MAX), "The name of the node"),),

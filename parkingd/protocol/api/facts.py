@@ -134,6 +134,12 @@ class MachineWarnings:
     warnings: tuple[NodeWarning, ...]
 
 
+class MachineNotice(NamedTuple):
+    """Something that only the driver can see, and that gets one line in the journal and the log."""
+
+    notice: NodeWarning
+
+
 @dataclass(frozen=True, slots=True)
 class OwnAddressChanged:
     """The advertised address of this node has changed."""
@@ -315,6 +321,7 @@ Fact: TypeAlias = (
     | DiscoveryReady
     | OwnAddressChanged
     | MachineWarnings
+    | MachineNotice
     | DevicesConfigured
     | DeviceContact
     | KeepalivedAsked

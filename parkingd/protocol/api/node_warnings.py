@@ -115,6 +115,12 @@ class WarningKind(Enum):
         "connection attempts",
         "Check the network of this machine, and that parkingd runs on the others.",
         "A member is reached, or all missing members are forgotten.")
+    ISOLATION_STARTED = (_INFO,
+        "`isolate` cuts this node off from its peers for {duration_s} s, or until it restarts",
+        "`parkingd-ctl isolate off` ends the [isolation](operate/network.md#try-a-partition).")
+    ISOLATION_ENDED = (_INFO,
+        "`isolate` no longer cuts this node off from its peers",
+        "The nodes exchange what they have recorded meanwhile.")
     NO_PEER_FOUND = (_WARNING,
         "no node responds at the addresses given with --peer or --srv: `parkingd-ctl discover` "
         "shows why",

@@ -329,6 +329,16 @@ class Status:
     ``unknown``. None: the daemon has version 0.3.0 or an older one."""
     address_roles: Annotated[tuple[tuple[str, str], ...], Form.OBJECT] = ()
     """With a shared address, each member as ``holder``, ``standby``, ``unable`` or ``unknown``."""
+    isolated_s: float | None = None
+    """As in `Isolation`. The daemon fills it in, because the node does not know."""
+
+
+@dataclass(frozen=True, slots=True)
+class Isolation:
+    """Whether `isolate` cuts this node off from its peers."""
+
+    isolated_s: float | None
+    """The seconds until the isolation ends; None: the node is not isolated."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -788,6 +798,7 @@ Outcome: TypeAlias = (
     | PlateList
     | MemberList
     | Status
+    | Isolation
     | Digest
     | CandidateList
     | CameraList

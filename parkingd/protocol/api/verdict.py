@@ -14,6 +14,7 @@ from parkingd.protocol.api.outcomes import Verdict
 
 OK: Final = "ok"
 WAITING: Final = "waiting"
+CRITICAL: Final = "critical"
 
 
 def verdict_of(

@@ -72,6 +72,7 @@ from parkingd.protocol.api.facts import (
     LocalBarriers,
     LookUp,
     MachineChecked,
+    MachineNotice,
     MachineWarnings,
     Notified,
     OfficeOpened,
@@ -638,6 +639,9 @@ class Node:
                 self._past.on_done(fact, now)
             case MachineWarnings(kinds=kinds, warnings=warnings):
                 shared.replace_warnings(kinds, warnings)
+            case MachineNotice(notice=notice):
+                shared.journal.note_warning("notice", notice, now)
+                shared.outbox.notice(Level.INFO, notice.kind.code, reason=notice.text)
             case DevicesConfigured():
                 self._device_contacts.configure(fact, now)
             case DeviceContact():

@@ -288,7 +288,7 @@ def _traffic(scrape: MetricsInput) -> Iterator[Metric]:
     yield _count("network_sent_bytes", "Bytes sent, as plaintext.", network.bytes_out)
     yield _counts(
         "messages_dropped",
-        "Outgoing messages that could not be sent, by reason.",
+        "Messages that could not be sent, or that `isolate` has dropped, by reason.",
         ("reason",),
         _by_word(network.dropped),
     )

@@ -31,6 +31,7 @@ def test_a_message_that_is_too_large_is_dropped_and_the_next_is_sent(
         order=print,
         notify=print,
         encode=framed,
+        annotate=lambda status: status,
         show=None,
     )
     large = Delta((Run(1, 1, (bytes(DELTA_BYTES_MAX),)),))

@@ -26,6 +26,7 @@ COUNTERPARTS = {
     "watch": "events watch",
     "log": "journal log",
     "backup": "- backup",  # Over HTTP it would let a token write files on the node's machine.
+    "isolate": "- isolate",  # No token may cut a node off.
     "notify": "notify_add notify_add",
     "token": "token_add add_token",
     "user": "user_add add_user",

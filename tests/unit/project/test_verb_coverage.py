@@ -35,6 +35,7 @@ WITHOUT_PATH = {
     "counts": "the raw input of `report`",
     "log": "the raw input of `export`",
     "machine": "the raw input of `doctor`",
+    "isolate": "no token may cut a node off",
     "backup": "it writes a file on the machine of the node",
 }
 

@@ -308,5 +308,5 @@ def test_the_journal_of_every_node_names_the_token_of_a_reading(
 
 def test_only_verbs_that_record_nothing_have_no_author() -> None:
     assert {name for name, verb in VERBS.items() if verb.changes and not verb.has_author} == {
-        *("try_camera", "device_check", "notify_test", "backup")
+        *("try_camera", "device_check", "notify_test", "backup", "isolate")
     }

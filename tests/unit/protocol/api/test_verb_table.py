@@ -38,7 +38,7 @@ EXAMPLES = {verb: command for verb, _, command in reversed(GOOD)}
 def test_only_verbs_about_nodes_files_devices_and_access_run_without_a_quorum() -> None:
     assert {name for name, verb in VERBS.items() if not verb.needs_quorum} == {
         *("status", "version", "members", "cameras", "discover", "digest", "gates", "wait"),
-        *("invite", "join", "forget_member", "leave"),
+        *("invite", "join", "isolate", "forget_member", "leave"),
         *("office", "search", "pulse_gate", "machine"),
         *("past", "backup", "counts", "journal", "try_camera", "devices", "device_check"),
         *("recipients", "notify_add", "notify_test", "notify_remove"),

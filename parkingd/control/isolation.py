@@ -1,0 +1,50 @@
+"""Serves the verb `isolate`: cuts the transport off for a time, and reports that.
+
+The node is not told, so it behaves as in any other partition. It only writes the journal lines that
+it is handed, and the daemon adds the remaining time to its status.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from math import ceil
+
+from parkingd.peers.transport.transport import Transport
+from parkingd.protocol.api.facts import Fact, MachineNotice
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import Isolation, Status, Verdict
+from parkingd.protocol.api.verdict import CRITICAL, OK, WAITING
+
+
+class IsolationSwitch:
+    """Starts and ends the isolation of one daemon."""
+
+    def __init__(self, transport: Transport, observe: Callable[[Fact], None]) -> None:
+        self._transport = transport
+        self._observe = observe
+
+    def set(self, duration_s: int) -> Isolation:
+        """Isolate the node for this time from now; 0 ends the isolation."""
+        if duration_s:
+            self._transport.isolate(duration_s, self._note_end)
+            self._observe(MachineNotice(WarningKind.ISOLATION_STARTED.of(duration_s=duration_s)))
+            return Isolation(float(duration_s))
+        if self._transport.isolated_s is not None:
+            self._transport.end_isolation()
+            self._note_end()
+        return Isolation(None)
+
+    def annotate(self, status: Status) -> Status:
+        """The node's status with the isolation. The verdict names it, because it is the cause of
+        the missing members; only a critical warning takes precedence."""
+        remaining_s, verdict = self._transport.isolated_s, status.verdict
+        if remaining_s is None:
+            return status
+        if verdict is not None and verdict.state != CRITICAL:
+            text = f"`isolate` cuts this node off from its peers for another {ceil(remaining_s)} s"
+            verdict = Verdict(WAITING if verdict.state == OK else verdict.state, text)
+        return replace(status, verdict=verdict, isolated_s=round(remaining_s, 1))
+
+    def _note_end(self) -> None:
+        self._observe(MachineNotice(WarningKind.ISOLATION_ENDED.of()))
