@@ -87,7 +87,7 @@ OPTIONS: Final = (
            "discovery is on"),
     Option("srv", "--srv", "PARKINGD_SRV", "NAME", _NETWORK,
            "DNS name whose SRV records list the nodes, such as _gossip._tcp.parking.example.org. "
-           "The system's search domains complete a short name.", "none"),
+           "The system's search domains complete a name without a final dot.", "none"),
     Option("dns", "--dns", "PARKINGD_DNS", "ADDR[:PORT]", _NETWORK,
            "IP address of the name server for --srv; IPv6 in brackets before a port.",
            "the system's name servers"),

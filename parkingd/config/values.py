@@ -244,7 +244,7 @@ class Settings:
         return items
 
     def dns_name(self, key: str) -> str | None:
-        """A DNS name, without its trailing dot."""
+        """A DNS name, with its final dot if it has one."""
         text = self.text(key)
         if text is None:
             return None
@@ -254,7 +254,7 @@ class Settings:
             raise self._values[key].invalid(what, _DNS_NAME_RULE)
         if not _DNS_NAME.fullmatch(name) or is_ip_address(name):
             raise self._values[key].invalid("is not a valid DNS name", _DNS_NAME_RULE)
-        return name
+        return text.strip()
 
     def name_server(self, key: str) -> Address | None:
         """An IP address with a port, by default 53."""

@@ -28,7 +28,19 @@ from parkingd.system.service import for_service
 Readings: TypeAlias = Mapping[str, Document]
 """Verb -> its answer. A verb that the node has not answered is missing."""
 
-_VERBS: Final = ("machine", "members", "cameras", "devices", "settings", "gates", "recipients")
+_VERBS: Final = (
+    "machine",
+    "members",
+    "cameras",
+    "devices",
+    "settings",
+    "gates",
+    "recipients",
+    "discover",
+)
+
+_MDNS_FAILURES: Final = ("off", "not_announced", "blocked")
+"""The states in `discover` of multicast DNS itself, and not of an address."""
 
 CONNECT_S: Final = 1.0
 """The timeout of the connection to the shared address, which is in the same network."""
@@ -127,6 +139,18 @@ def _members(readings: Readings) -> Results:
         yield NOTE, "single_node", "this node is the only member", remedy
     else:
         yield _ok(f"{', '.join(sorted(it['name'] for it in members))} are alive")
+    yield from _multicast(readings, is_alone=sum(it["state"] == "alive" for it in members) == 1)
+
+
+def _multicast(readings: Readings, *, is_alone: bool) -> Results:
+    """A failure is only a note for a node that has found a member in another way."""
+    remedy = (
+        "Free and allow UDP port 5353; avahi must not have `disallow-other-stacks=yes`. Or start "
+        "this node with --no-mdns, and name the others with --peer."
+    )
+    for row in readings.get("discover", {}).get("items", ()):
+        if row["source"] == "mdns" and row["state"] in _MDNS_FAILURES:
+            yield WARNING if is_alone else NOTE, f"mdns_{row['state']}", row["detail"], remedy
 
 
 def _versions(readings: Readings) -> Results:

@@ -11,7 +11,7 @@ response would reach one of them at random.
 Invariants: announcements are untrusted. Only a bounded number is kept, every TXT field is validated
 before use, and non-unicast addresses are dropped. A node with a different cluster or cookie is
 proposed as a mismatch and logged once. If multicast does not work, the daemon keeps running:
-``problem`` gives the reason, and the source retries.
+the source reports a `LookUp` with the reason, and retries.
 
 This is the only module that imports zeroconf; it is imported only when mDNS is on.
 """
@@ -22,6 +22,7 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Callable, Coroutine, Sequence
+from dataclasses import replace
 from typing import Final
 
 from zeroconf import DNSQuestionType, Error, ServiceStateChange, Zeroconf
@@ -36,7 +37,7 @@ from parkingd.peers.discovery.addresses import (
     with_zone_name,
 )
 from parkingd.peers.discovery.announcement import Announcement
-from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
@@ -82,7 +83,7 @@ class MdnsSource:
         """``network`` returns the current addresses and adapters of this machine. ``advertised``
         is an IP address to announce in place of those addresses."""
         self._advertised = advertised
-        self.problem: str | None = None
+        self._failure: LookUp | None = None
         self.malformed = 0
         """The number of announcements that were dropped as invalid."""
         self.ignored = 0
@@ -95,7 +96,7 @@ class MdnsSource:
         self._services: dict[str, tuple[Candidate, ...]] = {}
         """The candidates of each instance name; empty while the instance is being resolved."""
         self._logged: set[tuple[str, LinkFailure]] = set()
-        self._found: Callable[[Candidate], None] = _discard
+        self._found: Callable[[Finding], None] = _discard
         self._zeroconf: AsyncZeroconf | None = None
         self._browser: AsyncServiceBrowser | None = None
         self._round_began_s = 0.0
@@ -112,7 +113,7 @@ class MdnsSource:
 
     # --- start, change, stop -------------------------------------------------------------
 
-    async def start(self, found: Callable[[Candidate], None]) -> None:
+    async def start(self, found: Callable[[Finding], None]) -> None:
         """Query for other daemons, announce this one, and wait 0.6 s for responses."""
         self._found = found
         self._watching = asyncio.get_running_loop().create_task(self._watch(), name="mdns watch")
@@ -147,7 +148,7 @@ class MdnsSource:
                 await self._query(zeroconf)
 
     async def _open(self) -> None:
-        """Open sockets on the local networks. On failure, set ``problem``."""
+        """Open sockets on the local networks. A failure is reported."""
         self._round_began_s = asyncio.get_running_loop().time()
         self._bound_network = self._network()
         self._own_received.clear()
@@ -157,12 +158,12 @@ class MdnsSource:
             self._zeroconf = zeroconf
             await zeroconf.zeroconf.async_wait_for_start(READY_WAIT_S)
         except (OSError, RuntimeError, Error) as error:  # RuntimeError: an interface went away
-            self._fail("mdns_off", "mDNS is off: ", _reason(error))
+            self._fail("off", f"multicast DNS cannot start on UDP port 5353: {_reason(error)}")
             await self._close()
             return
         if self._zeroconf is not zeroconf:
             return  # The source was stopped meanwhile.
-        self.problem = None
+        self._clear_failure()
         await self._query(zeroconf)
         if self._own.port:  # A daemon that does not listen yet only queries.
             self._spawn(self._announce(zeroconf, interfaces), "mdns announce")
@@ -198,11 +199,18 @@ class MdnsSource:
         except (TimeoutError, OSError, Error) as error:
             _log.debug("mdns_goodbye_failed", extra={"values": {"reason": _reason(error)}})
 
-    def _fail(self, event: str, what: str, reason: str) -> None:
-        """Set `problem`, and log it when it is new."""
-        if self.problem != what + reason:
-            _log.warning(event, extra={"values": {"reason": reason}})
-        self.problem = what + reason
+    def _fail(self, state: str, reason: str) -> None:
+        """Report that multicast DNS does not work, and log the reason when it is new."""
+        failure = LookUp(self.name, SERVICE_TYPE.removesuffix("."), state, reason)
+        if failure != self._failure:
+            _log.warning(f"mdns_{state}", extra={"values": {"reason": reason}})
+        self._failure = failure
+        self._found(failure)
+
+    def _clear_failure(self) -> None:
+        if self._failure is not None:
+            self._found(replace(self._failure, gone=True))
+            self._failure = None
 
     # --- this node's announcement---------------------------------------------------------
 
@@ -222,7 +230,9 @@ class MdnsSource:
             announced = await zeroconf.async_register_service(service, cooperating_responders=True)
             await announced
         except (OSError, Error) as error:
-            self._fail("mdns_not_announced", "this node is not announced by mDNS: ", _reason(error))
+            self._fail(
+                "not_announced", f"multicast DNS cannot announce this node: {_reason(error)}"
+            )
             return
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(SILENCE_WAIT_S):
@@ -230,7 +240,9 @@ class MdnsSource:
         if not self._own_received.is_set():
             where = ", ".join(interfaces)
             what = f"multicast is not looped back on {where}: is UDP port 5353 blocked?"
-            self._fail("mdns_blocked", "", what)
+            self._fail("blocked", what)
+            await self._own_received.wait()
+            self._clear_failure()
 
     # --- the announcements of others -----------------------------------------------------
 
@@ -351,5 +363,5 @@ def _reason(error: BaseException) -> str:
     return strerror or str(error) or type(error).__name__
 
 
-def _discard(_: Candidate) -> None:
+def _discard(_: Finding) -> None:
     """The callback before the start and after the stop: it discards the result."""

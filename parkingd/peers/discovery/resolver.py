@@ -6,9 +6,11 @@ where it runs a small event loop: a name server may send 64 KiB that take dnspyt
 parse (3,000 records with names of 126 labels), and the daemon's loop must send heartbeats
 meanwhile. Every lookup rereads resolv.conf, because the network may have changed.
 
-A service may have a short name, with a single domain label, such as ``_gossip._tcp.parkingd``. Such
-a name is tried in each search domain of resolv.conf first, which is where a Kubernetes pod finds
-its namespace and its cluster domain.
+The search domains of resolv.conf complete a name without a final dot; a Kubernetes pod finds its
+namespace and its cluster domain there. The name is tried as written first, whatever ``ndots`` says,
+so no wildcard or failure in a search domain can hide a fully qualified name. A short name, with a
+single domain label such as ``_gossip._tcp.parkingd``, is tried in the search domains first, even
+with a final dot.
 
 Invariants: whatever a name server sends or fails to send, the result is a value and never an
 exception. Timeouts use the monotonic clock, because dnspython uses the wall clock. Only the targets
@@ -118,7 +120,7 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     except (dns.exception.DNSException, OSError, ValueError) as error:
         detail = f"no usable name server: {error}; specify one with --dns"
         return DnsFailure(service, "no_resolver", _truncated(detail))
-    answer = await client.service(dns.name.from_text(service))
+    answer = await client.service(service, deadline_s)
     if isinstance(answer, DnsFailure):
         return answer
     ordered = sorted(answer, key=lambda it: (it.priority, _text(it.target.canonicalize()), it.port))
@@ -167,31 +169,37 @@ class _DnsClient:
         addresses = (Address(str(n), self._resolver.port) for n in self._resolver.nameservers)
         self.servers = _truncated(", ".join(map(str, addresses)))
 
-    async def service(self, name: dns.name.Name) -> dns.resolver.Answer | DnsFailure:
-        """Query the SRV records of a full name, or of a short name in each search domain."""
+    async def service(self, service: str, deadline_s: float) -> dns.resolver.Answer | DnsFailure:
+        """Query the SRV records under each name of the service, until one has them. Otherwise
+        return the first failure, because the service is expected under the first name."""
+        written = dns.name.from_text(service)
         first: DnsFailure | None = None
-        for full in (*self._expansions(name), name):
-            answer = await self.query(full, dns.rdatatype.SRV)
-            if not isinstance(answer, DnsFailure):
-                return answer
-            # Report the first failure: the service is expected in the first search domain.
-            first = first or replace(answer, question=_text(name))
-            if answer.state not in _ABSENT:
-                break
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(None) as limit:
+                for name in self._names(written, has_final_dot=service.endswith(".")):
+                    answer = await self.query(name, dns.rdatatype.SRV)
+                    if not isinstance(answer, DnsFailure):
+                        return answer
+                    first = first or replace(answer, question=service)
+                    # A cluster's name server may fail for the name as written, because it has to
+                    # forward that query, and still answer for its own domains.
+                    if answer.state not in _ABSENT and name != written:
+                        break
+                    limit.reschedule(deadline_s)
         assert first is not None
         return first
 
-    def _expansions(self, name: dns.name.Name) -> list[dns.name.Name]:
-        """The expansions of a short name in the search domains; none for a full name."""
-        labels = [label for label in name.labels if label and not label.startswith(b"_")]
-        if len(labels) > 1:
-            return []
-        relative = name.relativize(dns.name.root)
-        found = []
+    def _names(self, written: dns.name.Name, *, has_final_dot: bool) -> list[dns.name.Name]:
+        """The full names to try, in order."""
+        relative = written.relativize(dns.name.root)
+        expansions = []
         for domain in self._resolver.search[:SEARCH_DOMAINS_MAX]:
             with contextlib.suppress(dns.name.NameTooLong):
-                found.append(relative.concatenate(domain))
-        return found
+                expansions.append(relative.concatenate(domain))
+        domain_labels = [label for label in relative.labels if not label.startswith(b"_")]
+        if len(domain_labels) <= 1:
+            return [*expansions, written]
+        return [written] if has_final_dot else [written, *expansions]
 
     async def query(
         self, name: dns.name.Name, kind: dns.rdatatype.RdataType

@@ -14,7 +14,7 @@ from contextlib import suppress
 
 import pytest
 
-from tests.support.harness import COMMAND, Cluster, Daemon
+from tests.support.harness import COMMAND, Cluster, Daemon, findings
 from tests.support.polling import until
 from tests.system.net.network import Network, refusal
 
@@ -105,14 +105,17 @@ def test_without_multicast_local_daemons_find_each_other_and_report_the_mdns_fai
         try:
             assert holder.stdout is not None
             assert holder.stdout.readline() == b"held\n"
-            started = [
-                cluster.start(name, mdns=True, prefix=machine, answers=False)
-                for name in ("gary", "diane")
-            ]
-            for daemon in started:
-                until(daemon.is_ready, "it is ready")
+            gary = cluster.start("gary", mdns=True, prefix=machine)
+            (row,) = gary.read("discover")["items"]
+            assert (row["source"], row["state"]) == ("mdns", "off")
+            assert "UDP port 5353: Address already in use" in row["detail"]
+            status, found = findings(gary)
+            assert (status, found["mdns_off"]["state"]) == (1, "warning")
+            diane = cluster.start("diane", mdns=True, prefix=machine)
+            for daemon in (gary, diane):
                 daemon.wait_for("members=2", "synced")
                 assert len(daemon.wait_for_events("mdns_off")) == 1
+                assert findings(daemon)[1]["mdns_off"]["state"] == "note"
         finally:
             holder.kill()
 

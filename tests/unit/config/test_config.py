@@ -105,7 +105,7 @@ def test_settings_of_every_type_can_be_given_in_the_file(toml):
         Address("fd00::2", 7746),
         Address("lane-3.lan", 1),
     )
-    assert (config.srv, config.dns) == ("_gossip._tcp.lot.test", Address("fd00::53", 5353))
+    assert (config.srv, config.dns) == ("_gossip._tcp.lot.test.", Address("fd00::53", 5353))
     assert (config.name, config.cluster, config.cookie) == ("gary", "air.port", "s3cret")
     assert (config.host, config.port, config.mdns, config.ephemeral) == ("10.0.0.1", 0, False, True)
     assert config.data_dir is None
@@ -429,7 +429,7 @@ def test_peers_are_comma_separated_deduplicated_and_replaced_by_flags():
 )
 def test_a_dns_name_may_have_a_trailing_dot(name: str):
     for typed in (name, f"{name}.", f" {name} "):
-        assert load({}, {"PARKINGD_SRV": typed}).srv == name
+        assert load({}, {"PARKINGD_SRV": typed}).srv == typed.strip()
 
 
 @pytest.mark.parametrize(

@@ -213,9 +213,9 @@ class Candidates:
         return self._entries.values()
 
     @property
-    def has_failed_lookups(self) -> bool:
-        """Whether a source found no addresses for a configured name."""
-        return bool(self._lookups)
+    def failed_sources(self) -> set[str]:
+        """The sources with a lookup that found no addresses."""
+        return {source for source, _ in self._lookups}
 
     def in_handshake(self, now: Now) -> bool:
         """Whether a candidate has just been sent its first hellos and may still respond."""

@@ -63,7 +63,7 @@ class FirstContact:
             return False
         given = (each for each in self._table.entries if each.source in _CONFIGURED_SOURCES)
         is_given = any(each.state != STATE_SELF for each in given)
-        return is_given or self._table.has_failed_lookups
+        return is_given or not self._table.failed_sources.isdisjoint(_CONFIGURED_SOURCES)
 
     def _knows_a_peer(self) -> bool:
         """Whether this node knows of another node, from this run or from its disk."""

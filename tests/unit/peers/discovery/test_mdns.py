@@ -30,7 +30,7 @@ from parkingd.peers.discovery import mdns
 from parkingd.peers.discovery.addresses import OwnNetwork
 from parkingd.peers.discovery.announcement import Announcement
 from parkingd.peers.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_interfaces
-from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure
+from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 from tests.support.polling import until_async
@@ -99,6 +99,10 @@ def new_packet() -> DNSOutgoing:
     return DNSOutgoing(const._FLAGS_QR_RESPONSE | const._FLAGS_AA)
 
 
+def failures(found: list[Finding]) -> list[LookUp]:
+    return [it for it in found if isinstance(it, LookUp)]
+
+
 def test_two_daemons_find_each_other_and_say_goodbye():
     async def scenario() -> None:
         by_a: list[Candidate] = []
@@ -109,7 +113,7 @@ def test_two_daemons_find_each_other_and_say_goodbye():
         at_a, at_b = Address("127.0.0.1", A.port), Address("127.0.0.1", B.port)
         await until_async(lambda: Candidate(at_b, "mdns", "b") in by_a)
         await until_async(lambda: Candidate(at_a, "mdns", "a") in by_b)
-        assert (a.problem, b.problem) == (None, None)
+        assert failures(by_a + by_b) == []
         await b.stop()
         await until_async(lambda: Candidate(at_b, "mdns", "b", gone=True) in by_a)
         await a.stop()
@@ -267,10 +271,12 @@ def test_a_network_without_multicast_disables_the_source_but_not_the_daemon(
     monkeypatch.setattr(mdns, "AsyncZeroconf", refuse)
 
     async def scenario() -> None:
+        found: list[Finding] = []
         source = MdnsSource(A, loopback)
-        await source.start(lambda _: None)
-        assert source.problem is not None
-        assert source.problem.startswith("mDNS is off: No ")
+        await source.start(found.append)
+        (reported,) = failures(found)
+        assert (reported.source, reported.state) == ("mdns", "off")
+        assert reported.detail.startswith("multicast DNS cannot start on UDP port 5353: No ")
         await source.stop()
 
     asyncio.run(scenario())
@@ -288,9 +294,10 @@ def takes_5353(greedy: socket.socket) -> bool:
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_exclusive_use_of_port_5353_is_reported_without_an_exception():
     async def scenario() -> None:
+        found: list[Finding] = []
         source = MdnsSource(A, loopback)
-        await source.start(lambda _: None)
-        assert source.problem == "mDNS is off: Address already in use"
+        await source.start(found.append)
+        assert failures(found)[0].detail.endswith(": Address already in use")
         await source.stop()
 
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as greedy:
@@ -302,16 +309,21 @@ def test_exclusive_use_of_port_5353_is_reported_without_an_exception():
         asyncio.run(scenario())
 
 
-def test_blocked_multicast_is_reported(monkeypatch: pytest.MonkeyPatch):
+def test_blocked_multicast_is_reported_until_it_passes(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(mdns, "SILENCE_WAIT_S", 0.05)
     monkeypatch.setattr(Zeroconf, "async_send", lambda *_, **__: None)
 
     async def scenario() -> None:
+        found: list[Finding] = []
         source = MdnsSource(A, loopback)
-        await source.start(lambda _: None)
-        await until_async(lambda: source.problem is not None)
-        assert source.problem is not None
-        assert "is UDP port 5353 blocked?" in source.problem
+        await source.start(found.append)
+        await until_async(lambda: failures(found))
+        assert "is UDP port 5353 blocked?" in failures(found)[0].detail
+        monkeypatch.undo()
+        other = MdnsSource(B, loopback)
+        await other.start(lambda _: None)  # Its query makes the source respond.
+        await until_async(lambda: failures(found)[-1].gone)
+        await other.stop()
         await source.stop()
 
     asyncio.run(scenario())
@@ -377,12 +389,13 @@ def test_sockets_that_could_not_be_opened_are_tried_again(monkeypatch: pytest.Mo
         raise OSError(19, "No such device")
 
     async def scenario() -> None:
+        found: list[Finding] = []
         source = MdnsSource(A, loopback)
         monkeypatch.setattr(mdns, "AsyncZeroconf", refuse)
-        await source.start(lambda _: None)
-        assert source.problem == "mDNS is off: No such device"
+        await source.start(found.append)
+        assert not failures(found)[-1].gone
         monkeypatch.setattr(mdns, "AsyncZeroconf", opened)
-        await until_async(lambda: source.problem is None)
+        await until_async(lambda: failures(found)[-1].gone)
         await source.stop()
 
     asyncio.run(scenario())

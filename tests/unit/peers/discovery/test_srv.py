@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from dns.resolver import BaseResolver
 
 from parkingd.peers.discovery import resolver, srv
 from parkingd.peers.discovery.resolver import Answer, DnsFailure, Target, look_up
@@ -373,6 +374,73 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         assert isinstance(silent, DnsFailure)
         assert (silent.question, silent.state) == (short, "servfail")
         assert {each.name for each in stub.asked} == {full}
+
+
+@pytest.fixture
+def in_pod(
+    stub: DnsStub, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Callable[[str], Answer | DnsFailure]:
+    """Looks a name up with the resolv.conf of a pod, whose name server is the stub."""
+    file = tmp_path / "resolv.conf"
+    file.write_text(
+        f"search parking.svc.pod.test svc.pod.test pod.test\noptions ndots:5\n"
+        f"nameserver {stub.host}\n"
+    )
+    read = BaseResolver.read_resolv_conf
+
+    def read_with_port(self: BaseResolver, name: str) -> None:
+        self.port = stub.port
+        read(self, name)
+
+    monkeypatch.setattr(BaseResolver, "read_resolv_conf", read_with_port)
+    stub.knows("_gossip._tcp.lanes.parking.svc.pod.test", "SRV", "0 0 7744 pod-0.test.")
+    return lambda name: look_up(name, None, file)
+
+
+def hosts(answer: Answer | DnsFailure) -> list[str]:
+    assert isinstance(answer, Answer), answer
+    return [target.host for target in answer.targets]
+
+
+@pytest.mark.parametrize("name", ["lanes", "lanes.", "lanes.parking", "lanes.parking.svc"])
+def test_the_search_domains_complete_each_usual_name_of_a_service(in_pod, name: str) -> None:
+    assert hosts(in_pod(f"_gossip._tcp.{name}")) == ["pod-0.test"]
+
+
+@pytest.mark.parametrize("reply", [silence, code("SERVFAIL"), code("REFUSED")])
+def test_a_name_is_completed_although_the_query_for_it_cannot_be_forwarded(
+    stub: DnsStub, in_pod, reply: Reply, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(resolver, "LIFETIME_S", 1.0)
+    stub.says("_gossip._tcp.lanes.parking", "SRV", reply)
+    assert hosts(in_pod("_gossip._tcp.lanes.parking")) == ["pod-0.test"]
+
+
+@pytest.mark.parametrize("is_wildcard", [True, False])
+def test_no_search_domain_hides_a_fully_qualified_name(
+    stub: DnsStub, in_pod, is_wildcard: bool
+) -> None:
+    expanded = f"{SERVICE}.parking.svc.pod.test"
+    wildcard = records_of((expanded, "SRV", "0 0 80 wildcard.test."))
+    stub.says(expanded, "SRV", wildcard if is_wildcard else silence)
+    stub.knows(SERVICE, "SRV", "0 0 7744 lane-1.test.")
+    assert hosts(in_pod(SERVICE)) == ["lane-1.test"]
+    assert stub.count(expanded, "SRV") == 0
+
+
+def test_a_name_with_a_final_dot_is_not_completed(stub: DnsStub, in_pod) -> None:
+    assert in_pod("_gossip._tcp.lanes.parking.").state == "nxdomain"
+    assert [each.name for each in stub.asked] == ["_gossip._tcp.lanes.parking"]
+
+
+def test_the_search_ends_with_the_round_and_reports_the_name_as_written(
+    stub: DnsStub, in_pod, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(resolver, "ROUND_S", 0.1)
+    monkeypatch.setattr(resolver, "LIFETIME_S", 3_600.0)
+    stub.says(f"{SERVICE}.parking.svc.pod.test", "SRV", silence)
+    answer = in_pod(SERVICE)
+    assert (answer.question, answer.state) == (SERVICE, "nxdomain")
 
 
 @pytest.mark.usefixtures("short_timeouts")

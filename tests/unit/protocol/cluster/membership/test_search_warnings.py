@@ -93,6 +93,15 @@ def test_a_name_that_does_not_resolve_counts_as_a_peer_that_never_responds() -> 
     assert warns(a, WarningKind.NO_PEER_FOUND)
 
 
+def test_a_node_without_multicast_dns_waits_for_no_peer() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start()
+    a.observe(LookUp("mdns", "_parkingd._tcp.local", "off", "Address already in use"))
+    stage.pass_ms(12_000)
+    assert not warns(a, WarningKind.NO_PEER_FOUND)
+    assert not a.node.awaits_first_contact
+
+
 def test_a_node_with_no_configured_peer_but_itself_does_not_warn() -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
