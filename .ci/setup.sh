@@ -25,7 +25,7 @@ declare -A INSTALLED=(
     [mkfs.ext4]=e2fsprogs [mmdebstrap]=mmdebstrap
     [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables [npm]=npm
     [keepalived]=keepalived [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd
-    [zsh]=zsh
+    [tmux]=tmux [zsh]=zsh
 )
 # These are only unpacked, because their packages would start services.
 declare -A UNPACKED=([etcd]=etcd-server [etcdctl]=etcd-client [nginx]=nginx [promtool]=prometheus)
@@ -56,12 +56,17 @@ need() { # PROGRAM...: install those that are missing
     done
 }
 
-# The programs that groups of tests call.
-# shellcheck disable=SC2034
-{
-    FOR_DEFAULT_TESTS=(dnsmasq fish mandoc mount zsh)
-    FOR_DAEMONS=(curl dnsmasq ip lighttpd mbpoll mkfs.ext4 mosquitto mosquitto_pub mount nft openssl)
-    FOR_ETCD=(curl etcd etcdctl openssl)
+conda_install() { # NAME PACKAGE...
+    [[ -d $scratch/$1/bin ]] ||
+        retry micromamba create --quiet --yes --channel conda-forge --prefix "$scratch/$1" "${@:2}"
+}
+
+need_programs() { # those that the tests of the gate call
+    require_root
+    need chromium curl dnsmasq etcd etcdctl fish ip keepalived lighttpd mandoc mbpoll mkfs.ext4 \
+        mosquitto mosquitto_pub mount nft nginx npm openssl promtool systemd-analyze tmux zsh
+    conda_install kube kubernetes-helm=4.2.0 kubernetes-client=1.34.3
+    ln -sf "$scratch"/kube/bin/{helm,kubectl} "$scratch/bin"
 }
 
 # Every program is installed, so a test may be skipped only because it cannot run as root.

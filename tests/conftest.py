@@ -22,6 +22,8 @@ from hypothesis import HealthCheck, settings
 from tests.support.harness import Cluster, Daemon
 from tests.support.scripted import Stage
 
+pytest_plugins = ["tests.support.suites"]
+
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -25,10 +25,10 @@ from parkingd.web.api.service import BODY_BYTES_MAX
 from parkingd.web.api.verbs import VERBS
 from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, blocks, tokens
 from tests.support.certificates import make_certificate
-from tests.support.harness import TIMEOUT_S, Cluster, Daemon
+from tests.support.harness import Cluster, Daemon
 from tests.support.http import NO_RESPONSE
 from tests.support.ops_stage import Client
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 @pytest.fixture(scope="module")

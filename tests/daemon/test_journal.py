@@ -12,9 +12,8 @@ import pytest
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.formats.control.control_wire import Reply
 from tests.support.harness import Cluster
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
-TIMEOUT_S = 20.0
 DAY_MS = 24 * 3_600_000
 
 

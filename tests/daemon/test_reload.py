@@ -7,8 +7,7 @@ import pytest
 
 from tests.support.api import TOKENS, Api, tokens
 from tests.support.certificates import make_certificate
-from tests.support.harness import TIMEOUT_S
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 def reload(daemon):

@@ -26,7 +26,7 @@ from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.parkingd import main as daemon_main
 from parkingd.client.control.client import ControlClient
 from tests.support.http import Address
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 COMMAND = (sys.executable, "-m", "parkingd")
 CTL_COMMAND = (
@@ -34,8 +34,6 @@ CTL_COMMAND = (
     "-c",
     "import sys; from parkingd.cli.ctl import main; sys.exit(main())",
 )
-TIMEOUT_S = 15.0
-"""The default timeout: about ten times what any step takes on an idle machine."""
 
 _living: set[subprocess.Popen[bytes]] = set()
 

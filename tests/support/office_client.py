@@ -5,8 +5,9 @@ from __future__ import annotations
 import ssl
 from contextlib import closing
 
-from tests.support.harness import TIMEOUT_S, Daemon
+from tests.support.harness import Daemon
 from tests.support.http import Address, Connection, Response
+from tests.support.polling import TIMEOUT_S
 
 PASSWORD = "blue gate at dawn"
 

@@ -23,10 +23,8 @@ from parkingd.web.ops.capacity import Router
 from parkingd.web.ops.routes import Routes
 from parkingd.web.ops.scrape import DaemonView, MetricsInput
 from parkingd.web.ops.service import OpsService
+from tests.support.polling import TIMEOUT_S
 from tests.support.scripted import Box
-
-TIMEOUT_S = 10.0
-"""About a hundred times the time that any step takes on an idle machine."""
 
 ANY_PORT = Address("127.0.0.1", 0)
 BIG = b"x" * 24 * 1024 * 1024

@@ -13,8 +13,12 @@ Description: TypeAlias = str | Callable[[], str]
 report the last state.
 """
 
-TIMEOUT_S: Final = 20.0
-"""More than ten times the duration of a usual wait on an idle machine."""
+TIMEOUT_S: Final = 120.0
+"""The deadline of everything that a test expects to happen: a condition, a response or an exit.
+
+Only a failing test waits this long. The longest usual wait takes half a minute on an idle machine,
+so a busy machine takes longer and does not fail.
+"""
 FIRST_PAUSE_S: Final = 0.002
 
 

@@ -16,6 +16,8 @@ from parkingd.protocol.replication.push_pace import (
 from tests.support.sample_requests import ODD, REGULARS
 from tests.support.scripted import Stage
 
+pytestmark = pytest.mark.slow
+
 
 def draw(dice, now):
     """A random request: usually a new or regular car, sometimes with an unusual field."""

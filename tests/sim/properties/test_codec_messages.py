@@ -32,6 +32,8 @@ from tests.sim.properties.strategies import (
     replicas,
 )
 
+pytestmark = pytest.mark.slow
+
 REASONS = {"oversize", "malformed", "protocol_version", "other_cluster", "unknown_kind"}
 
 

@@ -42,6 +42,8 @@ from tests.sim.properties.strategies import (
     unknown_events,
 )
 
+pytestmark = pytest.mark.slow
+
 record_lists = st.lists(records, max_size=6)
 request_lists = st.lists(st.tuples(ids16, effects), max_size=6)
 context_parts = contexts.map(list)

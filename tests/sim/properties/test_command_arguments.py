@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -16,6 +17,8 @@ from parkingd.protocol.api.commands import (
     VERBS,
 )
 from tests.support.sample_requests import ID
+
+pytestmark = pytest.mark.slow
 
 _scalars = (
     st.none()

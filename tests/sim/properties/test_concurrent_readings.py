@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from itertools import permutations, product
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.support.concurrent_readings import play, stays_after_delivery
+
+pytestmark = pytest.mark.slow
 
 READINGS = st.sampled_from([node + request for node, request in product("abc", "12389")])
 BETWEEN = st.sampled_from([*map(">".join, permutations("abc", 2)), "a+", "500", "1100"])

@@ -12,6 +12,8 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.support.scripted import Stage
 
+pytestmark = pytest.mark.slow
+
 PLATES = ("VAN401", "VAN402", "VAN403", "VAN4O1", "VAN40", "OLXY77", "OLXY71", "NO_PLATE")
 
 

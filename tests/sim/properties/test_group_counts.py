@@ -26,6 +26,8 @@ from parkingd.core.lot.groups import group_key, group_register, group_value
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState, stay_of
 
+pytestmark = pytest.mark.slow
+
 PLATES = ("KA1", "KA2", "KA3", f"KA1{REGION_MARK}D", f"KA1{REGION_MARK}F", f"KA2{REGION_MARK}D")
 GROUPS = ("staff", "Staff", "season", "")
 

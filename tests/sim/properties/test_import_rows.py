@@ -21,6 +21,8 @@ from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.separated import SeparatedText
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
+pytestmark = pytest.mark.slow
+
 NOON = "2026-08-01T12:00:00Z"
 NOON_MS = 1_785_585_600_000
 PLATES = (

@@ -14,6 +14,8 @@ from parkingd.core.state.merge_rules import Source
 from tests.support.lanes import Clock, settle
 from tests.support.merge_situations import CLOCKS, EXPECTED, Situation, merge, warned
 
+pytestmark = pytest.mark.slow
+
 ORDERS = ("at once", 0, 1, 2)
 """Either all lanes exchange hellos before any event, or the pairs merge one after the other,
 starting with a different pair each time."""

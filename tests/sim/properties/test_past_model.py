@@ -23,6 +23,8 @@ from parkingd.protocol.values.past import PastAnswer, PastQuery
 from parkingd.storage.history.history import History
 from tests.unit.storage.histories import DAY_MS, MONDAY_MS, all_counts, past_of, pull
 
+pytestmark = pytest.mark.slow
+
 KEPT_MS = 3 * DAY_MS
 KINDS = {"entered": 0, "admitted": 0, "exited": 1, "unmatched_exit": 1, "denied": 2}
 """Line type -> the place of its count among entries, exits and denials."""

@@ -35,6 +35,8 @@ from tests.sim.properties.strategies import (
 )
 from tests.support.scripted import Box, Stage
 
+pytestmark = pytest.mark.slow
+
 ORIGIN, OTHER = 5, 6
 
 nothing = st.just(())

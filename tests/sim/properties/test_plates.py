@@ -20,6 +20,8 @@ from parkingd.core.plates.normalization import (
     without_region,
 )
 
+pytestmark = pytest.mark.slow
+
 tricky = st.text(
     st.sampled_from(
         "aZ9 -._/·\u00a0\u2010\u2014\u200b\u200d\u202e\ufeff\u0308äßŉΐﬁ①½Å京АΥбक़े১िกุːＡ\x00\n\ud800"

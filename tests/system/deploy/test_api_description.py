@@ -6,8 +6,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from parkingd.protocol.api.commands import OPERATOR
 from tests.support.api import AIMED, TOKENS, tokens
 from tests.support.harness import Cluster
@@ -29,7 +27,6 @@ SHORT_WAITS = '[parameters]\n"query.wait" = 0\n"query.timeout" = 1\n'
 """Generated values would make `journal` and `wait` block for up to 50 s each."""
 
 
-@pytest.mark.timeout(900)
 def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
     (tmp_path / "schemathesis.toml").write_text(SHORT_WAITS, encoding="utf-8")
     with Cluster(tmp_path) as cluster:

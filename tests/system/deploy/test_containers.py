@@ -7,15 +7,14 @@ from collections.abc import Generator
 
 import pytest
 
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.deploy.engine import Engine
 from tests.system.deploy.pods import Pod, Pods
 from tests.system.net.meanwhile import Workers
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = pytest.mark.needs_containers
 
 TRIO = ("parkingd-0", "parkingd-1", "parkingd-2")
-LOAD_WAIT_S = 120.0
 DOCKER_STOP_S = 10.0
 """After that Docker sends SIGKILL, and the exit status is 137 instead of 0."""
 
@@ -49,7 +48,7 @@ def all_gates_served(*pods: Pod) -> None:
     until(
         lambda: {gate["state"] for pod in pods for gate in pod.ctl("gates")["items"]} == {"served"},
         "every node shows all gates as served",
-        LOAD_WAIT_S,
+        TIMEOUT_S,
     )
 
 
@@ -57,7 +56,7 @@ def same_root(*pods: Pod) -> None:
     until(
         lambda: len({pod.ctl("status")["root"] for pod in pods}) == 1,
         "all have one root",
-        LOAD_WAIT_S,
+        TIMEOUT_S,
     )
 
 
@@ -155,7 +154,7 @@ def test_a_rolling_restart_under_load_loses_no_acknowledged_car(pods: Pods, engi
     running = {pod.name: pod for pod in trio}
     with ExecEntries(engine, trio) as load:
         for name in reversed(TRIO):
-            until(lambda: len(load.acknowledged) > 5, "cars enter", LOAD_WAIT_S)
+            until(lambda: len(load.acknowledged) > 5, "cars enter")
             old = running.pop(name)
             load.targets = list(running.values())
             print(f"docker stop took {old.stop():.2f} s")
@@ -165,7 +164,7 @@ def test_a_rolling_restart_under_load_loses_no_acknowledged_car(pods: Pods, engi
             running[name].wait_for("members=3", "synced", "ready")
             load.targets = list(running.values())
             seen = len(load.acknowledged)
-            until(lambda: len(load.acknowledged) > seen + 5, "cars enter", LOAD_WAIT_S)  # noqa: B023
+            until(lambda: len(load.acknowledged) > seen + 5, "cars enter")  # noqa: B023
     same_root(*running.values())
     all_gates_served(*running.values())
     for pod in running.values():

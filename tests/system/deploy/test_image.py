@@ -17,7 +17,6 @@ from tests import ROOT
 from tests.support.polling import until
 from tests.system.deploy.engine import LOCK, Engine, download, tool
 
-pytestmark = pytest.mark.timeout(900)
 """The first test makes the image."""
 
 DOCKERFILE = ROOT / "Dockerfile"
@@ -87,6 +86,7 @@ def test_everything_in_the_lock_has_hashes() -> None:
 
 
 @pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
+@pytest.mark.needs_containers
 def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_path: Path) -> None:
     # glibc 2.26 and later: what slim images of Debian 12 and 13 have.
     platforms = [f"manylinux{glibc}_{machine}" for glibc in ("2014", "_2_26", "_2_28")]
@@ -99,11 +99,13 @@ def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_pat
 # --- the image -----------------------------------------------------------------------------------
 
 
+@pytest.mark.needs_containers
 def test_the_image_is_smaller_than_225_mb(settings: dict[str, Any]) -> None:
     print(f"{settings['Size'] / 1e6:.0f} MB")
     assert settings["Size"] < IMAGE_BYTES_MAX
 
 
+@pytest.mark.needs_containers
 def test_the_image_runs_as_a_numeric_non_root_user_and_stops_on_sigterm(
     settings: dict[str, Any],
 ) -> None:
@@ -117,11 +119,13 @@ def test_the_image_runs_as_a_numeric_non_root_user_and_stops_on_sigterm(
     assert config["Labels"]["org.opencontainers.image.version"] == "1.2.3"
 
 
+@pytest.mark.needs_containers
 def test_the_health_check_uses_parkingd_ctl(settings: dict[str, Any]) -> None:
     kind, program, *words = settings["Config"]["Healthcheck"]["Test"]
     assert (kind, program, words[-1]) == ("CMD", "parkingd-ctl", "status")
 
 
+@pytest.mark.needs_containers
 def test_the_image_contains_no_build_tools(engine: Engine, image: str) -> None:
     listed = engine.run(
         "run", *NOTHING, "--entrypoint", "/opt/parkingd/bin/python3", image, "-c",
@@ -133,6 +137,7 @@ def test_the_image_contains_no_build_tools(engine: Engine, image: str) -> None:
     assert set(listed) - {"parkingd"} == locked().keys() - {"setuptools"}
 
 
+@pytest.mark.needs_containers
 def test_a_running_daemon_is_healthy(engine: Engine, image: str) -> None:
     name = engine.run(
         "run", "--detach", "--network=none", "--read-only", "--cap-drop=ALL",

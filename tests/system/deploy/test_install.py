@@ -36,7 +36,7 @@ from tests.system.deploy.booted import START_S, Machine, booted, build
 from tests.system.deploy.engine import BUILD_S, Engine, download
 from tests.system.upgrade.release import PREVIOUS, unpack
 
-pytestmark = pytest.mark.timeout(1_200)
+pytestmark = [pytest.mark.needs_containers, pytest.mark.timeout(1_200)]
 
 PAGE = ROOT / "docs/start/install.md"
 UPGRADING = ROOT / "docs/operate/upgrading.md"

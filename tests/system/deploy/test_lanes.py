@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import kubernetes_validate
 import pytest
 
 from tests.system.deploy.rendering import (
@@ -22,6 +21,8 @@ from tests.system.deploy.rendering import (
     pod_spec,
     refusal,
 )
+
+kubernetes_validate = pytest.importorskip("kubernetes_validate", reason="needs the extra `deploy`")
 
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")

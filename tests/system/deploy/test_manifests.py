@@ -8,7 +8,6 @@ import subprocess
 import tomllib
 from pathlib import Path
 
-import kubernetes_validate
 import pytest
 import yaml
 
@@ -30,6 +29,8 @@ from tests.system.deploy.rendering import (
     pod_spec,
     refusal,
 )
+
+kubernetes_validate = pytest.importorskip("kubernetes_validate", reason="needs the extra `deploy`")
 
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")

@@ -18,12 +18,11 @@ from tests.system.deploy.pods import Pod, Pods
 from tests.system.deploy.rendering import CHART
 from tests.system.deploy.zone import ZONE
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = pytest.mark.needs_containers
 
 TRIO = ("parkingd-0", "parkingd-1", "parkingd-2")
 PORT = 9744
 OPS = ("--env", f"PARKINGD_OPS=0.0.0.0:{PORT}")
-TIMEOUT_S = 60.0
 PYTHON = "/opt/parkingd/bin/python3"
 FETCH = """
 import sys, urllib.error, urllib.request
@@ -129,12 +128,12 @@ def test_a_fourth_joins_and_the_gates_of_a_killed_one_are_served_by_the_others(
         served = {name: list(status["gates"]["owned"]) for name, status in seen.items()}
         return served if sorted(itertools.chain(*served.values())) == [1, 2, 3, 4] else {}
 
-    served = until(lambda: all_served(*everybody), "four serve four gates", TIMEOUT_S)
+    served = until(lambda: all_served(*everybody), "four serve four gates")
     victim = next(pod for pod in trio if served[pod.name])
     others = [pod for pod in everybody if pod is not victim]
     victim.kill()
     killed_s = time.monotonic()
-    until(lambda: all_served(*others), "the others serve its gates", TIMEOUT_S)
+    until(lambda: all_served(*others), "the others serve its gates")
     print(f"its gates were seen served after {time.monotonic() - killed_s:.2f} s")
     for pod in others:
         assert document(engine, pod, pod, "/v1/status")["members"]["dead"] == 1

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import kubernetes_validate
 import pytest
 
 from tests.system.deploy.rendering import (
@@ -21,6 +20,8 @@ from tests.system.deploy.rendering import (
     plain,
     refusal,
 )
+
+kubernetes_validate = pytest.importorskip("kubernetes_validate", reason="needs the extra `deploy`")
 
 why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")

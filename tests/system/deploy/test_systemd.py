@@ -15,8 +15,6 @@ from tests.support.polling import until
 from tests.system.deploy.booted import START_S, Machine, booted, build
 from tests.system.deploy.engine import Engine
 
-pytestmark = pytest.mark.timeout(900)
-
 UNIT = ROOT / "examples/systemd/parkingd.service"
 PAGE = ROOT / "docs/operate/service.md"
 EXPOSURE_MAX = 1.5
@@ -88,6 +86,7 @@ def machine(
         yield machine
 
 
+@pytest.mark.needs_containers
 def test_the_service_is_active_once_bound_and_reports_its_status(machine: Machine) -> None:
     machine.run("parkingd-ctl wait --for ready --for gates=4 --timeout 30")
     status = "ready; members: 1 alive; gates here: 1, 2, 3, 4 of 4; 0 of 100 spaces taken"
@@ -95,6 +94,7 @@ def test_the_service_is_active_once_bound_and_reports_its_status(machine: Machin
     assert machine.shown("NRestarts") == "0"
 
 
+@pytest.mark.needs_containers
 def test_the_service_user_owns_two_directories_and_reads_the_cookie_as_a_credential(
     machine: Machine,
 ) -> None:
@@ -107,6 +107,7 @@ def test_the_service_user_owns_two_directories_and_reads_the_cookie_as_a_credent
     assert '"level": "warning"' not in log
 
 
+@pytest.mark.needs_containers
 def test_the_watchdog_restarts_a_hung_daemon_with_its_record(machine: Machine) -> None:
     machine.run("parkingd-ctl wait --for ready --timeout 30")
     machine.run("parkingd-ctl track ABC123 1")
@@ -118,6 +119,7 @@ def test_the_watchdog_restarts_a_hung_daemon_with_its_record(machine: Machine) -
     machine.run("parkingd-ctl wait --for ready --for inside=1 --timeout 30")
 
 
+@pytest.mark.needs_containers
 def test_stopping_the_service_leaves_the_cluster_gracefully(machine: Machine) -> None:
     machine.run("systemctl start parkingd && parkingd-ctl wait --for ready --timeout 30")
     before = machine.log().count('"event": "left"')
@@ -127,6 +129,7 @@ def test_stopping_the_service_leaves_the_cluster_gracefully(machine: Machine) ->
     assert machine.log().count('"event": "left"') == before + 1
 
 
+@pytest.mark.needs_containers
 def test_a_configuration_error_is_not_restarted(machine: Machine) -> None:
     machine.run("systemctl stop parkingd; echo PARKINGD_PORT=none >> /etc/parkingd/environment")
     machine.run("systemctl start parkingd || true")

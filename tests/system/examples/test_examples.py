@@ -19,9 +19,9 @@ from parkingd.cli.demo.car_park_day import recorded_hours
 from parkingd.cli.demo.lane_computers import LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from tests import ROOT
+from tests.support.polling import TIMEOUT_S
 
 EXAMPLES = ROOT / "examples"
-RUN_S_MAX = 60.0
 
 FAKE_CTL = """#!/bin/sh
 echo asked >> "$0.count"
@@ -42,10 +42,10 @@ def start_script(script: str, *arguments: str) -> subprocess.Popen[str]:
 def finish(process: subprocess.Popen[str]) -> tuple[int, str, str]:
     """Return exit status and output. A script that hangs gets a signal, so that it can clean up."""
     try:
-        out, err = process.communicate(timeout=RUN_S_MAX)
+        out, err = process.communicate(timeout=TIMEOUT_S)
     except subprocess.TimeoutExpired:
         process.terminate()
-        out, err = process.communicate(timeout=RUN_S_MAX)
+        out, err = process.communicate(timeout=TIMEOUT_S)
         pytest.fail(f"{process.args!r} hangs after:\n{out}\n{err}")
     return process.returncode, out, err
 
@@ -132,7 +132,7 @@ def test_a_closed_output_pipe_ends_the_walkthrough_silently() -> None:
     assert process.stderr is not None
     with process.stderr:
         assert process.stderr.read() == ""
-    assert process.wait(RUN_S_MAX) == 1
+    assert process.wait(TIMEOUT_S) == 1
 
 
 class FakeCluster(LocalCluster):

@@ -21,10 +21,9 @@ from parkingd.system.clock import wall_ms
 from tests import ROOT
 from tests.support.harness import Cluster, Daemon
 from tests.support.journal_fake import event, journal_daemon
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 EXAMPLES = ROOT / "examples"
-TIMEOUT_S = 30.0
 
 FIRST_CAR = ("--from", "1", "--plate", "KA PI 314", "--count")
 
@@ -85,10 +84,10 @@ def test_the_barrier_opens_for_cars_of_its_own_gate(gary: Daemon, tmp_path: Path
             gary.read("enter", f"OWN{number}", 1)
             return opened.exists()
 
-        until(come, "the barrier opens", TIMEOUT_S)
+        until(come, "the barrier opens")
         gary.read("enter", "OTHERLAST", 2)
         gary.read("enter", "OWNLAST", 1)
-        until(lambda: "OWNLAST" in opened.read_text(), "it opens again", TIMEOUT_S)
+        until(lambda: "OWNLAST" in opened.read_text(), "it opens again")
     assert all(plate.startswith("OWN") for plate in opened.read_text().split())
 
 
@@ -97,13 +96,13 @@ def test_a_late_event_opens_no_barrier(tmp_path: Path) -> None:
     with journal_daemon(tmp_path) as daemon:
         relay = start(daemon.path, "barrier_relay.sh", "1", "touch", str(opened))
         with ended_afterwards(relay):
-            until(lambda: len(daemon.asked) > 1, "it is watching", TIMEOUT_S)
+            until(lambda: len(daemon.asked) > 1, "it is watching")
             daemon.events.append(event(1, gate=1, time=rfc3339(wall_ms() - 60_000)))
             assert relay.stderr is not None
             assert relay.stderr.readline() == "too late\n"
             assert not opened.exists()
             daemon.events.append(event(2, gate=1, time=rfc3339(wall_ms())))
-            until(opened.exists, "the next one opens it", TIMEOUT_S)
+            until(opened.exists, "the next one opens it")
 
 
 class Receiver(HTTPServer):
@@ -145,7 +144,7 @@ def test_the_webhook_posts_every_event_once_through_a_refusal_and_a_restart(
             url = f"http://127.0.0.1:{receiver.server_port}/parking"
             webhook = start(gary.control, "webhook.sh", url, *FIRST_CAR, "4")
             with webhook, ended_afterwards(webhook):
-                until(lambda: len(receiver.taken) == 2, "both are posted", TIMEOUT_S)
+                until(lambda: len(receiver.taken) == 2, "both are posted")
                 gary.end()
                 assert webhook.stderr is not None
                 err = ""

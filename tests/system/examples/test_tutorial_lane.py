@@ -11,12 +11,12 @@ import subprocess
 
 from parkingd.cli.demo.local_cluster import LocalCluster
 from tests import ROOT
+from tests.support.polling import TIMEOUT_S
 
 PAGE = (ROOT / "docs/start/lane.md").read_text(encoding="utf-8")
 PORTS = ("8081", "9745", "9746")
 PULSE = "relay 0 is on for 1 s  (shelly, from 127.0.0.1)"
 NEXT_BLOCK = "--- next block"
-RUN_S_MAX = 90.0
 
 
 def with_free_ports(script: str) -> str:
@@ -39,7 +39,7 @@ def typed(blocks: list[str]) -> list[str]:
             start_new_session=True,
         )
         try:
-            output, _ = shell.communicate(timeout=RUN_S_MAX)
+            output, _ = shell.communicate(timeout=TIMEOUT_S)
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(shell.pid, signal.SIGKILL)

@@ -15,7 +15,7 @@ from tests.system.mqtt.home_assistant import AVAILABILITY, BUTTON, SWITCH, HomeA
 from tests.system.mqtt.recipes import ZIGBEE_TOPIC, recipe
 from tests.system.net.lab import last
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = pytest.mark.takes_minutes  # To install Home Assistant.
 
 SENSOR = "sensor.parkingd_default_"
 DISCOVERY = 'discovery = "homeassistant"\n'

@@ -232,7 +232,6 @@ def test_every_recipe_has_a_trial() -> None:
     assert RECIPES.keys() - TRIALS.keys() == others
 
 
-@pytest.mark.timeout(300)
 @pytest.mark.parametrize("title", TRIALS)
 def test_a_recipe_has_its_effect(
     cluster: Cluster, broker: Mosquitto, monkeypatch: pytest.MonkeyPatch, title: str

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.support.harness import COMMAND, Cluster, Daemon, agree, ctl_plain
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.network import Machine, Network
 
 COOKIE: Final = "one for all machines"
@@ -25,9 +25,6 @@ TRIO: Final = ("gary", "diane", "joe")
 GATES: Final = 6
 SPACES: Final = 100_000
 """Of the trio that tests share; its lot is never full."""
-TIMEOUT_S: Final = 60.0
-"""A node that died three times in a minute gets no gates for half a minute; all else takes less
-than ten seconds, even on a busy machine."""
 
 Document = dict[str, Any]
 
@@ -96,9 +93,9 @@ class NetLab(Cluster):
         """Wait until all nodes see each other and are in sync."""
         daemons = self.all()
         for daemon in daemons:
-            until(daemon.answers, f"{daemon.name} answers", TIMEOUT_S)
+            until(daemon.answers, f"{daemon.name} answers")
         for daemon in daemons:
-            daemon.wait_for("ready", f"members={len(daemons)}", "synced", timeout_s=TIMEOUT_S)
+            daemon.wait_for("ready", f"members={len(daemons)}", "synced")
 
     def all(self) -> list[Daemon]:
         """The latest daemon of each name."""
@@ -167,7 +164,7 @@ def shares(daemon: Daemon) -> Counter[str]:
 def served_once(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, int]]:
     """Wait until all agree on one owner per gate; return gate, owner and epoch of each."""
     for daemon in daemons:
-        daemon.wait_for(f"gates={count}", timeout_s=TIMEOUT_S)
+        daemon.wait_for(f"gates={count}")
 
     def table() -> list[tuple[int, str, int]]:
         seen = []
@@ -178,7 +175,7 @@ def served_once(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, i
             seen.append([(item["gate"], item["owner"], item["epoch"]) for item in items])
         return seen[0] if all(each == seen[0] for each in seen) else []
 
-    found = until(table, f"{daemons} show one owner for each gate", TIMEOUT_S)
+    found = until(table, f"{daemons} show one owner for each gate")
     assert len(found) == count
     return found
 
@@ -189,7 +186,7 @@ def taken_over(daemons: Sequence[Daemon], name: str, count: int) -> list[tuple[i
     def is_replaced() -> bool:
         return not any(name in shares(daemon) for daemon in daemons)
 
-    until(is_replaced, f"{daemons} see others at the gates of {name}", TIMEOUT_S)
+    until(is_replaced, f"{daemons} see others at the gates of {name}")
     table = served_once(daemons, count)
     assert name not in {owner for _, owner, _ in table}
     return table
@@ -203,14 +200,14 @@ def shared_out(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, in
         served = [loads[daemon.name] for daemon in daemons]
         return sum(served) == count and max(served) - min(served) <= 1
 
-    until(is_fair, f"{count} gates are shared out among {daemons}", TIMEOUT_S)
+    until(is_fair, f"{count} gates are shared out among {daemons}")
     return served_once(daemons, count)
 
 
 def whole(daemons: Sequence[Daemon]) -> str:
     """Wait until all see each other alive and have one root, and return it."""
     for daemon in daemons:
-        daemon.wait_for(f"members={len(daemons)}", "synced", timeout_s=TIMEOUT_S)
+        daemon.wait_for(f"members={len(daemons)}", "synced")
     return agree(daemons, TIMEOUT_S)
 
 

@@ -18,7 +18,7 @@ from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.support.harness import COMMAND
 from tests.support.http import NO_RESPONSE, Address, Connection, json_headers
 from tests.support.polling import until
-from tests.system.net.lab import SPACES, TIMEOUT_S, Document, NetLab, served_once, shared_out, whole
+from tests.system.net.lab import SPACES, Document, NetLab, served_once, shared_out, whole
 
 IN, OUT = 1, 2
 KINDS: Final = {IN: "shelly", OUT: "waveshare"}
@@ -81,7 +81,7 @@ class Lanes:
         whole(lab.all())
         shared_out(lab.all(), len(KINDS))
         for gate in KINDS:
-            until(lambda gate=gate: self._is_reached(gate), f"all read relay {gate}", TIMEOUT_S)
+            until(lambda gate=gate: self._is_reached(gate), f"all read relay {gate}")
 
     def close(self) -> None:
         self._cleanup.close()

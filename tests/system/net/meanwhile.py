@@ -19,7 +19,7 @@ from typing import Any, Final, Self
 from parkingd.client.control.client import ControlClient, Trouble
 from tests.support.harness import Daemon, plate_numbers
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, Document
+from tests.system.net.lab import Document
 
 LOOK_S: Final = 0.05
 """The polling interval of a watch."""
@@ -96,7 +96,7 @@ class Watch(Workers):
         return {item[key] for document in self.seen for item in document["items"]}
 
     def _read(self, daemon: Daemon, verb: str) -> Generator[None, None, None]:
-        with closing(daemon.client(TIMEOUT_S)) as client:
+        with closing(daemon.client()) as client:
             while True:
                 answer = client.call(verb, {})
                 assert not isinstance(answer, Trouble), (daemon.name, answer)
@@ -129,7 +129,7 @@ class Cars(Workers):
     def passed(self, more: int) -> None:
         """Wait until ``more`` further requests have completed."""
         wanted = self._answered + more
-        until(lambda: self.have_failed or self._answered >= wanted, f"{more} more cars", TIMEOUT_S)
+        until(lambda: self.have_failed or self._answered >= wanted, f"{more} more cars")
 
     def plates(self) -> list[str]:
         """The sorted plates inside. The lanes must be paused or have ended."""

@@ -16,8 +16,8 @@ from typing import Final
 
 from tests import ROOT
 from tests.support.harness import frozen
-from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, TRIO, NetLab
+from tests.support.polling import TIMEOUT_S, until
+from tests.system.net.lab import TRIO, NetLab
 from tests.system.net.network import SUBNET, Machine, run
 
 EXAMPLE: Final = ROOT / "examples/keepalived.conf"
@@ -79,7 +79,7 @@ class SharedAddress:
     def settled(self) -> str:
         """Wait until exactly one node has the address and serves it, and return its name."""
         self._lab.until_together()
-        until(lambda: self.holders() == [self.post()], "one node serves the address", TIMEOUT_S)
+        until(lambda: self.holders() == [self.post()], "one node serves the address")
         return self.holders()[0]
 
     def outage_s(self, fault: str) -> float:

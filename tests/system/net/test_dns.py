@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.harness import agree
 from tests.support.polling import until
-from tests.system.net.lab import PORT, TIMEOUT_S, NetLab, served_once, shared_out, whole
+from tests.system.net.lab import PORT, NetLab, served_once, shared_out, whole
 from tests.system.net.meanwhile import Watch
 from tests.system.net.nameserver import PACKAGE, SERVICE, NameServer, is_installed
 
@@ -65,7 +65,7 @@ def test_pods_find_each_other_by_srv_records_at_once_late_and_at_another_address
 
     lab.nodes["pod-1"].end(signal.SIGKILL)
     for daemon in lab.others("pod-1"):
-        daemon.wait_for("members=3", timeout_s=TIMEOUT_S)
+        daemon.wait_for("members=3")
     moved = lab.network.add_machine()
     lab.machines["pod-1"] = moved
     serve(server, lab, *PODS, "pod-3")
@@ -116,7 +116,7 @@ def test_no_dns_response_removes_a_living_member(
         no_records.serve_no_records()
         serve(elsewhere, lab, UNUSED)
         dead.stop()
-        until(have_asked_again, "every pod has asked again", TIMEOUT_S)
+        until(have_asked_again, "every pod has asked again")
         for daemon in lab.all():
             daemon.read("track", f"DNS{daemon.name[-1]}", 1)
         whole(lab.all())
@@ -135,7 +135,7 @@ def test_pods_without_a_name_server_serve_alone_and_connect_when_it_responds(
         lab.boot(pod, *flags(server), mdns=False)
     for pod in pods:
         daemon = lab.nodes[pod]
-        until(daemon.is_ready, f"{pod} serves alone", TIMEOUT_S)
+        until(daemon.is_ready, f"{pod} serves alone")
         assert daemon.read("status")["members"]["alive"] == 1
         daemon.read("track", f"ALONE{pod[-1]}", 1)
     serve(server, lab, *pods)

@@ -13,7 +13,7 @@ from parkingd.peers.secrets.keys import DEFAULT_FILE
 from tests import ROOT
 from tests.support.harness import Daemon, ctl_plain
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, NetLab
+from tests.system.net.lab import NetLab
 from tests.system.net.network import Machine
 
 PAGE = (ROOT / "docs/start/trial.md").read_text(encoding="utf-8")
@@ -48,7 +48,7 @@ def test_two_machines_a_page_and_a_camera_work_as_the_page_says(lab: NetLab) -> 
     program, flag, name, *flags = shlex.split(daemon_line)
     assert (program, flag, name) == ("parkingd", "--name", "lane-1")
     lane_1 = start(lab, name, *flags)
-    until(lane_1.is_ready, "lane-1 is ready", TIMEOUT_S)
+    until(lane_1.is_ready, "lane-1 is ready")
 
     assert "parkingd-ctl invite" in PAGE
     line = ctl_plain("invite", "--control", f"ipc://{lane_1.control}", "-o", "table").out

@@ -9,7 +9,7 @@ import pytest
 from parkingd.peers.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE
 from tests.support.harness import agree
 from tests.support.polling import until
-from tests.system.net.lab import PORT, TIMEOUT_S, NetLab, invited
+from tests.system.net.lab import PORT, NetLab, invited
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def strangers(lab: NetLab, monkeypatch: pytest.MonkeyPatch) -> NetLab:
 
 def test_a_second_machine_joins_with_the_invitation_of_the_first(strangers: NetLab) -> None:
     first = strangers.boot("lane-1", "--spaces", 42, mdns=False)
-    until(first.is_ready, "lane-1 is ready", TIMEOUT_S)
+    until(first.is_ready, "lane-1 is ready")
     first.read("track", "ABC123", 1)
     flags = invited(first)
 
@@ -55,10 +55,10 @@ def test_a_machine_with_its_own_record_and_cookie_gets_a_warning_and_joins(
     strangers: NetLab,
 ) -> None:
     first = strangers.boot("lane-1", mdns=False)
-    until(first.is_ready, "lane-1 is ready", TIMEOUT_S)
+    until(first.is_ready, "lane-1 is ready")
     address = f"{strangers.machines['lane-1'].address}:{PORT}"
     second = strangers.boot("lane-2", "--peer", address, mdns=False)
-    until(second.is_ready, "lane-2 is ready", TIMEOUT_S)
+    until(second.is_ready, "lane-2 is ready")
     second.read("track", "ABC123", 1)
     own = (strangers.home_of("lane-2") / DEFAULT_FILE).read_text()
 
@@ -69,7 +69,7 @@ def test_a_machine_with_its_own_record_and_cookie_gets_a_warning_and_joins(
             for code, text in zip(status["warning_codes"], status["warnings"], strict=True)
         )
 
-    until(warned, "lane-2 says that lane-1 has another cookie", TIMEOUT_S)
+    until(warned, "lane-2 says that lane-1 has another cookie")
     refused = second.ctl("join", address)
     assert (refused.status, refused.error["code"]) == (6, "other_cookie")
     assert "parkingd-ctl invite" in refused.error["hint"]
@@ -87,7 +87,7 @@ def test_a_machine_with_its_own_record_and_cookie_gets_a_warning_and_joins(
 def test_a_running_node_is_given_a_peer(lab: NetLab) -> None:
     first, second = (lab.boot(name, mdns=False) for name in ("lane-1", "lane-2"))
     for daemon in (first, second):
-        until(daemon.is_ready, f"{daemon.name} is ready", TIMEOUT_S)
+        until(daemon.is_ready, f"{daemon.name} is ready")
     answer = second.read("join", str(lab.machines["lane-1"].address), "--timeout", 20)
     assert (answer["state"], answer["name"]) == ("connected", "lane-1")
     lab.until_together()

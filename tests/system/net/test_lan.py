@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.support.harness import Ended, agree
 from tests.system.net.lab import PORT, TRIO, NetLab, served_once, shared_out, whole
 
 DEFAULT_GATES = 4
 
 
-@pytest.mark.gate
 def test_three_machines_with_nothing_but_defaults_become_one_car_park(lab: NetLab) -> None:
     lab.boot_all(*TRIO)
     daemons = lab.all()

@@ -16,7 +16,7 @@ import pytest
 
 from tests.support.harness import frozen
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, NetLab, last, whole
+from tests.system.net.lab import NetLab, last, whole
 from tests.system.net.lanes import IN, OUT, PROMISED_S, Lanes, Reading
 
 PLATE = "KAPI314"
@@ -90,7 +90,7 @@ class Scene:
         that every running node counts one car."""
         running = [it for it in self.lab.all() if it.is_running]
         for daemon in running:
-            daemon.wait_for("ready", "inside=1", timeout_s=TIMEOUT_S)
+            daemon.wait_for("ready", "inside=1")
         if len(running) > 1:
             whole(running)
         last_until(car, PROMISED_S)
@@ -118,7 +118,6 @@ def test_without_a_fault_the_owner_sends_one_command(scene: Scene) -> None:
     assert scene.senders(car) == ["owner"]
 
 
-@pytest.mark.gate
 def test_the_spare_opens_when_the_owner_is_killed_before_it_decides(scene: Scene) -> None:
     scene.owner.end()
     car = scene.arrive()

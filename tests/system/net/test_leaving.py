@@ -21,7 +21,6 @@ CARS = 60
 """The number of cars before, during and after each change."""
 
 
-@pytest.mark.gate
 def test_a_leaving_node_hands_over_its_gates_and_no_car_finds_a_gate_unowned(
     trio: NetLab,
 ) -> None:

@@ -11,10 +11,9 @@ import pytest
 
 from parkingd.client.control.client import Trouble
 from tests.support.harness import agree, frozen
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import (
     GATES,
-    TIMEOUT_S,
     NetLab,
     admitted,
     epochs,
@@ -32,7 +31,6 @@ FREEZE_S = 3.5
 STUTTERS_S = (0.5, 0.9, 1.5)
 
 
-@pytest.mark.gate
 def test_the_gates_of_a_killed_node_are_served_by_others_and_it_gets_its_share_back(
     trio: NetLab,
 ) -> None:
@@ -74,7 +72,7 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
     before = epochs(asker)
     inside = asker.read("lot")["inside"]
     deaths = len(sleeper.events("member_dead"))
-    with closing(sleeper.client(TIMEOUT_S)) as client:
+    with closing(sleeper.client()) as client:
         client.call("lot", {})  # Connect first, so that the request below is queued.
         with frozen(sleeper):
             if not sleeper_hears:
@@ -126,7 +124,7 @@ def test_a_node_that_stalls_briefly_is_not_declared_dead_and_keeps_its_gates(
         for pause_s in STUTTERS_S:
             with frozen(stutterer):
                 last(pause_s)
-            stutterer.wait_for("members=3", timeout_s=TIMEOUT_S)
+            stutterer.wait_for("members=3")
             last(1.0)
     assert "dead" not in members.items("state")
     assert served_once(trio.all(), GATES) == before
@@ -139,7 +137,7 @@ def test_a_node_that_was_frozen_for_long_suspects_no_member_when_it_resumes(trio
             last(FREEZE_S)
             taken_over(trio.others("gary"), "gary", GATES)
         seen_before = len(members.seen)
-        until(lambda: len(members.seen) > seen_before + 20, "it was looked at", TIMEOUT_S)
+        until(lambda: len(members.seen) > seen_before + 20, "it was looked at")
     assert members.items("state") == {"alive"}
     whole(trio.all())
     served_once(trio.all(), GATES)

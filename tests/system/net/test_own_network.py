@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.harness import Daemon
 from tests.support.polling import until
-from tests.system.net.lab import PORT, TIMEOUT_S, NetLab, last
+from tests.system.net.lab import PORT, NetLab, last
 from tests.system.net.network import Machine, run
 
 Setup = Callable[[Machine, int], None]
@@ -71,7 +71,7 @@ def answering(lab: NetLab) -> list[Daemon]:
     """Both daemons, as soon as they respond."""
     daemons = [lab.boot("gary"), lab.boot("diane")]
     for daemon in daemons:
-        until(daemon.answers, f"{daemon.name} answers", TIMEOUT_S)
+        until(daemon.answers, f"{daemon.name} answers")
     return daemons
 
 
@@ -112,7 +112,7 @@ def test_a_new_lease_is_followed_though_the_old_address_is_still_proposed(lab: N
         items = lab.nodes["gary"].read("members")["items"]
         return [(m["address"], m["state"]) for m in items[1:]] == [(f"10.77.0.99:{PORT}", "alive")]
 
-    until(is_followed, "gary knows the new address", TIMEOUT_S)
+    until(is_followed, "gary knows the new address")
     last(3.0)
     for _ in range(20):
         last(0.5)

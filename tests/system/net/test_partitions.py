@@ -6,13 +6,10 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import pytest
-
 from tests.support.harness import Daemon, agree
 from tests.support.polling import until
 from tests.system.net.lab import (
     GATES,
-    TIMEOUT_S,
     TRIO,
     NetLab,
     admitted,
@@ -42,7 +39,6 @@ def assert_all_gates_contested(daemon: Daemon) -> None:
     assert sorted(json.loads(line)["gate"] for line in lines()) == list(range(1, GATES + 1))
 
 
-@pytest.mark.gate
 def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
     lab: NetLab,
 ) -> None:
@@ -98,7 +94,7 @@ def test_a_one_way_partition_loses_no_car_and_affects_no_other_node(trio: NetLab
         diane.read("track", "ONEWAY2", 2)
         last(ONE_WAY_S)
         joe.read("track", "ONEWAY3", 3)
-        agree(trio.all(), TIMEOUT_S)
+        agree(trio.all())
         served_once(trio.all(), GATES)
         assert any("gary" in warning for warning in diane.read("status")["warnings"])
         trio.network.heal()

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from contextlib import ExitStack, closing
 
-import pytest
-
 from tests.support.polling import until
 from tests.support.programs import program_or_skip
 from tests.system.net.lab import NetLab, whole
@@ -13,7 +11,6 @@ from tests.system.net.network import Machine, run
 from tests.system.net.shared_address import ADDRESS, FAULTS, SharedAddress, start_keepalived
 
 
-@pytest.mark.timeout(300)
 def test_another_node_serves_the_address_after_each_kind_of_fault(lab: NetLab) -> None:
     program_or_skip("keepalived")
     with closing(SharedAddress(lab)) as site:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import sys
 from contextlib import ExitStack
 
-import pytest
-
 from tests.support.polling import until
 from tests.support.programs import program_or_skip
 from tests.system.net.lab import NetLab
@@ -16,7 +14,6 @@ from tests.system.net.shared_address import ADDRESS, CAMERA, start_keepalived
 DROP_VRRP = "table ip t { chain c { type filter hook input priority 0; ip protocol 112 drop; }; }"
 
 
-@pytest.mark.timeout(400)
 def test_every_node_names_each_reason_why_the_address_would_not_move(lab: NetLab) -> None:
     program_or_skip("keepalived")
     (config := lab.root / "node.toml").write_text(CAMERA)

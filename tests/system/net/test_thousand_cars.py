@@ -141,6 +141,8 @@ def violations(lanes: Lanes, traffic: Convoys, gate: int) -> Iterator[str]:
     )
 
 
+@pytest.mark.draws_at_random
+@pytest.mark.takes_minutes
 @pytest.mark.timeout(1_800)
 def test_each_admitted_car_gets_a_pulse_in_time_and_no_other_gets_one(lab: NetLab) -> None:
     seed = int(os.environ.get("SEED") or random.randrange(10**9))

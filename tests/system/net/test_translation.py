@@ -6,18 +6,8 @@ import pytest
 
 from parkingd.peers.secrets.invitation import read_invitation
 from tests.support.harness import Daemon
-from tests.support.polling import until
-from tests.system.net.lab import (
-    GATES,
-    PORT,
-    TIMEOUT_S,
-    NetLab,
-    admitted,
-    invited,
-    last,
-    shared_out,
-    whole,
-)
+from tests.support.polling import TIMEOUT_S, until
+from tests.system.net.lab import GATES, PORT, NetLab, admitted, invited, last, shared_out, whole
 
 MAPPED = {17744: PORT, 17745: PORT + 1}
 
@@ -90,10 +80,10 @@ def test_multicast_dns_announces_the_advertised_address(lab: NetLab) -> None:
     office = lab.boot("office")
     outer = f"{lab.machine('lane').address}:17744"
     lab.boot("lane", "--advertise", outer)
-    until(office.answers, "the office answers", TIMEOUT_S)
+    until(office.answers, "the office answers")
 
     def announced() -> list[str]:
         items = office.read("discover")["items"]
         return [item["address"] for item in items if item["name"] == "lane"]
 
-    assert until(announced, "the office has found the lane", TIMEOUT_S) == [outer]
+    assert until(announced, "the office has found the lane") == [outer]

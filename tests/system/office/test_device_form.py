@@ -27,10 +27,7 @@ from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 from tests.unit.devices.barriers.scripted_device import ScriptedDevice, http
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 SOURCE, BARRIER, KIND = "Camera or sensor", "Barrier", "Kind"
 HOST = f"127.0.0.1:{free_port()}"
 SECRET = 's3cret"word'

@@ -21,10 +21,9 @@ from tests.system.office.attended_lot import (
 )
 from tests.system.office.desk import Desk
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.skipif(shutil.which(browser.PROGRAM) is None, reason=f"needs {browser.PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(
+    shutil.which(browser.PROGRAM) is None, reason=f"needs {browser.PROGRAM}"
+)
 COUNT_CHIMES = """window.chimes = 0;
     const start = OscillatorNode.prototype.start;
     OscillatorNode.prototype.start = function (at) { chimes += 0.5; start.call(this, at); };"""

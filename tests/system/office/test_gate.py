@@ -16,10 +16,7 @@ from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
-pytestmark = [
-    pytest.mark.timeout(400),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 NUMBERS = count()
 DRAW = """((plate) => {
   const canvas = Object.assign(document.createElement("canvas"), {width: 960, height: 540});

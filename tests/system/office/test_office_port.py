@@ -7,10 +7,10 @@ import ssl
 from contextlib import closing
 
 from tests.support.certificates import make_certificate
-from tests.support.harness import TIMEOUT_S, Cluster
+from tests.support.harness import Cluster
 from tests.support.http import Response
 from tests.support.office_client import PASSWORD, Page, signed_in
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 def test_a_session_continues_over_https_at_another_node_until_the_account_is_removed(

@@ -24,10 +24,7 @@ from tests.system.office.attended_lot import (
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 MARKUP = "<img src=x onerror=alert(1)>"
 VIEWS = {
     "gates": ".gate .last",

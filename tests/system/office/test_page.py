@@ -17,10 +17,7 @@ from tests.system.office.browser import PROGRAM, Browser
 from tests.system.office.desk import Desk
 from tests.system.office.office import SCREENS, open_office, url
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 MARKUP = "<img src=x onerror=alert(1)>"
 
 

@@ -19,10 +19,7 @@ from tests.system.office.attended_lot import AttendedLot, attended_lot, busy_day
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 ZONE = "Europe/Berlin"
 DAY = datetime.now(ZoneInfo(ZONE)).date() - timedelta(days=4)
 FORMULA = '=1+1;@"x"'

@@ -32,7 +32,6 @@ def test_each_refusal_of_a_camera_has_a_text() -> None:
     assert [code for code in CAUSES if f'"refusal.{code}"' not in texts] == []
 
 
-@pytest.mark.timeout(180)
 @pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 @pytest.mark.parametrize("size", [(1366, 768), (390, 844)])
 def test_the_set_up_shows_the_shared_address_and_german_faults(

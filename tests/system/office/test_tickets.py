@@ -16,10 +16,7 @@ from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
-]
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 TODAY = datetime.now().astimezone().date()
 SOON, NEXT, END = (TODAY + timedelta(days=it) for it in (20, 21, 385))
 

@@ -11,7 +11,7 @@ import pytest
 
 from parkingd.client.control.client import Trouble
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, NetLab, last, shared_out, taken_over, whole
+from tests.system.net.lab import NetLab, last, shared_out, taken_over, whole
 from tests.system.net.network import refusal
 from tests.system.strong.clients import persist, rush
 from tests.system.strong.etcd import BoxedMember, EtcdCluster
@@ -82,9 +82,9 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
     lab.network.heal()
     healed_s = time.monotonic()
     member = etcd.members[NAMES.index(lone.name)]
-    until(member.answers, "its member of etcd is back", TIMEOUT_S)
+    until(member.answers, "its member of etcd is back")
     print(f"etcd answers there {time.monotonic() - healed_s:.1f} s after the partition healed")
-    until(lambda: lone.ctl("lot").status == 0, "the machine is back", TIMEOUT_S)
+    until(lambda: lone.ctl("lot").status == 0, "the machine is back")
     print(f"the machine answers {time.monotonic() - healed_s:.1f} s after the partition healed")
     whole(lab.all())
     assert len(admitted(results)) == SPACES

@@ -6,8 +6,6 @@ import signal
 import time
 from uuid import uuid4
 
-import pytest
-
 from parkingd.client.control.client import Trouble
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
@@ -64,7 +62,6 @@ def test_a_minority_serves_no_reads_of_cars_but_lets_cars_out(
         assert daemon.plates() == ["KA2"]
 
 
-@pytest.mark.gate
 def test_a_denied_car_is_not_admitted_by_a_node_that_resumes(
     cluster: Cluster, one: EtcdCluster
 ) -> None:

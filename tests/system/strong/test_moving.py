@@ -5,8 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.support.harness import Cluster, Daemon, ctl_plain
 from tests.support.polling import until
 from tests.system.strong.etcd import EtcdCluster
@@ -45,7 +43,6 @@ def move(cluster: Cluster, daemons: list[Daemon], folder: Path, *flags: str) -> 
     return moved
 
 
-@pytest.mark.gate
 def test_every_car_is_kept_on_the_way_to_strong_and_back(
     cluster: Cluster, one: EtcdCluster, tmp_path: Path
 ) -> None:

@@ -27,7 +27,6 @@ def check(results: list[Result], daemons: list[Daemon]) -> None:
         assert daemon.read("lot")["overbooked"] == 0
 
 
-@pytest.mark.gate
 def test_exactly_as_many_cars_as_spaces_come_in(cluster: Cluster, one: EtcdCluster) -> None:
     daemons = start_all(cluster, one)
     check(rush(daemons, CARS), daemons)

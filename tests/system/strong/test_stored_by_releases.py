@@ -11,8 +11,6 @@ from tests.support.harness import Cluster
 from tests.support.samples import Sample, assert_decides_by_the_record, assert_has_the_record
 from tests.system.strong.etcd import EtcdCluster
 
-pytestmark = pytest.mark.gate
-
 
 @pytest.mark.parametrize("version", ["0.2.0", "0.3.0", "0.4.0"])
 @pytest.mark.parametrize("has_disk", [True, False], ids=["its-own-disk", "an-empty-disk"])

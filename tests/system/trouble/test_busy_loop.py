@@ -10,7 +10,8 @@ from pathlib import Path
 import zmq
 
 from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
-from tests.support.harness import TIMEOUT_S, Cluster, Daemon
+from tests.support.harness import Cluster, Daemon
+from tests.support.polling import TIMEOUT_S
 
 FLOOD_S = 4.0
 """Twice the timeout after which a silent member is declared dead."""

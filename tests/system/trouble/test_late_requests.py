@@ -12,8 +12,8 @@ import pytest
 
 from parkingd.protocol.context.late_requests import UNATTENDED_MS
 from tests.support.api import TOKENS, tokens
-from tests.support.harness import TIMEOUT_S, Cluster, Daemon, agree, frozen
-from tests.support.polling import until
+from tests.support.harness import Cluster, Daemon, agree, frozen
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import last
 
 CAMERAS = """

@@ -11,9 +11,9 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.api import ALERT, CAMERAS, TOKENS, blocks, tokens
-from tests.support.harness import TIMEOUT_S, Cluster
+from tests.support.harness import Cluster
 from tests.support.http import Connection
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 NGINX = shutil.which("nginx")
 pytestmark = pytest.mark.skipif(NGINX is None, reason="needs nginx")

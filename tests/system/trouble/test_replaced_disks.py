@@ -16,8 +16,6 @@ from tests.support.polling import until
 NAMES = ("gary", "diane", "joe")
 DAYS = 28
 STAY = timedelta(hours=3)
-COPY_TIMEOUT_S = 90.0
-"""Several rounds of the exchange, which are 10 s apart."""
 
 
 class Past(NamedTuple):
@@ -71,7 +69,7 @@ def wait_for_past(daemon: Daemon, since: date, expected: Past) -> None:
         rows = [[it for it in (*a, *b) if (it in a) != (it in b)][:6] for a, b in pairs]
         return f"{daemon.name} shows the same past; these rows differ: {rows}"
 
-    until(is_expected, difference, COPY_TIMEOUT_S, pause_s_max=1.0)
+    until(is_expected, difference, pause_s_max=1.0)
 
 
 def test_no_node_shows_an_expired_line_although_a_new_disk_deletes_it_later(
@@ -111,7 +109,7 @@ def test_every_node_reports_the_same_month_after_all_disks_were_replaced(
     def has_all_denials() -> bool:
         return sum(day["denied"] for day in past_of(gary, since).days) == totals["denied"]
 
-    until(has_all_denials, "gary has the denials of all gates", COPY_TIMEOUT_S, pause_s_max=1.0)
+    until(has_all_denials, "gary has the denials of all gates", pause_s_max=1.0)
     before = past_of(gary, since)
     assert {key: sum(day[key] for day in before.days) for key in totals} == totals
     assert [(day["peak"], day["mean_stay_s"]) for day in before.days[:DAYS]] == [
@@ -126,7 +124,7 @@ def test_every_node_reports_the_same_month_after_all_disks_were_replaced(
         daemons[place].end(signal.SIGKILL)
         shutil.rmtree(cluster.data_dir(name))
         daemons[place] = cluster.start(name)
-        daemons[place].wait_for("members=3", "past", timeout_s=COPY_TIMEOUT_S)
+        daemons[place].wait_for("members=3", "past")
         wait_for_past(daemons[place], since, before)
 
     for daemon in daemons:

@@ -7,8 +7,9 @@ import socket
 import pytest
 
 from tests.support.api import TOKENS, Api, tokens
-from tests.support.harness import COMMAND, TIMEOUT_S
+from tests.support.harness import COMMAND
 from tests.support.ops import get
+from tests.support.polling import TIMEOUT_S
 
 BROKEN_ONCE = """
 import importlib, sys

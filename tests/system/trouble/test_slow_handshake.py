@@ -9,8 +9,6 @@ import threading
 import time
 from contextlib import suppress
 
-import pytest
-
 from tests.support.certificates import make_certificate
 from tests.support.harness import agree, ctl_plain
 from tests.support.polling import until
@@ -42,7 +40,6 @@ class Chip(socketserver.ThreadingTCPServer):
                         peer.sendall(http('{"was_on":0,"output":0}') if has_login else CHALLENGE)
 
 
-@pytest.mark.timeout(120)
 def test_the_line_of_devices_test_gives_pulses_and_no_late_one(cluster, tmp_path):
     nodes, file = cluster.start_all("ann", "bob", "cid"), tmp_path / "devices.toml"
     ann = nodes[0]

@@ -16,16 +16,8 @@ import pytest
 
 from parkingd.system.rundir import find_daemons
 from tests import ROOT
-from tests.support.harness import (
-    COMMAND,
-    CTL_COMMAND,
-    TIMEOUT_S,
-    Cluster,
-    Daemon,
-    ctl_plain,
-    run_here,
-)
-from tests.support.polling import until
+from tests.support.harness import COMMAND, CTL_COMMAND, Cluster, Daemon, ctl_plain, run_here
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.programs import program_or_skip
 
 

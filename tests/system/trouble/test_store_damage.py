@@ -24,11 +24,11 @@ from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.state import checksums
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.pages import readable_rows
+from tests.support.polling import TIMEOUT_S
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status, warns
 from tests.unit.storage.damage_scene import (
     INSIDE,
-    PATIENCE_S,
     SECTOR,
     Disk,
     damaged_copy,
@@ -86,13 +86,13 @@ def codes(state: StoredState) -> list[str]:
 def lines(disk: Disk) -> LineSlice | StorageError:
     answers: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
     disk.store.read_journal(LineQuery(0, 10**6, 1_000, LineFilter()), answers.put)
-    return answers.get(timeout=PATIENCE_S)
+    return answers.get(timeout=TIMEOUT_S)
 
 
 def back_up(disk: Disk, path: Path) -> StorageError | None:
     answers: queue.SimpleQueue[StorageError | None] = queue.SimpleQueue()
     disk.store.backup(path, answers.put)
-    return answers.get(timeout=PATIENCE_S)
+    return answers.get(timeout=TIMEOUT_S)
 
 
 # --- at the start --------------------------------------------------------------------------------
@@ -282,13 +282,13 @@ def damage_in_place(directory: Path, change: Callable[[bytes], bytes]) -> None:
 
 def require_rebuild(a: Box, disk: Disk) -> None:
     """The store reports damage, and its new file holds all that the node has."""
-    while not isinstance(fact := disk.facts.get(timeout=PATIENCE_S), StorageDamaged):
+    while not isinstance(fact := disk.facts.get(timeout=TIMEOUT_S), StorageDamaged):
         pass
     done, before = len(a.batches), a.disk.snapshot()
     a.observe(fact)
     a.persist()
     disk.write(a, done)
-    while not isinstance(fact := disk.facts.get(timeout=PATIENCE_S), StorageRebuilt):
+    while not isinstance(fact := disk.facts.get(timeout=TIMEOUT_S), StorageRebuilt):
         pass
     a.observe(fact)
     assert a.has_logged("database_rebuilt")

@@ -38,11 +38,10 @@ from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.programs import program_or_skip
 
 WALL_MS = 1_790_000_000_000
-PATIENCE_S = 20.0
 
 WRITER = """
 import os, sys, threading
@@ -95,7 +94,7 @@ class Node:
             raise
 
     def receive(self) -> Fact:
-        return self.facts.get(timeout=PATIENCE_S)
+        return self.facts.get(timeout=TIMEOUT_S)
 
     def commit(self, batch: Persist) -> None:
         self.store.submit(batch)
@@ -105,10 +104,10 @@ class Node:
     def back_up(self, path: Path) -> StorageError | None:
         answer: queue.SimpleQueue[StorageError | None] = queue.SimpleQueue()
         self.store.backup(path, answer.put)
-        return answer.get(timeout=PATIENCE_S)
+        return answer.get(timeout=TIMEOUT_S)
 
     def close(self) -> bool:
-        complete = self.store.close(PATIENCE_S)
+        complete = self.store.close(TIMEOUT_S)
         self.data_dir.close()
         return complete
 
@@ -154,7 +153,7 @@ def started(path: Path) -> StoredState:
 def quick_retry(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store_module, "RETRY_S", 0.02)
     monkeypatch.setattr(
-        store_module, "QUICK_S", PATIENCE_S
+        store_module, "QUICK_S", TIMEOUT_S
     )  # A busy machine must not count as a slow disk.
 
 
@@ -619,7 +618,7 @@ def test_while_commits_fail_a_backup_is_refused_and_the_journal_is_read(tmp_path
         assert not (tmp_path / "copy.db").exists()
         answer: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
         node.store.read_journal(LineQuery(0, 10, 10, LineFilter()), answer.put)
-        assert answer.get(timeout=PATIENCE_S) == LineSlice((), 10, None)
+        assert answer.get(timeout=TIMEOUT_S) == LineSlice((), 10, None)
         make_room()
         assert node.receive() == StorageRecovered()
         assert node.receive() == Persisted(1, 1)
@@ -713,7 +712,7 @@ class DiskStall:
 
     def _late(self, write: Callable[[Database], None]) -> Callable[[Database], None]:
         def write_late(database: Database) -> None:
-            assert self._awake.wait(PATIENCE_S)
+            assert self._awake.wait(TIMEOUT_S)
             write(database)
 
         return write_late

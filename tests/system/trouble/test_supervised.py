@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.harness import COMMAND, TIMEOUT_S, Cluster, Daemon
-from tests.support.polling import until
+from tests.support.harness import COMMAND, Cluster, Daemon
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.ports import free_port
 
 WATCHDOG_USEC = 1_000_000

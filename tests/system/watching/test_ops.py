@@ -9,10 +9,10 @@ import socket
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.support.harness import TIMEOUT_S, Cluster, Daemon, agree
+from tests.support.harness import Cluster, Daemon, agree
 from tests.support.http import Response
 from tests.support.ops import get
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 def degradations(response: Response) -> list[str]:

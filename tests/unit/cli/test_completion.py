@@ -19,9 +19,9 @@ from parkingd.cli.ctl import main
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.terminal_arguments import SHELLS
 from parkingd.system.rundir import ControlLock, control_socket_path
+from tests.support.polling import TIMEOUT_S
 from tests.support.programs import program_or_skip
 
-WAIT_S = 20.0
 ZSH_LOAD = 'autoload -U compinit; compinit -u -D; eval "$(cat script.zsh)"'
 
 TYPED = {
@@ -65,7 +65,7 @@ def environment(home: Path) -> dict[str, str]:
 
 def run_shell(argv: list[str], home: Path) -> list[str]:
     done = subprocess.run(
-        argv, cwd=home, env=environment(home), capture_output=True, text=True, timeout=WAIT_S
+        argv, cwd=home, env=environment(home), capture_output=True, text=True, timeout=TIMEOUT_S
     )
     assert (done.returncode, done.stderr) == (0, "")
     return done.stdout.splitlines()
@@ -118,7 +118,7 @@ def zsh(home: Path) -> Iterator[int]:
 
 
 def read_until(terminal: int, wanted: str) -> None:
-    deadline_s = time.monotonic() + WAIT_S
+    deadline_s = time.monotonic() + TIMEOUT_S
     shown = ""
     while wanted not in shown:
         left_s = deadline_s - time.monotonic()

@@ -17,10 +17,8 @@ from parkingd.client.control.connection import Connection
 from parkingd.formats.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import running
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.stand_in import StandIn
-
-TIMEOUT_S = 30
 
 
 @pytest.fixture

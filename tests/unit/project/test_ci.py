@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import configparser
 import importlib
+import json
 import re
 import subprocess
-import tomllib
+import sys
 from pathlib import Path
 
 import pytest
@@ -15,9 +16,20 @@ from hypothesis import strategies as st
 
 from tests import ROOT
 from tests.support.programs import program_or_skip
+from tests.support.suites import REASONS
 
 GATE, SEARCH, SETUP = (ROOT / ".ci" / name for name in ("run", "search", "setup.sh"))
-TEST_FILES = {path.relative_to(ROOT) for path in (ROOT / "tests").rglob("test_*.py")}
+README, MANUAL = ROOT / "README.md", ROOT / "docs/internals/testing.md"
+PRINT_MARKERS = """
+import json, sys, pytest
+
+class Printer:
+    def pytest_collection_finish(self, session):
+        markers = {it.nodeid: [mark.name for mark in it.iter_markers()] for it in session.items}
+        print(json.dumps(markers))
+
+sys.exit(pytest.main(["--collect-only", "-qqq", *sys.argv[1:]], [Printer()]))
+"""
 
 
 def code_of(script: Path) -> str:
@@ -28,43 +40,72 @@ def code_of(script: Path) -> str:
 def named_paths(text: str) -> list[str]:
     """The paths under tests/ in a piece of a script, with ``{a,b}`` expanded."""
     paths = []
-    for before, choices, after in re.findall(r"(tests/[\w/.]+)(?:\{([\w,]+)\}([\w.]*))?", text):
+    for before, choices, after in re.findall(r"(tests/[\w/.]*)(?:\{([\w,]+)\}([\w.]*))?", text):
         paths += [before + choice + after for choice in choices.split(",")]
     return paths
 
 
-def files_in(paths: list[str]) -> set[Path]:
-    return {file for file in TEST_FILES if any(map(file.is_relative_to, paths))}
+def collect(*arguments: str) -> dict[str, list[str]]:
+    """The markers of each test that pytest would run with these arguments."""
+    words = [sys.executable, "-c", PRINT_MARKERS, *arguments]
+    ended = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    (line,) = (line for line in ended.stdout.splitlines() if line.startswith("{"))
+    return json.loads(line)
 
 
-def files_run(script: Path, *, by_marker: bool) -> set[Path]:
-    """The files that a script runs whole, or those from which it takes the marked tests."""
-    files: set[Path] = set()
-    for call in re.findall(r"run_tests (.*)", code_of(script)):
-        assert not re.search(r"--deselect|-m (?!gate|slow$)", call), f"cannot analyse: {call}"
-        selected, _, ignored = call.partition("--ignore")
-        if ("-m gate" in call) == by_marker and " -k " not in call:
-            files |= files_in(named_paths(selected)) - files_in(named_paths(ignored))
-    return files
+def run_by(script: Path, tests: dict[str, list[str]]) -> list[str]:
+    """The tests that the script chooses by marker, once for each call that chooses them."""
+    chosen = []
+    calls = re.findall(r"run_tests (?:-n \d+ )?-m (\w+|'.*') (tests.*)", code_of(script))
+    for expression, folders in calls:
+        condition = compile(expression.strip("'"), script, "eval")
+        prefixes = tuple(f"{folder}/" for folder in named_paths(folders) or ["tests"])
+        for test, markers in tests.items():
+            values = {name: name in markers for name in condition.co_names}
+            if test.startswith(prefixes) and eval(condition, values):
+                chosen.append(test)
+    return chosen
 
 
-def test_every_test_file_is_run_whole_by_the_gate_or_by_the_search() -> None:
-    options = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["pytest"]["ini_options"]
-    by_default = files_in(options["testpaths"])
-    by_name = files_run(GATE, by_marker=False) | files_run(SEARCH, by_marker=False)
-    assert TEST_FILES - by_default - by_name == set()
+def check_every_test_is_in_the_gate_once_unless_it_has_a_reason(tests, gate) -> None:
+    with_reason = {test for test, markers in tests.items() if {*markers} & {*REASONS}}
+    assert sorted(gate) == sorted(tests.keys() - with_reason)
+    assert with_reason <= set(run_by(SEARCH, tests))
 
 
-def test_the_gate_runs_every_test_that_is_marked_for_it() -> None:
-    marked = {file for file in TEST_FILES if re.search(r"mark\.gate\b", (ROOT / file).read_text())}
-    assert {file.parent.name for file in marked} == {"net", "strong"}
-    assert marked <= files_run(GATE, by_marker=True)
+def check_the_tests_that_the_manual_names_are_in_the_gate(gate) -> None:
+    section = MANUAL.read_text().split("\n## Tests of the promises\n")[1].split("\n## The sim")[0]
+    names = re.findall(r"`(tests/\S+)`", section)
+    assert names
+    assert [name for name in names if not any(test.startswith(name) for test in gate)] == []
 
 
-def test_the_gate_runs_the_tests_that_the_readme_leaves_out() -> None:
-    (command,) = re.findall(r"pip install.*pytest (.*)", (ROOT / "README.md").read_text())
-    assert re.fullmatch(r"-n \d+ -m 'not slow'", command)
-    assert re.search(r"^run_tests -n \d+ -m slow$", code_of(GATE), re.MULTILINE)
+@pytest.mark.slow
+def test_the_gate_and_the_search_together_run_every_test() -> None:
+    """One test for both checks, because collecting takes some seconds."""
+    tests = collect("tests")
+    gate = [*collect(), *run_by(GATE, tests)]
+    check_every_test_is_in_the_gate_once_unless_it_has_a_reason(tests, gate)
+    check_the_tests_that_the_manual_names_are_in_the_gate(gate)
+
+
+@pytest.mark.slow
+def test_a_named_file_is_run_whatever_its_markers() -> None:
+    (markers,) = collect("tests/system/net/test_thousand_cars.py").values()
+    assert {"takes_minutes", "search", "slow"} <= set(markers)
+
+
+def test_the_gate_chooses_tests_only_by_marker_and_folder() -> None:
+    calls = re.findall(r"run_tests (.*)", code_of(GATE))
+    assert calls
+    for call in calls:
+        assert re.fullmatch(r"-n \d+ -m '[a-z_ ]+' tests/[a-z{},]+", call)
+
+
+def test_the_readme_runs_bare_pytest_and_the_gate_begins_with_that() -> None:
+    assert re.findall(r"pip install.*pytest(.*)", README.read_text()) == [""]
+    assert code_of(GATE).index("README.md") < code_of(GATE).index("run_tests")
 
 
 def test_every_program_among_the_tests_is_run_by_a_script() -> None:
@@ -88,8 +129,7 @@ def test_the_search_lists_exactly_its_parts_and_refuses_others() -> None:
     listed = subprocess.run([SEARCH], capture_output=True, text=True, check=True).stdout
     parts = re.findall(r"^  (\w+) ", listed, re.MULTILINE)
     assert parts == re.findall(r"^part_(\w+)\(\)", code_of(SEARCH), re.MULTILINE)
-    manual = (ROOT / "docs/internals/testing.md").read_text()
-    named = " ".join(re.findall(r"\.ci/search ([a-z ]+)", manual)).split()
+    named = " ".join(re.findall(r"\.ci/search ([a-z ]+)", MANUAL.read_text())).split()
     assert named
     assert set(named) <= set(parts)
     refused = subprocess.run([SEARCH, "seeds", "sedes"], capture_output=True, text=True)
@@ -107,7 +147,7 @@ def test_the_gate_pins_every_library_and_tool_that_it_installs() -> None:
     declared = configparser.ConfigParser()
     declared.read(ROOT / "setup.cfg", encoding="utf-8")
     extras = declared["options.extras_require"]
-    wanted = declared["options"]["install_requires"] + extras["test"] + extras["dev"]
+    wanted = declared["options"]["install_requires"] + "".join(extras.values())
     pins = (ROOT / ".ci/constraints.txt").read_text()
 
     def names(pattern: str, text: str) -> set[str]:

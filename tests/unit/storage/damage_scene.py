@@ -14,11 +14,10 @@ from parkingd.protocol.api.facts import Fact
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.store import SqliteStore
 from tests.sim.engine.disk import Image
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.scripted import WALL_MS, Box, Stage
 
 SECTOR = 512
-PATIENCE_S = 20.0
 
 SHARED = [f"SHARED{number:02}" for number in range(20)]
 ALONE = [f"ALONE{number:02}" for number in range(8)]
@@ -43,7 +42,7 @@ class Disk:
 
     def close(self) -> StoredState:
         """Close the store, and return the state with which it was opened."""
-        assert self.store.close(PATIENCE_S)
+        assert self.store.close(TIMEOUT_S)
         self.data_dir.close()
         return self.state
 

@@ -28,8 +28,8 @@ from parkingd.storage.history.history import run_steps
 from parkingd.storage.history.journal import line_document
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
+from tests.support.polling import TIMEOUT_S
 
-PATIENCE_S = 20.0
 DAY_MS = 24 * 3_600_000
 MONDAY_MS = 1_790_000_000_000 // DAY_MS * DAY_MS
 
@@ -195,16 +195,16 @@ def test_a_read_includes_all_lines_that_were_written_before_it(
     store.submit(Persist(journal=tuple(lines[:150]), token=1))
     store.read_counts(0, answers.put)
     store.submit(Persist(journal=tuple(lines[150:]), token=2))
-    first = answers.get(timeout=PATIENCE_S)
+    first = answers.get(timeout=TIMEOUT_S)
     assert isinstance(first, Counts)
     assert sum(count[2] for count in first.gates) >= len(
         [each for each in lines[:150] if each.type in ("entered", "admitted")]
     )
     store.read_counts(0, answers.put)
-    second = answers.get(timeout=PATIENCE_S)
+    second = answers.get(timeout=TIMEOUT_S)
     assert isinstance(second, Counts)
     assert second.gates == expected(lines)[0]
-    assert store.close(PATIENCE_S)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
 
 
@@ -220,12 +220,12 @@ def test_a_burst_defers_background_work_but_not_a_client(
     store.submit(Persist(journal=tuple(traffic(20)), token=1))
     store.query_past(ListChanges(0), answers.put)
     store.read_counts(0, answers.put)
-    assert isinstance(answers.get(timeout=PATIENCE_S), Counts)
+    assert isinstance(answers.get(timeout=TIMEOUT_S), Counts)
     assert answers.empty()
     monkeypatch.setattr(background_pace, "BURST_STEP_S", 0.01)
     store.submit(Persist(token=2))
-    assert isinstance(answers.get(timeout=PATIENCE_S), Changes)
-    assert store.close(PATIENCE_S)
+    assert isinstance(answers.get(timeout=TIMEOUT_S), Changes)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
 
 
@@ -246,9 +246,9 @@ def test_long_background_jobs_run_one_after_the_other(tmp_path, monkeypatch) -> 
     data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
     store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
     store.query_past(ListChanges(1), answers.put)
-    assert [answers.get(timeout=PATIENCE_S) for _ in range(2)] == [1, 2]
+    assert [answers.get(timeout=TIMEOUT_S) for _ in range(2)] == [1, 2]
     assert steps == [1, 1, 1, 2, 2, 2]
-    assert store.close(PATIENCE_S)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
 
 

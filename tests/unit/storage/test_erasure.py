@@ -27,10 +27,9 @@ from parkingd.storage.state.database import Database
 from parkingd.storage.state.database_format import OVERWRITES
 from parkingd.storage.state.scrub import scrub_in_steps
 from parkingd.storage.store import SqliteStore
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.scripted import WALL_MS, Box, Stage
 
-PATIENCE_S = 20.0
 ALL = LineQuery(0, 10**6, 1_000, LineFilter())
 
 
@@ -73,7 +72,7 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
     store, _, data_dir = open_store(tmp_path)
     for batch in box.batches:
         store.submit(batch)
-    assert store.close(PATIENCE_S)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
     assert b"KA314" in content(tmp_path)
     if is_old:  # Version 0.1.0 leaves deleted rows in their pages.
@@ -93,11 +92,11 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
         store.submit(batch)
     answers: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
     store.read_journal(ALL, answers.put)
-    found = answers.get(timeout=PATIENCE_S)
+    found = answers.get(timeout=TIMEOUT_S)
     until(lambda: b"KA31" not in content(tmp_path))  # While it runs: the WAL too.
     assert isinstance(found, LineSlice)
     assert [line.type for line in found.lines] == [line.type for line in box.journal]
-    assert store.close(PATIENCE_S)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
     store, state, data_dir = open_store(tmp_path)
     image = box.disk.snapshot()
@@ -113,7 +112,7 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
         for run in runs
         for place, packed in enumerate(run.events)
     }
-    assert store.close(PATIENCE_S)
+    assert store.close(TIMEOUT_S)
     data_dir.close()
     (file,) = tmp_path.rglob("*.db")
     with closing(sqlite3.connect(file)) as now:
@@ -126,7 +125,7 @@ def stored(path: Path, *batches: Persist) -> StoredState:
         store, state, data_dir = open_store(path)
         for batch in some:
             store.submit(batch)
-        assert store.close(PATIENCE_S)
+        assert store.close(TIMEOUT_S)
         data_dir.close()
     return state
 

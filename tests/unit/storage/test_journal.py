@@ -20,10 +20,9 @@ from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests import ROOT
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 WALL_MS = 1_790_000_000_000
-PATIENCE_S = 20.0
 FORMAT_1 = ROOT / "tests/support/golden/database-1.sql"
 GREAT = 2**64 - 2
 """A replica id that does not fit a signed integer."""
@@ -41,13 +40,13 @@ class Node:
 
     def commit(self, batch: Persist) -> None:
         self.store.submit(batch)
-        while self.facts.get(timeout=PATIENCE_S) != Persisted(batch.token, batch.own_seq):
+        while self.facts.get(timeout=TIMEOUT_S) != Persisted(batch.token, batch.own_seq):
             pass
 
     def read(self, query: LineQuery) -> LineSlice | StorageError:
         answer: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
         self.store.read_journal(query, answer.put)
-        return answer.get(timeout=PATIENCE_S)
+        return answer.get(timeout=TIMEOUT_S)
 
     def lines(self, after: int = 0, limit: int = 1_000, **asked: object) -> list[Occurrence]:
         found = self.read(LineQuery(after, 10**6, limit, LineFilter(**asked)))  # type: ignore[arg-type]
@@ -55,7 +54,7 @@ class Node:
         return list(found.lines)
 
     def close(self) -> None:
-        assert self.store.close(PATIENCE_S)
+        assert self.store.close(TIMEOUT_S)
         self.data_dir.close()
 
 

@@ -23,10 +23,9 @@ from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history import journal, journal_table
 from parkingd.storage.history.journal import JournalReader, line_document
 from parkingd.storage.store import SqliteStore
-from tests.support.polling import until_async
+from tests.support.polling import TIMEOUT_S, until_async
 
 WALL_MS = 1_790_000_000_000
-PATIENCE_S = 20.0
 RING = 16
 
 
@@ -95,7 +94,7 @@ def on_disk(path: Path, act: Callable[[Harness], Coroutine[None, None, None]]) -
     try:
         asyncio.run(whole())
     finally:
-        store.close(PATIENCE_S)
+        store.close(TIMEOUT_S)
         data_dir.close()
 
 

@@ -12,7 +12,8 @@ from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.facts import MachineWarnings
 from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage import maintenance
-from tests.unit.storage.damage_scene import PATIENCE_S, Disk, pair, save
+from tests.support.polling import TIMEOUT_S
+from tests.unit.storage.damage_scene import Disk, pair, save
 
 UNTIL_MS = ((erased_key("KA314"), 9),)
 ERASURE = Persist(journal_erased=(ErasedLines(2, UNTIL_MS, UNTIL_MS),), token=1)
@@ -38,7 +39,7 @@ def beside(own: Path, other: Path, path: Path) -> Disk:
 
 
 def next_codes(disk: Disk) -> list[str]:
-    while not isinstance(fact := disk.facts.get(timeout=PATIENCE_S), MachineWarnings):
+    while not isinstance(fact := disk.facts.get(timeout=TIMEOUT_S), MachineWarnings):
         pass
     return [warning.kind.code for warning in fact.warnings]
 

@@ -23,9 +23,9 @@ from parkingd.storage.state.pages import readable_rows
 from parkingd.storage.state.scrub import scrub_in_steps
 from parkingd.storage.state.wal_file import PAGE_SIZES, committed_frames, hides_commits, wal_of
 from parkingd.storage.store import SqliteStore
+from tests.support.polling import TIMEOUT_S
 from tests.unit.storage.histories import DAY_MS, MONDAY_MS, NOTHING_ERASED
 
-PATIENCE_S = 20.0
 QUARTER = MONDAY_MS // QUARTER_MS
 EXPIRED_MS = MONDAY_MS - DAY_MS
 
@@ -46,15 +46,15 @@ class Writer:
 
     def submit(self, batch: Persist) -> None:
         self.store.submit(batch)
-        self._answers.get(timeout=PATIENCE_S)
+        self._answers.get(timeout=TIMEOUT_S)
 
     def ask(self, query: object) -> object:
         self.store.query_past(query, self._answers.put)
-        return self._answers.get(timeout=PATIENCE_S)
+        return self._answers.get(timeout=TIMEOUT_S)
 
     def entries(self) -> int:
         self.store.read_counts(0, self._answers.put)
-        return sum(gate[2] for gate in self._answers.get(timeout=PATIENCE_S).gates)
+        return sum(gate[2] for gate in self._answers.get(timeout=TIMEOUT_S).gates)
 
     def new_commits(self) -> int:
         with self._wal.open("rb") as file:
@@ -65,12 +65,12 @@ class Writer:
 
 @pytest.fixture
 def writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Writer]:
-    monkeypatch.setattr(store_module, "WORK_S_MAX", PATIENCE_S)
+    monkeypatch.setattr(store_module, "WORK_S_MAX", TIMEOUT_S)
     monkeypatch.setattr(background_pace, "LINE_S", 0)
     with closing(DataDir.open(tmp_path / "data", cluster="c", name="n")) as data_dir:
         writer = Writer(data_dir)
         yield writer
-        assert writer.store.close(PATIENCE_S)
+        assert writer.store.close(TIMEOUT_S)
 
 
 def test_queries_between_cars_see_every_car_and_commit_nothing(writer: Writer) -> None:
