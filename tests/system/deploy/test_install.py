@@ -376,7 +376,7 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
     for it in both:
         engine.run("cp", tmp_path / "previous", f"{it.machine.name}:/previous")
         it.type("mkdir ~/new; mv * ~/new; cp -r /previous/* .")
-        it.type("python3 -m venv .venv; .venv/bin/pip install --quiet '.[ops]'")
+        it.type("python3 -m venv .venv; .venv/bin/pip install --quiet .")
         it.type("rm -r $(ls /previous); cp -r ~/new/* .")  # `git pull` also leaves build/.
     one.type(f"parkingd install --name lane-1 --spaces 2000 --gates 2 --address {SHARED}")
     one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
@@ -397,12 +397,10 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
             assert is_in(kept, {command: it.ask(command)["items"] for command in kept})
         until(lambda: one.ask("status")["root"] == two.ask("status")["root"], "one root", START_S)
 
-    needs_new_level = "sudo parkingd-ctl --output json set time-zone Europe/Berlin"
     with traffic(site, token, passed):
         assert f"over {PREVIOUS}" in one.type(upgrade)
-        assert "old_member" in one.attempt(needs_new_level)[1]
+        one.type("sudo parkingd-ctl set time-zone Europe/Berlin")
         two.type(upgrade)
-        one.type(needs_new_level)
         until(lambda: "would survive" in one.ask("status")["failover"]["text"], "failover", START_S)
     assert_both_have_everything(__version__)
     for it in both:

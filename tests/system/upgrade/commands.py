@@ -135,6 +135,23 @@ ADDED_IN_030: Final = (
     "access confirm",
     "doctor",
 )
+ADDED_IN_040: Final = (
+    "set policy forgiving",
+    "set stay-hours 72",
+    "set time-zone Europe/Berlin",
+    "set pictures on",
+    "list add TICKET1 --holder Example --until 2090-12-31",
+    "list add TICKET1 --merge --from 2092-01-01 --until 2092-12-31",
+    "list",
+    "list export",
+    "search Example",
+    "lot",
+    "settings",
+    "notify add hook json://127.0.0.1:1/hook --only-plates --marked nobody",
+    "notify",
+    "notify remove hook",
+    "notify remove hook",
+)
 LAST: Final = (
     "track LOGGED1 1",
     "correct LOGGED1 LOGGED2",
@@ -152,11 +169,13 @@ ASKED_OF: Final = {
     "0.1.0": (*ASKED, *LAST),
     "0.2.0": (*ASKED, *ADDED_IN_020, *LAST),
     "0.3.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *LAST),
+    "0.4.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *ADDED_IN_040, *LAST),
 }
 COMMAND_TABLES: Final = {
     "0.1.0": "parkingd.cli.ctl_options",
     "0.2.0": "parkingd.cli.grammar.commands",
     "0.3.0": "parkingd.cli.grammar.commands",
+    "0.4.0": "parkingd.cli.grammar.commands",
 }
 """Version -> the module that has its ``COMMANDS``."""
 

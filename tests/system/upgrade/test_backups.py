@@ -8,7 +8,7 @@ import pytest
 
 from parkingd.cli.install.restore import Restore
 from tests.support.harness import Cluster
-from tests.system.upgrade.release import OUTDATED, Release
+from tests.system.upgrade.release import Release
 
 
 def test_a_backup_of_a_release_can_be_restored(cluster: Cluster, release: Release) -> None:
@@ -25,4 +25,5 @@ def test_a_private_folder_gives_no_false_success(cluster: Cluster, release: Rele
     private = ("unshare", "-m", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"', str(folder))
     gary = cluster.start("gary", command=(*private, *release.daemon))
     found = gary.ctl("backup", str(folder / "gary.db")).status, os.listdir(folder)
-    assert found == ((6, []) if release.version in OUTDATED else (0, ["gary.db"]))
+    cannot_check_the_path = release.version in ("0.1.0", "0.2.0")
+    assert found == ((6, []) if cannot_check_the_path else (0, ["gary.db"]))

@@ -37,7 +37,7 @@ def test_a_start_beside_an_old_member_is_refused_and_changes_nothing(cluster, re
         cluster.fail_to_start("blank", "--peer", f"127.0.0.1:{gary.port}", apart=True),
     ):
         assert ended.status == 2
-        for words in (f"runs version {release.version}", "to 0.3.0 first", "stop all older nodes"):
+        for words in (f"runs version {release.version}", "to 0.4.0 first", "stop all older nodes"):
             assert words in ended.err
     assert files(cluster, "diane") == before
     assert not cluster.data_dir("blank").exists()
@@ -52,13 +52,14 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
         node.end()
     gary, diane = cluster.start_all("gary", "diane")
     gary.read("list", "add", "NO1", "--deny")
-    assert gary.ctl("set", "policy", "forgiving").error["code"] == "old_member"
+    gary.read("set", "policy", "forgiving")
 
     joe = cluster.start("joe", command=release.daemon, lot=False)
     assert release.version in gary.wait_for_events("member_outdated")[0]["reason"]
     joe.read("track", "OLD1", 1)
     diane.stop()
-    assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
+    if release.version != "0.3.0":  # It has the same format as 0.4.0, which must open the file.
+        assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
     diane = cluster.start("diane")
     served_once([gary, diane], GATES)
     gary.read("enter", "NEW1", 1)
@@ -70,4 +71,3 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
     agree([gary, diane, joe])
     assert gary.plates() == ["A1", "NEW1", "OLD1"]
     assert "member_outdated" not in gary.read("status")["warning_codes"]
-    gary.read("set", "policy", "forgiving")

@@ -13,7 +13,9 @@ from parkingd.storage.state.stored_lot import is_of_this_version
 from tests.support.samples import GOLDEN
 
 
-@pytest.mark.parametrize("sample", [None, "0.1.0/gary", "0.2.0/local/gary", "0.3.0/local/gary"])
+@pytest.mark.parametrize(
+    "sample", [None, "0.1.0/gary", "0.2.0/local/gary", "0.3.0/local/gary", "0.4.0/local/gary"]
+)
 def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str | None) -> None:
     path = tmp_path / "parkingd.db"
     if sample is not None:
