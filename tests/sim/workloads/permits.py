@@ -286,7 +286,18 @@ class _Model:
         requests, visible = self._earlier_requests(), self._state.stays.visible
         if all(likely_exit(requests, visible(it)) for it in users):
             return by_space  # They have probably left under a misread plate.
+        if self._arrival(plate) < min(map(self._arrival, users)):
+            # This car holds the permit, unless the node takes its earlier stay for ended.
+            return by_space | {"permit_in_use"}
         return {"permit_in_use"}
+
+    def _arrival(self, plate: str) -> float:
+        """The time of the earliest stay that the plate had before the decision, or infinity."""
+        events, own = self._history.events, (self._line.replica, self._line.event)
+        dots = self._history.visible(self._state.context, plate) - {own}
+        if plate == self._line.plate and own in events:
+            dots |= set(covers_of(events[own]))
+        return min((events[dot].time for dot in dots), default=float("inf"))
 
     def _earlier_requests(self) -> dict[bytes, RequestEffect]:
         """The remembered requests, without those that took effect after the decision: their line
