@@ -15,6 +15,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from tests import ROOT
+from tests.system.upgrade.release import COMMITS, installed
 from tools.bench import (
     arrivals,
     cost,
@@ -45,6 +47,7 @@ from tools.bench import (
     stream,
     strong,
     strong_load,
+    thaw,
 )
 from tools.bench.figures import BenchError, Figure, Unavailable, table
 from tools.bench.processes import Lot
@@ -53,6 +56,7 @@ Measure = Callable[..., list[Figure]]
 
 ROWS: Final[dict[str, Measure]] = {
     "latency": latency.measure,
+    "idlecpu": latency.measure_idle,
     "stream": stream.measure,
     "regulars": stream.measure_regulars,
     "import": importing.measure,
@@ -70,6 +74,7 @@ ROWS: Final[dict[str, Measure]] = {
     "crowd": large_cluster.measure,
     "kill": failover.measure_kill,
     "freeze": failover.measure_freeze,
+    "thaw": thaw.measure,
     "lane": lane.measure,
     "lanebusy": lane.measure_busy,
     "lanefaults": lane.measure_faults,
@@ -96,6 +101,9 @@ ROWS: Final[dict[str, Measure]] = {
 LONG: Final = ("join1m",)
 """The rows that ``--quick`` skips."""
 
+PAIRED: Final = ("latency", "idlecpu", "import", "restart", "kill", "freeze", "thaw", "leave")
+"""The rows that can measure a released version, for a comparison on the same machine."""
+
 RUNS: Final = 3
 
 STOPPED: Final = 130
@@ -109,6 +117,11 @@ def main() -> int:
     Lot.directory, Lot.profile = args.directory, args.profile
     if args.profile is not None:
         args.profile.mkdir(parents=True, exist_ok=True)
+    if args.release is not None:
+        folder = ROOT / "build" / f"release-{args.release}"
+        folder.mkdir(parents=True, exist_ok=True)
+        Lot.python = (installed(args.release, folder).python, "-P")
+        print(f"daemons        version {args.release}")
     here = machine.describe(args.directory)
     print(machine.text(here), end="\n\n", flush=True)
     figures: list[Figure] = []
@@ -155,13 +168,20 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="one short run each, fewer cars")
     parser.add_argument("--directory", type=Path, help="parent of the daemons' data directories")
     parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
+    parser.add_argument(
+        "--release", choices=COMMITS, help=f"measure this version's daemons in {', '.join(PAIRED)}"
+    )
     args = parser.parse_args()
-    if args.rows is None:
+    if args.rows is None and args.release is not None:
+        args.rows = list(PAIRED)
+    elif args.rows is None:
         args.rows = [name for name in ROWS if not (args.quick and name in LONG)]
     else:
         args.rows = args.rows.split(",")
     if sys.platform != "linux":
         parser.error("the benchmark requires Linux: it inspects processes through /proc and `ss`")
+    if args.release is not None and not set(args.rows) <= set(PAIRED):
+        parser.error(f"--release works only with the rows {', '.join(PAIRED)}")
     unknown = [name for name in args.rows if name not in ROWS]
     if unknown or args.runs < 1:
         parser.error(f"unknown row {unknown[0]!r}" if unknown else "--runs must be at least 1")

@@ -15,13 +15,15 @@ from typing import Final
 from parkingd.client.control.client import ControlClient
 from tools.bench.cars import ask, begin_wait, cars, end_wait
 from tools.bench.figures import Figure
-from tools.bench.processes import Lot, Node
+from tools.bench.processes import Lot, Node, processor_s
 
 WRITES: Final = 250
 WRITES_QUICK: Final = 40
 GAP_S: Final = (0.020, 0.700)
 """The range of the random gap between writes, so that they are in step with no timer."""
 
+SETTLE_S: Final = 5.0
+"""The time in which new nodes share out the gates and end their first searches."""
 IDLE_S: Final = 20.0
 IDLE_QUICK_S: Final = 5.0
 WAIT_S: Final = 30.0
@@ -30,24 +32,19 @@ NAMES: Final = ("ann", "bob", "cid")
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Measure p50 and p99 in every run, and the idle CPU of every daemon before it."""
+    """Measure p50 and p99 in every run."""
     delays: list[float] = []
     p50: list[float] = []
     p99: list[float] = []
     acknowledged: list[float] = []
-    idle: list[float] = []
     for run in range(runs):
         with Lot() as lot:
             nodes = lot.start_all(*NAMES)
-            idle += _idle_percent(nodes, IDLE_QUICK_S if quick else IDLE_S)
             delays, acks = _delays(nodes, WRITES_QUICK if quick else WRITES, seed=run)
         cuts = quantiles(delays, n=100, method="inclusive")
         p50.append(cuts[49])
         p99.append(cuts[98])
         acknowledged.append(quantiles(acks, n=100, method="inclusive")[49])
-    with Lot() as lot:
-        nodes = lot.start_all(*NAMES, mdns=True)
-        with_mdns = _idle_percent(nodes, IDLE_QUICK_S if quick else IDLE_S)
     note = f"{len(delays)} writes a run at random gaps of 20-700 ms; an early answer counts as 0"
     return [
         Figure("latency", "acknowledged on A -> readable on B and C, p50", "ms", tuple(p50),
@@ -55,19 +52,32 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         Figure("latency", "acknowledged on A -> readable on B and C, p99", "ms", tuple(p99),
                must=10),
         Figure("latency", "sent to A -> acknowledged (on disk), p50", "ms", tuple(acknowledged)),
-        Figure("latency", "idle CPU of a daemon", "% of a core", tuple(idle),
-               must=1),
-        Figure("latency", "idle CPU of a daemon, with mDNS", "% of a core", tuple(with_mdns)),
     ]  # fmt: skip
 
 
+def measure_idle(runs: int, *, quick: bool) -> list[Figure]:
+    """Measure the processor time of three idle daemons, without and with multicast DNS."""
+    percents: dict[bool, list[float]] = {False: [], True: []}
+    for _ in range(runs):
+        for mdns, found in percents.items():
+            with Lot() as lot:
+                nodes = lot.start_all(*NAMES, mdns=mdns)
+                time.sleep(SETTLE_S)
+                found += _idle_percent(nodes, IDLE_QUICK_S if quick else IDLE_S)
+    what, unit = "idle CPU of a daemon", "% of a core"
+    return [
+        Figure("idlecpu", what, unit, tuple(percents[False]), must=1),
+        Figure("idlecpu", f"{what}, with mDNS", unit, tuple(percents[True])),
+    ]
+
+
 def _idle_percent(nodes: list[Node], idle_s: float) -> list[float]:
-    before = [sum(node.cpu_s()) for node in nodes]
+    before = [processor_s(node.pid) for node in nodes]
     begun = time.monotonic()
     time.sleep(idle_s)
     took_s = time.monotonic() - begun
     return [
-        (sum(node.cpu_s()) - earlier) / took_s * 100
+        (processor_s(node.pid) - earlier) / took_s * 100
         for node, earlier in zip(nodes, before, strict=True)
     ]
 

@@ -115,6 +115,8 @@ class Lot(Cluster):
     """The parent of the lots' temporary directories; None for the system default."""
     profile: Path | None = None
     """The directory for profiles of the daemons' loops; None disables profiling."""
+    python: tuple[str, ...] = (sys.executable,)
+    """The interpreter of the daemons, which decides their version."""
 
     def __init__(self, *flags: str) -> None:
         """``flags`` are passed to every daemon of this lot."""
@@ -140,10 +142,10 @@ class Lot(Cluster):
         """Start or restart a daemon without waiting for it. With ``machine``, it runs there instead
         of on loopback.
         """
-        host, interpreter = "127.0.0.1", [sys.executable]
+        host, interpreter = "127.0.0.1", [*self.python]
         if machine is not None:
             assert machine.address is not None, "the machine has no address"
-            host, interpreter = machine.address, [*machine.prefix, sys.executable]
+            host, interpreter = machine.address, [*machine.prefix, *self.python]
         if self.profile is not None:
             out = self.profile / f"{self.root.name}-{name}.prof"
             interpreter += ["-m", "cProfile", "-o", str(out)]
