@@ -17,7 +17,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.config import Config
-from parkingd.core.lot.levels import LEVEL_MIN
+from parkingd.core.lot.levels import LEVEL_MIN, PREVIOUS_RELEASE
 from parkingd.daemon.assembly import Endpoint, make_sources, wire_cluster_name
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.addresses import own_network
@@ -106,8 +106,9 @@ def _refuse_outdated(config: Config, hellos: dict[Address, tuple[str, Hello]]) -
     }
     if outdated:
         raise ConfigError(
-            f"{', '.join(sorted(outdated.values()))}, but this version works only beside 0.3.0 "
-            "or later; nothing was changed",
-            "upgrade every node to 0.3.0 first, one at a time; or stop all older nodes, and then "
-            "start this version on each: see docs/internals/versions.md",
+            f"{', '.join(sorted(outdated.values()))}, but this version works only beside "
+            f"{PREVIOUS_RELEASE} or later; nothing was changed",
+            f"upgrade every node to {PREVIOUS_RELEASE} first, one node and one release at a time; "
+            "or stop all older nodes, and then start this version on each: see "
+            "docs/internals/versions.md",
         )

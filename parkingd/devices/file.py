@@ -20,12 +20,11 @@ from parkingd.core.lot.device_tables import (
     text_of,
 )
 from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
-from parkingd.core.lot.endpoint_tables import PASSWORD, TLS_KEYS
-from parkingd.core.lot.relay_tables import RELAY_KINDS
+from parkingd.core.lot.endpoint_tables import PASSWORD
 from parkingd.devices.command_checks import check_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
-from parkingd.formats.cameras.tables import newer_setting, read_replicated_camera
+from parkingd.formats.cameras.tables import read_replicated_camera
 from parkingd.protocol.api.commands import DeviceTables
 
 PASSWORD_LENGTH_MAX: Final = 2_048
@@ -70,19 +69,7 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
                 login[PASSWORD] = secret
                 passwords |= {secret: sealed} if sealed else {}
     texts = {name: text_of(table) for name, table in tables.items()}
-    newer = {
-        name: part for name, each in found.items() for part in _newer_parts(each, tables[name])
-    }
-    return DeviceTables(texts, passwords, warnings, newer)
-
-
-def _newer_parts(devices: Devices, table: dict[str, object]) -> Iterator[str]:
-    """See `DeviceTables.newer`."""
-    yield from filter(None, map(newer_setting, devices.cameras.values()))
-    for relay in (it for it in devices.endpoints() if isinstance(it, Relay)):
-        yield from (f"the key {key}" for key in TLS_KEYS if key in login_table(table))
-        if relay.kind not in RELAY_KINDS:
-            yield f"the kind {relay.kind}"
+    return DeviceTables(texts, passwords, warnings)
 
 
 def _tables(text: str) -> Iterator[tuple[str, Any]]:

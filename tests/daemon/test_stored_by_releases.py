@@ -13,6 +13,10 @@ import json
 
 import pytest
 
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.replica.replica import Replica
+from parkingd.storage.disk.data_dir import DataDir
+from parkingd.storage.store import SqliteStore
 from tests.support.harness import Cluster, Daemon, agree
 from tests.support.samples import (
     Sample,
@@ -35,10 +39,18 @@ def gary(cluster: Cluster, sample: Sample) -> Daemon:
     return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
 
 
+def test_the_stored_record_has_the_root_that_the_release_showed(cluster, sample):
+    """The root of a running node changes as soon as it has recorded its level."""
+    data_dir = DataDir.open(sample.restore("gary", cluster), cluster="default", name="gary")
+    store, stored = SqliteStore.open(data_dir, wall_ms=0, on_fact=lambda _: None)
+    store.close(timeout_s=60)
+    replica = Replica(NodeSettings(name="gary"), stored)
+    assert replica.state.root().hex() == sample.answers["root"]
+
+
 @pytest.mark.slow
-def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon, sample: Sample) -> None:
+def test_the_record_and_the_journal_are_preserved(gary: Daemon, sample: Sample) -> None:
     assert_has_the_record(gary, sample)
-    assert gary.read("status")["root"] == sample.answers["root"]
     journal = gary.ctl("log", "-o", "jsonl").out
     lines = [json.loads(line) for line in journal.splitlines()]
     assert is_in(sample.answers["log"], lines[: len(sample.answers["log"])])

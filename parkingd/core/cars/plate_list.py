@@ -24,6 +24,7 @@ from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
 from parkingd.core.cars.tickets import NEVER_MS, Ticket, outdated, replaces
+from parkingd.core.events.canonical import encode_list_entry
 from parkingd.core.events.erased import erased_among, erased_key, is_erased
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.events.records import (
@@ -121,12 +122,28 @@ def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
     return entry[TIME], entry[ORIGIN], entry[SEQ]
 
 
-def _fingerprint(entry: Listed) -> int:
-    """A hash of the entry without its dot and its holder, as version 0.3.0 computes it."""
+def without_holder(entry: Listed) -> Listed:
+    """The entry as version 0.3.0 has stored it."""
     reason, terms = entry[DETAILS]
-    details = str((reason, terms._replace(holder=""))).removesuffix(", holder=''))") + "))"
-    text = "\0".join([*map(str, entry[TIME:DETAILS]), details]).encode(errors="surrogatepass")
-    return int.from_bytes(blake2b(text, digest_size=8).digest(), "big")
+    return (*entry[:DETAILS], (reason, terms._replace(holder="")))
+
+
+def _fingerprint(entry: Listed) -> int:
+    """A hash of the entry without its dot."""
+    return _hash(encode_list_entry(entry))
+
+
+def _level_4_fingerprint(entry: Listed) -> int:
+    """`_fingerprint` as nodes of level 4 compute it: without the holder."""
+    reason, terms = entry[DETAILS]
+    limits = f"from_ms={terms.from_ms}, days={terms.days!r}, hours={terms.hours!r}"
+    details = f"({reason!r}, Terms({limits}, zone={terms.zone!r}, permit={terms.permit!r}))"
+    text = "\0".join([*map(str, entry[TIME:DETAILS]), details])
+    return _hash(text.encode(errors="surrogatepass"))
+
+
+def _hash(content: bytes) -> int:
+    return int.from_bytes(blake2b(content, digest_size=8).digest(), "big")
 
 
 def _summand(dot: Dot, fingerprint: int) -> int:
@@ -150,6 +167,8 @@ class PlateList:
         """The number of entries that name a permit; read only."""
         self.checksum = 0
         """Equal for equal lists; read only."""
+        self.level_4_checksum = 0
+        """See `core.state.checksums`; read only."""
         self._removed: OrderedDict[int, None] = OrderedDict()
         """The fingerprints of the entries that changes have covered, the oldest first."""
         self.returned: dict[Dot, Listed] = {}
@@ -165,9 +184,8 @@ class PlateList:
         dot = dot_of(entry)
         self.drop(dot)
         self.entries[dot] = entry
-        fingerprint = _fingerprint(entry)
-        self.checksum = (self.checksum + _summand(dot, fingerprint)) % CHECKSUM_MODULUS
-        if fingerprint in self._removed:
+        self._update_checksums(entry, +1)
+        if self._removed and _fingerprint(entry) in self._removed:
             self.returned[dot] = entry
         text = without_region(entry[PLATE])
         self.key_count += not self.of(entry[PLATE])
@@ -183,7 +201,7 @@ class PlateList:
         entry = self.entries.pop(dot, None)
         if entry is None:
             return
-        self.checksum = (self.checksum - _summand(dot, _fingerprint(entry))) % CHECKSUM_MODULUS
+        self._update_checksums(entry, -1)
         self.returned.pop(dot, None)
         text = without_region(entry[PLATE])
         rest = tuple([other for other in self._by_plate[text] if other is not entry])
@@ -195,6 +213,19 @@ class PlateList:
         self.shared_count -= bool(terms_of(entry).permit)
         self._changed(text)
         self._unsaved.dropped[dot] = None
+
+    def take_holder(self, copy: Listed) -> None:
+        """Replace an entry with this copy of it, if the copy differs only by having a holder."""
+        own = self.entries.get(dot_of(copy))
+        if own != copy and own == without_holder(copy):
+            self.add(copy)
+
+    def _update_checksums(self, entry: Listed, sign: int) -> None:
+        dot = dot_of(entry)
+        change = sign * _summand(dot, _fingerprint(entry))
+        self.checksum = (self.checksum + change) % CHECKSUM_MODULUS
+        change = sign * _summand(dot, _level_4_fingerprint(entry))
+        self.level_4_checksum = (self.level_4_checksum + change) % CHECKSUM_MODULUS
 
     def _changed(self, text: str) -> None:
         entries = self._by_plate.get(text, ())

@@ -21,24 +21,23 @@ Invariants:
   2. `early` holds the dots that were covered before they arrived. The stay or mark of such an event
      is never inserted, but the dots that the event covers are still removed.
   3. A mark is collected only when it hides nothing: see `mark_collection`.
-  4. `visible_count`, `conflicts` and `stays_sum` always equal the result of a full scan.
+  4. `visible_count`, `conflicts` and `sums` always equal the result of a full scan.
 
 `stay_table` has the memory layout, and `erasure` replaces erased plates.
 """
 
 from __future__ import annotations
 
-import struct
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from hashlib import blake2b
 from heapq import nsmallest
 from itertools import islice
 from typing import Final, cast
 
 from parkingd.core.cars import erasure
 from parkingd.core.cars.packed_stays import cause_of
+from parkingd.core.cars.stay_hashes import StaySums
 from parkingd.core.cars.stay_table import (
     StayTable,
     find_by_dot,
@@ -50,6 +49,7 @@ from parkingd.core.events.erased import (
     ERASED,
     erased_effect,
     erased_key,
+    erased_stay,
     is_erased,
 )
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, FLAG_REREAD
@@ -62,7 +62,6 @@ from parkingd.core.events.records import (
     EXTRA_FLAGS,
     EXTRA_SINCE,
     FLAGS_ONLY_EXTRAS,
-    GATE,
     MATCHED,
     ORIGIN,
     PLATE,
@@ -83,8 +82,6 @@ from parkingd.core.events.records import (
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId
-
-SUM_MODULUS: Final = 1 << 128
 
 VERB_TRACK: Final = 0
 VERB_EXIT: Final = 1
@@ -116,24 +113,6 @@ SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
     (None, None, 0): None,
     **FLAGS_ONLY_EXTRAS,
 }
-
-_pack_identity: Final = struct.Struct(">QQQH").pack
-_new_hash: Final = blake2b(digest_size=16).copy
-"""Copying a hash object takes two thirds as long as creating one with these parameters."""
-
-
-def stay_hash(stay: Stay) -> int:
-    """The 128-bit contribution of a visible stay to the root (the state checksum)."""
-    seq, origin, time, plate, gate, _, _ = stay
-    digest = _new_hash()
-    digest.update(_pack_identity(origin, seq, time, gate) + plate.encode())
-    return int.from_bytes(digest.digest(), "big")
-
-
-def _sum_of(digests: list[bytes]) -> int:
-    """The sum of these 128-bit numbers."""
-    halves = struct.unpack(f">{2 * len(digests)}Q", b"".join(digests))
-    return (sum(halves[::2]) << 64) + sum(halves[1::2])
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
@@ -206,7 +185,7 @@ class Stays(StayTable):
         self._oldest_until_ms = 0
         """No stay outside the cache began before this time."""
         self.visible_count = 0
-        self.stays_sum = 0
+        self.sums = StaySums()
         self.exit_count = self.unmatched_count = 0
         """The marks of exits, and of those that matched no stay."""
         self.watchers: set[Callable[[str], None]] = set()
@@ -482,7 +461,7 @@ class Stays(StayTable):
             for watcher in self.watchers:
                 watcher(plate)
             self.visible_count += 1
-            self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
+            self.sums.add([self._hashed_form(stay)])
             return
         plates = self._plates_sharing_cause(stay)
         self._uncount(plates)
@@ -499,9 +478,9 @@ class Stays(StayTable):
         unsaved: list[Record] = self.unsaved.records if save else []
         put = self._packed.put
         erased, watchers = self.erased, self.watchers
-        digests: list[bytes] = []
+        added: list[Stay] = []
         for stay in stays:
-            seq, origin, time, plate, gate, cause, _ = stay
+            _, _, time, plate, _, cause, _ = stay
             if (
                 (erased and erased_key(plate) in erased)
                 or cause is None
@@ -512,7 +491,7 @@ class Stays(StayTable):
                 or cause in removed
                 or not plate.isascii()
                 or ERASED in plate  # Three times as fast as `startswith`.
-                or (packed := put(stay, text := plate.encode())) is None
+                or (packed := put(stay, plate.encode())) is None
             ):
                 self.add_stay(stay, save=save)
                 continue
@@ -520,14 +499,12 @@ class Stays(StayTable):
             unsaved.append(stay)
             for watcher in watchers:
                 watcher(plate)
-            digest = _new_hash()
-            digest.update(_pack_identity(origin, seq, time, gate) + text)
-            digests.append(digest.digest())
+            added.append(stay)
         if self._oldest and min(map(stay_since_ms, stays)) < self._oldest_until_ms:
             self._oldest = []
-        self.stay_count += len(digests)
-        self.visible_count += len(digests)
-        self.stays_sum = (self.stays_sum + _sum_of(digests)) % SUM_MODULUS
+        self.stay_count += len(added)
+        self.visible_count += len(added)
+        self.sums.add(added)
 
     def remove_stay(self, plate: str, dot: Dot) -> bool:
         """Remove the stay with this dot; False if it is not stored."""
@@ -694,8 +671,7 @@ class Stays(StayTable):
                 watcher(plate)
             visible = self.visible(plate)
             self.visible_count -= len(visible)
-            for stay in visible:
-                self.stays_sum = (self.stays_sum - self._hash(stay)) % SUM_MODULUS
+            self.sums.subtract(map(self._hashed_form, visible))
             if len(visible) > 1:
                 del self.conflicts[min(visible)[PLATE]]
 
@@ -705,17 +681,16 @@ class Stays(StayTable):
                 watcher(plate)
             visible = self.visible(plate)
             self.visible_count += len(visible)
-            for stay in visible:
-                self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
+            self.sums.add(map(self._hashed_form, visible))
             if len(visible) > 1:
                 self.conflicts[min(visible)[PLATE]] = None
 
-    def _hash(self, stay: Stay) -> int:
-        """The contribution of this stay to `stays_sum`. It is the same whether or not the erased
-        plate has been replaced in this record yet."""
+    def _hashed_form(self, stay: Stay) -> Stay:
+        """The stay as `sums` counts it. The result is the same whether or not the erased plate has
+        been replaced in this record yet."""
         if self.erased and self.erased.get(key := erased_key(stay[PLATE])):
-            stay = (*stay[:PLATE], key, *stay[GATE:])
-        return stay_hash(stay)
+            return erased_stay(stay, {key: HYBRID_MAX})
+        return stay
 
     def _note_ambiguity(
         self, record: Stay | Mark, others: tuple[Stay, ...] | tuple[Mark, ...]

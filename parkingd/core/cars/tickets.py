@@ -14,9 +14,6 @@ from parkingd.core.events.terms import Terms
 
 NEVER_MS: Final = 2**63
 
-TOUCHING_MS: Final = 1_000
-"""A period that ends at 23:59:59 touches one that begins at midnight."""
-
 _SPAN: Final = frozenset({"from_ms", "until_ms"})
 _LIMITS: Final = ("days", "hours", "permit")
 
@@ -128,19 +125,6 @@ def _with(
     if len(rest) == len(periods):
         rest = [it for it in periods if not replaces(new, it, now_ms)]
     return sorted([*(it for it in rest if it is not edited), new], key=lambda it: it.start)
-
-
-def joined(periods: list[Ticket]) -> list[Ticket]:
-    """One period for those that touch and differ in nothing else, for nodes that know only one.
-    Otherwise they stay apart, so that this year's file cannot cut off next year's period."""
-    found = periods[:1]
-    for period in periods[1:]:
-        last = found[-1]
-        longer = period._replace(from_ms=last.from_ms)
-        is_alike = longer._replace(until_ms=last.until_ms) == last
-        is_touching = period.start <= last.end + TOUCHING_MS
-        found[-1:] = [longer] if is_alike and is_touching else [last, period]
-    return found
 
 
 def losses(before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int) -> Losses:

@@ -19,24 +19,16 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
-LEVEL: Final = 4
+LEVEL: Final = 5
 """The level of this version. A feature compares with its own constant, never with this one."""
-LEVEL_MIN: Final = 3
-"""The level of the previous release, 0.3.0, which is the oldest that runs beside this one."""
+PREVIOUS_RELEASE: Final = "0.4.0"
+"""The oldest version that runs beside this one."""
+LEVEL_MIN: Final = 4
+"""The level of `PREVIOUS_RELEASE`."""
 FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, which neither sends nor records one."""
-LEVEL_OF_EXPIRY: Final = 4
-"""Nodes of a lower level count a stay for ever, and take the policy `forgiving` for `soft`."""
-LEVEL_OF_APPROACHES: Final = 4
-"""Nodes of a lower level do not know the message `ApproachSeen`."""
-LEVEL_OF_GENERAL_DEVICES: Final = 4
-"""Nodes of a lower level ignore a whole table of devices that has a newer key, kind or format."""
-LEVEL_OF_TICKETS: Final = 4
-"""Nodes of a lower level drop the holder of a known plate, and use only its last period."""
-LEVEL_OF_TIME_ZONE: Final = 4
-"""Nodes of a lower level use the time zone of their machine."""
-LEVEL_OF_NOTIFICATIONS: Final = 4
-"""Nodes of a lower level store the recipients, but neither send nor report their warnings."""
+LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
+"""Nodes of a lower level compute other checksums: see `core.state.checksums`."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 4_096
@@ -69,3 +61,12 @@ def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
     """The level of the node that mints under this id, according to the lot metadata."""
     join = metadata.names.get(replica)
     return registered_level(metadata, replica) or (join.level if join else None) or FIRST_LEVEL
+
+
+def lot_level(metadata: LotMetadata) -> int:
+    """The minimum of the members' recorded levels, and of this version's level.
+
+    It depends only on the lot metadata, so nodes with the same events get the same result.
+    """
+    members = metadata.names.keys() - metadata.released
+    return min([LEVEL, *(level_of(metadata, replica) for replica in members)])

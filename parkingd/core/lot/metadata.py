@@ -9,9 +9,9 @@ So the metadata is a set of events, and is stored, sent in snapshots and hashed 
 from __future__ import annotations
 
 from dataclasses import replace
-from hashlib import blake2b
 from typing import Final, TypeAlias
 
+from parkingd.core.events.canonical import encode_metadata_event
 from parkingd.core.events.kinds import (
     Body,
     Capacity,
@@ -77,9 +77,6 @@ KNOWN_KEYS: Final = frozenset(
 )
 """The registers that this version knows, besides the gate modes. Unknown registers are stored for
 the nodes that know them."""
-
-SETTING_HASHED: Final = 3
-"""The number of leading fields of a setting that the root covers."""
 
 Key: TypeAlias = tuple[str, int | str, int | str]
 """(kind, subject, owner): one event is kept for each key."""
@@ -148,8 +145,6 @@ class LotMetadata:
         """0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
-        self.has_level_3_rules = False
-        """See `registers.LEVEL_3_RULES`."""
         self.admits_only_known = False
         self.time_zone = ""
         """A stored zone (see `core.time.zones`); empty if none is set."""
@@ -174,7 +169,8 @@ class LotMetadata:
         """Counts how often the winning claim to a gate was replaced."""
         self.settings_changed = 0
         """Counts how often the founding or a register was replaced."""
-        self._digest: bytes | None = None
+        self.version = 0
+        """Counts the changes."""
 
     def absorb(self, event: Event) -> bool:
         """Join one event; True if it changed anything. Order and repetition do not matter."""
@@ -186,7 +182,7 @@ class LotMetadata:
             return False
         self.events[key] = event
         self.changed = True
-        self._digest = None
+        self.version += 1
         match event.body:
             case Found(lot=lot) as found:
                 self.lot = lot
@@ -272,7 +268,6 @@ class LotMetadata:
             admission = registers.get("admission")
             mode = admission if isinstance(admission, str) else found.admission
             self.admission = mode.removesuffix(LEVEL_3_RULES)
-            self.has_level_3_rules = mode != self.admission
         self.admits_only_known = self.rule(ADMIT) == KNOWN
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
@@ -424,21 +419,6 @@ class LotMetadata:
         join = self.names.get(replica)
         return join.name if join is not None else f"{replica:016x}"
 
-    def digest(self) -> bytes:
-        """A hash of the founding, the settings and the winning claims; equal on equal replicas.
-
-        Only the fields of a setting that version 0.1.0 had are hashed. Nodes that do not know the
-        other fields drop them from snapshots, and time and origin identify a setting anyway.
-        """
-        if self._digest is None:
-            hashed = blake2b(digest_size=16)
-            for key in sorted(k for k in self.events if k[0] in ("found", "setting", "claim")):
-                event = self.events[key]
-                body = event.body[:SETTING_HASHED] if key[0] == "setting" else tuple(event.body)
-                hashed.update(repr((key, event.time, event.origin, body)).encode())
-            self._digest = hashed.digest()
-        return self._digest
-
 
 def is_known_register(key: str, value: int | str) -> bool:
     """Whether this version knows the register as a setting, a count correction or a decommissioned
@@ -500,16 +480,22 @@ def _key(event: Event) -> Key | None:
 
 
 def _wins(event: Event, held: Event) -> bool:
+    if event[:3] == held[:3]:
+        # Two copies of one event. An older version may have stored one without its last fields.
+        return event != held and _completeness(event) > _completeness(held)
     match event.body, held.body:
         case (Claim() as new, Claim() as old):
             stamp = (fence_of(new), event.time, event.origin)
             return stamp > (fence_of(old), held.time, held.origin)
         case (Transfer(total=new_total), Transfer(total=old_total)):
             return new_total > old_total
-        case (Setting() as write, Setting() as last) if event[:3] == held[:3]:
-            # An older version has stored one of the copies without the last fields.
-            return (write.secret, write.by) > (last.secret, last.by)
         case (Freeze(), Freeze()) | (Found(), Found()):
             return (event.time, event.origin) < (held.time, held.origin)
         case _:
             return (event.time, event.origin) > (held.time, held.origin)
+
+
+def _completeness(event: Event) -> tuple[int, bytes]:
+    """The number of fields that are set. The encoding breaks a tie."""
+    fields = [value for value in event.body if value not in (None, "")]
+    return len(fields), encode_metadata_event(event)

@@ -80,8 +80,6 @@ class Rule(NamedTuple):
     """The valid numbers, or the valid words with their meaning. None: any name."""
     default: int | str
     about_value: str = "The rule"
-    decides_admission: bool = False
-    """Whether version 0.2.0 would admit cars against a value other than the default."""
 
     def effective(self, stored: object) -> int | str:
         """The effective value for this stored value, which may be invalid or None."""
@@ -94,7 +92,7 @@ class Rule(NamedTuple):
     @property
     def is_always_listed(self) -> bool:
         """Whether `settings` has a row for it even if it was never set."""
-        is_optional = self.decides_admission or self.key in (STAY_HOURS, PICTURES)
+        is_optional = self.key in (ADMIT, NEAR_MATCH, STAY_HOURS, PICTURES)
         return isinstance(self.values, range | dict) and not is_optional
 
 
@@ -141,12 +139,12 @@ RULES: Final = {rule.key: rule for rule in (
          HostAddresses(), default=NO_ADDRESS, about_value="A free IPv4 address, or none"),
     Rule(ADMIT, "admit", "which cars may come in",
          {"all": "visitors too", KNOWN: "only cars whose entry in the list is in effect"},
-         default="all", decides_admission=True),
+         default="all"),
     Rule(NEAR_MATCH, "near-match", "when a misread plate matches the only similar known plate",
          {OFF: "never",
           LOOK_ALIKES: "if they differ only in characters such as O and 0",
           "on": "also if one character is wrong, missing or extra"},
-         default=OFF, decides_admission=True),
+         default=OFF),
     Rule(PICTURES, PICTURES, "whether the office shows the pictures that cameras send",
          {OFF: "they are discarded",
           "on": "the receiving node keeps the last few in memory for some minutes"},
@@ -161,9 +159,8 @@ CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
 """What a lot sets when it gets its first camera, because cameras misread and miss cars."""
 
 LEVEL_3_RULES: Final = "+level3"
-"""Follows the mode in the register ``admission`` once the lot has used a rule of admission that
-version 0.2.0 lacks. That version then finds a mode that it does not know, and decides no car.
-It is needed as long as a member may run version 0.3.0, which admits nodes of 0.2.0."""
+"""Versions 0.3.0 and 0.4.0 append this to the mode in the register ``admission``, so that version
+0.2.0 finds an unknown mode and decides no car. This version only ignores it."""
 
 AUTO: Final = "auto"
 OPEN: Final = "open"

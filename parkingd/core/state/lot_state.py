@@ -11,10 +11,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence, Set
 from enum import Enum
-from hashlib import blake2b
 
 from parkingd.core.cars.packed_stays import Cut
-from parkingd.core.cars.plate_list import PlateList, listed_by
+from parkingd.core.cars.plate_list import PlateList, listed_by, without_holder
 from parkingd.core.cars.stays import (
     VERB_CORRECT,
     VERB_EXIT,
@@ -66,6 +65,7 @@ from parkingd.core.lot.groups import GroupSpaces
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
+from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.group_counts import GroupCounts
 from parkingd.core.state.unknown_events import UnknownEvents
 from parkingd.core.time.causal import CausalContext
@@ -114,9 +114,7 @@ class LotState:
         """Erased key -> its register, if that was later than the local clock."""
         self._awaited_erasures: set[str] = set()
         """The erased keys of changes to the list that arrived before their registers."""
-        self._root = b""
-        self._root_inputs: tuple[int, bytes] | None = None
-        """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
+        self.checksums = Checksums(self.stays, self.metadata, self.plate_list)
 
     @property
     def recorded(self) -> int:
@@ -390,18 +388,18 @@ class LotState:
         return self.unknown.is_root_complete and not self.stays.awaits_erasure()
 
     def root(self) -> bytes:
-        """The 16-byte state checksum over visible stays, founding, settings and winning claims."""
-        inputs = stays_sum, digest = self.stays.stays_sum, self.metadata.digest()
-        if self._root_inputs != inputs:
-            self._root_inputs = inputs
-            self._root = blake2b(stays_sum.to_bytes(16, "big") + digest, digest_size=16).digest()
-        return self._root
+        """The 16-byte checksum of the visible stays and the lot metadata: see `checksums`."""
+        return self.checksums.root()
 
     def list_checksum(self) -> int | None:
         """The checksum of the list of known plates, which the root does not cover. None while an
         erasure may have dropped entries elsewhere that it has not dropped here, or the reverse."""
         is_pending = self._capped_erasures or self._awaited_erasures.difference(self.stays.erased)
-        return None if is_pending else self.plate_list.checksum
+        return None if is_pending else self.checksums.of_list()
+
+    def combined_checksum(self) -> bytes:
+        """The checksum that `status` and `digest` show: see `Checksums.combined`."""
+        return self.checksums.combined(self.root(), self.list_checksum())
 
     # --- snapshots -----------------------------------------------------------------------
 
@@ -502,6 +500,23 @@ class LotState:
                 self.plate_list.add(record)
             elif not stays.has(record[PLATE], dot):
                 stays.restore(record)
+
+    def complete_records(self, copies: Iterable[Record]) -> None:
+        """Take from another node's copies the holders that an older version has dropped here. No
+        record is added or removed."""
+        for copy in copies:
+            if len(copy) == LISTED_FIELDS:
+                self.plate_list.take_holder(copy)
+
+    def complete_metadata(self, copies: Iterable[Event]) -> None:
+        """Join another node's copies of the metadata events that were applied here."""
+        self.join_metadata(it for it in copies if self.context.contains(it.origin, it.seq))
+
+    def with_known_holder(self, record: Record) -> Record:
+        """The local copy of another node's record if only the local copy has the holder; otherwise
+        that record."""
+        own = self.plate_list.entries.get(dot_of(record))
+        return own if own is not None and record == without_holder(own) else record
 
     def _erased_form(self, record: Record) -> Record | None:
         """The record as the known erasures leave it; None for a list entry that they remove."""

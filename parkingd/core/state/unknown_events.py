@@ -16,8 +16,8 @@ from parkingd.core.time.ids import Dot
 
 KIND_OUTSIDE_ROOT_MIN: Final = 64
 """Event kinds from this number on change nothing that the root (the state checksum) covers: no
-visible stay, founding, setting or claim. A node that holds an unknown event of a lower kind does
-not compare roots, because its root lacks the effect of that event."""
+visible stay, join, founding, setting or claim. A node that holds an unknown event of a lower kind
+does not compare roots, because its root lacks the effect of that event."""
 
 
 class UnknownEvents:

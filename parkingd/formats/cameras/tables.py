@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta, timezone, tzinfo
 from typing import Any, Final
 from zoneinfo import ZoneInfo
 
 from parkingd.core.lot.device_tables import place_of_camera
-from parkingd.core.lot.devices import IN, LOOP
+from parkingd.core.lot.devices import IN
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import OPPOSITE, Camera
 from parkingd.formats.cameras.formats import FORMATS, Format
@@ -70,13 +69,6 @@ def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
 def read_replicated_camera(name: str, table: object) -> Camera:
     """A camera of `Devices.cameras`. Raises ConfigError."""
     return _camera(name, table, place_of_camera(name), is_replicated=True)
-
-
-def newer_setting(table: Mapping[str, object]) -> str | None:
-    """The format or key of this table that version 0.3.0 does not know; None if it knows all."""
-    if table.get("format") in (LOOP, "tag", "unifi"):
-        return f'format = "{table["format"]}"'
-    return next((key for key in table if key in ("in_zone", *_LOOP_KEYS)), None)
 
 
 def _camera(name: str, table: object, where: str, *, is_replicated: bool = False) -> Camera:

@@ -15,7 +15,6 @@ from dataclasses import dataclass, field, replace
 from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
-from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE
@@ -23,7 +22,6 @@ from parkingd.core.lot.access import OPERATOR as OPERATOR
 from parkingd.core.lot.access import READ as READ
 from parkingd.core.lot.access import ROLES as ROLES
 from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, LEVEL_OF_TIME_ZONE
 from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
@@ -336,8 +334,6 @@ class DeviceTables(NamedTuple):
     passwords: Mapping[str, str] = {}
     """The sealed passwords that are new."""
     warnings: tuple[str, ...] = ()
-    newer: Mapping[str, str] = {}
-    """Table -> the part of it that needs `LEVEL_OF_GENERAL_DEVICES`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -1022,31 +1018,3 @@ VERBS: Final = {verb.name: verb for verb in (
 
 VERB_OF_COMMAND: Final = {verb.command: verb for verb in VERBS.values()}
 """Verbs that share a command class have the same preconditions."""
-
-
-def required_level(command: Write) -> int | None:
-    """The level (see `core.lot.levels`) that every member must have for this command, if any."""
-    match command:
-        case (
-            SetRule(key=registers.POLICY, value=registers.FORGIVING)
-            | SetRule(key=registers.STAY_HOURS)
-        ):
-            return LEVEL_OF_EXPIRY
-        case SetRule(key=registers.TIME_ZONE):
-            return LEVEL_OF_TIME_ZONE
-        case _:
-            return None
-
-
-def uses_level_3_rules(command: Write) -> bool:
-    """Whether version 0.2.0 would admit cars against this change: see `registers.LEVEL_3_RULES`."""
-    match command:
-        case SetRule(key=key, value=value):
-            rule = registers.RULES[key]
-            return rule.decides_admission and value != rule.default
-        case ListPlate(row=row):
-            return row.terms != NO_TERMS
-        case ListPlates(rows=rows):
-            return any(row.terms != NO_TERMS for row in rows)
-        case _:
-            return False

@@ -9,7 +9,6 @@ from random import Random
 
 from parkingd.core.events.kinds import Enter, Exit, Removal
 from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
-from parkingd.core.lot.levels import LEVEL, level_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.api.effects import Level
@@ -151,15 +150,6 @@ class NodeContext:
             for replica in state.roster.members(state.context.vector, state.metadata.released)
             if (join := state.metadata.names.get(replica)) is not None and join.name not in live
         }
-
-    def common_level(self) -> int:
-        """The minimum of the members' feature levels.
-
-        The hello of a live member is current. For any other node the lot metadata decides, because
-        that node may have returned with another version where this node could not hear it.
-        """
-        absent = (level_of(self.replica.state.metadata, it) for it in self.absent_nodes())
-        return min([LEVEL, *(member.level for member in self.peers_in_lot()), *absent])
 
     def attributed_to(self, by: str) -> AbstractContextManager[None]:
         """`Replica.acting` for a reading. What the node derives from a reading has no author."""

@@ -128,7 +128,7 @@ class Failover:
         alive = {name for name, state in attendance.states(now).items() if state is ALIVE}
         absent = [*attendance.silent(now), *attendance.stopped(now)]
         if unreported := sorted({self._shared.settings.name, *alive} - nodes.keys()):
-            text = f"no report from {', '.join(unreported)} (starting, or an older version)"
+            text = f"no report from {', '.join(unreported)} yet"
             yield _Risk(UNKNOWN, text)
             return
         risks = list(self._address_risks(nodes))

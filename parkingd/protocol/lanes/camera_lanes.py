@@ -18,7 +18,6 @@ from typing import Final, TypeAlias, TypeVar
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_ADMITTED
 from parkingd.core.events.records import EFFECT_TIME, EXTRA, EXTRA_FLAGS, GATE
-from parkingd.core.lot.levels import LEVEL_OF_APPROACHES
 from parkingd.core.lot.registers import STRICT
 from parkingd.core.plates.normalization import NO_READING, unreadable_key
 from parkingd.core.time.hybrid import physical_ms
@@ -261,8 +260,7 @@ class CameraLanes:
         message = ApproachSeen(self._put(car), now.mono_ms, now.wall_ms, *reading)
         self._quality.count(message, now)
         for member in self._shared.peers_in_lot():
-            if member.level >= LEVEL_OF_APPROACHES:
-                self._shared.outbox.send(member.link, message)
+            self._shared.outbox.send(member.link, message)
 
     def receive(self, sender: Sender, message: ApproachSeen, now: Now) -> None:
         """Adopt a member's car, unless this node has a later reading of it."""

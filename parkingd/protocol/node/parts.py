@@ -47,6 +47,7 @@ from parkingd.protocol.reconcile.disputed_rereads import DisputedRereads
 from parkingd.protocol.reconcile.restamping import Restamping
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
@@ -76,6 +77,7 @@ class Parts:
     restamping: Restamping
     late_readings: LateReadings
     roots: Roots
+    divergence: Divergence
     access: AccessControl
     past: PastExchange
     pausing: Pausing

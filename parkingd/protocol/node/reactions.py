@@ -171,12 +171,12 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         self._behind_of = member.name
         self.ask_for_snapshot(now)
 
-    def on_roots_differ(self, member: Member, now: Now) -> None:
+    def on_roots_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
         """See `ReplicationListener`."""
-        parts = self._parts
-        if not parts.snapshots.is_receiving:
-            parts.replication.note_divergence(member)
-            parts.roots.repair(parts.snapshots.request, now)
+        if are_equal:
+            self._parts.divergence.on_equal(member, now)
+        else:
+            self._parts.divergence.on_different(member, now)
 
     # --- the own replica id --------------------------------------------------------------
 
@@ -219,6 +219,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.shared.journal.joined(member, now)
             parts.past.copying.on_lines_missed(now)
             parts.snapshots.recover(now)
+            parts.divergence.on_snapshot_joined(now)
             parts.claims.on_snapshot_joined()
             parts.gates.check_soon()
             parts.disputed_rereads.check_all()

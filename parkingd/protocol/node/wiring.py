@@ -56,6 +56,7 @@ from parkingd.protocol.reconcile.restamping import Restamping
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
@@ -215,6 +216,7 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         shared, parts.device_exchange, readiness.is_ready, readiness.may_mint_unprompted, now
     )
     parts.roots = Roots(shared, attendance.states)
+    parts.divergence = Divergence(shared, parts.roots, parts.snapshots)
 
 
 def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:

@@ -1,5 +1,5 @@
 """What the nodes tell each other for notifications. It travels as device reports, which need no
-disk, and which version 0.3.0 relays."""
+disk."""
 
 from __future__ import annotations
 

@@ -23,7 +23,6 @@ from parkingd.core.lot.device_tables import (
 )
 from parkingd.core.lot.devices import Devices, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY, LEVEL_OF_GENERAL_DEVICES
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
@@ -55,10 +54,6 @@ def apply_devices(
             return Failure(ErrorCode.USAGE, str(error), error.hint)
     names = (name for name in new | old if old.get(name) != new.get(name))
     changes = tuple(_change(name, old.get(name), new.get(name)) for name in names)
-    for name, _, _ in changes:
-        if name in content.newer and shared.common_level() < LEVEL_OF_GENERAL_DEVICES:
-            what = f"{name}: a member runs 0.3.0, which does not know {content.newer[name]}"
-            return Failure(ErrorCode.OLD_MEMBER, what, "upgrade every member first")
     warnings = content.warnings
     devices = devices_in({name: text_of(table) for name, table in new.items()})
     removed = tuple(sorted(_names(metadata.devices) - _names(devices)))
@@ -88,8 +83,6 @@ def _set_camera_defaults(
     if shared.is_strong or not unset:
         return ()
     names = " and ".join(f"`{key} {value}`" for key, value in unset)
-    if shared.common_level() < LEVEL_OF_EXPIRY:
-        return (f"cameras misread and miss cars: set {names} when every member is upgraded",)
     for key, value in () if dry_run else unset:
         estimating.before_setting(shared, key, value, now)
         body = Setting(key, value, None, "the first camera", metadata.rule(key))

@@ -28,7 +28,7 @@ from parkingd.protocol.api.outcomes import (
     SkippedRows,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.operator.list_writes import LIST_FULL, OLD_MEMBER, PERIODS_FULL, ListWrite
+from parkingd.protocol.operator.list_writes import LIST_FULL, PERIODS_FULL, ListWrite
 from parkingd.protocol.readings.car_repairs import invalid_plate
 from parkingd.protocol.readings.imports import NOT_A_PLATE
 
@@ -38,7 +38,6 @@ PAGE_ROWS: Final = 2_000
 _REFUSALS: Final = {
     LIST_FULL: (ErrorCode.LIST_FULL, "remove unused entries: `parkingd-ctl list remove PLATE`"),
     PERIODS_FULL: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
-    OLD_MEMBER: (ErrorCode.OLD_MEMBER, "upgrade every node, or change only the expiry"),
 }
 _NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
 

@@ -16,7 +16,6 @@ from parkingd.core.cars.plate_list import is_over, ticket_of
 from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
-from parkingd.core.lot.levels import LEVEL_OF_TICKETS
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
@@ -28,12 +27,10 @@ from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
 
 LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates at most"
 PERIODS_FULL: Final = f"too many periods: {PERIODS_MAX} for a plate and {2 * LISTED_MAX:,} in all"
-OLD_MEMBER: Final = "a member runs version 0.3.0, where a later period would end the present one"
 
 LISTED_TWICE: Final = "the last row is used for plates that come twice with different facts: "
 STILL_ERASED: Final = "a `forget` that is dated in the future will erase these entries again: "
 GAVE_WAY: Final = "the list is full, so these expired entries were removed: "
-NO_HOLDER: Final = "a member runs version 0.3.0, so no holder was stored for "
 
 DETAILED_MAX: Final = 5
 """Of further plates, a warning names only the lost fields and not their values."""
@@ -46,7 +43,6 @@ class ListWrite:
         self._replica = shared.replica
         self._plates = shared.replica.state.plate_list
         self._now_ms = now_ms
-        self._is_mixed = shared.common_level() < LEVEL_OF_TICKETS
         self._room = LISTED_MAX - self._plates.key_count - len(shared.replica.drafts or ())
         self._rows: defaultdict[str, list[ListRow]] = defaultdict(list)
         self._named: defaultdict[str, dict[str, None]] = defaultdict(dict)
@@ -75,9 +71,6 @@ class ListWrite:
         last: Ticket | None = None
         for row in self._rows[key]:
             new = row.ticket
-            if new.holder and self._is_mixed:
-                new = new._replace(holder="")
-                self._named[NO_HOLDER][key] = None
             try:
                 after = tickets.written(after, new, row.keeps, now_ms, period_ms)
             except ValueError as error:
@@ -89,7 +82,6 @@ class ListWrite:
             last = new
         if not lines:
             return
-        after = tickets.joined(after) if self._is_mixed else after
         if refusal := self._make_room(len(self._plates.of(key)), len(after)):
             self.failed += [(line, refusal) for line in lines + repeats]
             return
@@ -106,8 +98,6 @@ class ListWrite:
 
     def _make_room(self, before: int, after: int) -> str | None:
         """Make room for a plate to go from one number of entries to another, or say why not."""
-        if after > 1 and self._is_mixed:
-            return OLD_MEMBER
         is_crowded = len(self._plates.entries) >= 2 * LISTED_MAX
         if after > (max(1, before) if is_crowded else PERIODS_MAX):
             return PERIODS_FULL

@@ -18,12 +18,10 @@ from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.events.records import PLATE, UNTIL, Listed
 from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
     APART_KEY,
-    LEVEL_3_RULES,
     NEAR_MATCH,
     RULES,
     STAY_HOURS,
@@ -117,13 +115,6 @@ class LotSettings:
                 refusal = self._unknown_gate(gate) or self._name_taken(gate, name)
                 return refusal or self._set(command, ((gate_name_key(gate), name),), None, now)
 
-    def exclude_older_versions(self, now: Now) -> None:
-        """Keep nodes that join later from deciding cars: see `registers.LEVEL_3_RULES`."""
-        if not self._record.has_level_3_rules:
-            reason = "version 0.2.0 would ignore the new rules, so it may not decide cars"
-            body = Setting("admission", self._record.admission + LEVEL_3_RULES, None, reason)
-            self._shared.replica.mint(body, self._shared.event_time_ms(now))
-
     def _set_rule(self, command: SetRule, now: Now) -> Outcome:
         key, value = command.key, command.value
         if key == APART_KEY and self._shared.is_strong:
@@ -168,7 +159,7 @@ class LotSettings:
         state = self._shared.replica.state
         time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))
         first = difference = command.inside - state.recorded
-        if state.metadata.is_likely and self._shared.common_level() >= LEVEL_OF_EXPIRY:
+        if state.metadata.is_likely:
             first, difference = command.inside - len([*state.count.oldest_plates()]), 0
         value = HandCount(command.inside, time, first, difference).value
         change = SettingChange(INSIDE, state.inside, command.inside)

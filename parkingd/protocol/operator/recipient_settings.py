@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from parkingd.core.lot.levels import LEVEL_OF_NOTIFICATIONS
 from parkingd.core.lot.recipients import NOTIFY, RECIPIENTS_MAX, stored_form
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.notify_commands import AddRecipient, RemoveRecipient
@@ -16,7 +15,6 @@ def change_recipient(
 ) -> Change | Failure:
     """Validate and mint."""
     names = {it.name for it in shared.replica.state.metadata.devices.recipients}
-    warnings: tuple[str, ...] = ()
     if isinstance(command, RemoveRecipient):
         name, text, what = command.name, "", "is removed"
         if name not in names:
@@ -27,9 +25,7 @@ def change_recipient(
         if len(names | {name}) > RECIPIENTS_MAX:
             reason = f"a car park has at most {RECIPIENTS_MAX} recipients"
             return Failure(ErrorCode.USAGE, reason, "one URL can name several people")
-        if shared.common_level() < LEVEL_OF_NOTIFICATIONS:
-            warnings = ("a member runs 0.3.0, which sends no notifications: upgrade it",)
         write_text(shared, command.recipient.secret, command.sealed, "", now)
     write_text(shared, NOTIFY + name, text, "", now)
     erase_unused_passwords(shared, now)
-    return Change((), (), warnings, f"the recipient {name} {what}")
+    return Change((), (), (), f"the recipient {name} {what}")

@@ -14,7 +14,6 @@ from typing import Final
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import dot_of
 from parkingd.core.lot.hand_count import ESTIMATING
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
@@ -90,7 +89,7 @@ class DerivedEvents:
         """The removals of the stays that have not counted for as long as the journal is kept."""
         shared, state = self._shared, self._shared.replica.state
         before = from_ms(max(0, shared.clock.expiry_time_ms(now) - shared.settings.journal_ms))
-        gone = state.count.gone_before(before) if shared.common_level() >= LEVEL_OF_EXPIRY else []
+        gone = state.count.gone_before(before)
         if not gone or before < _counting_since(state.metadata):
             return
         for visit in gone[:REMOVALS_MAX]:

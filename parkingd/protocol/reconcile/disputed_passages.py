@@ -98,8 +98,8 @@ class DisputedPassages:
     def _replaced(self, stays: Stays) -> list[Stay]:
         """Continue the search, or begin another if the stays have changed."""
         steps = list(islice(self._search, SEARCHED_MAX))
-        if not steps and self._may_have_later_legs and stays.stays_sum != self._searched_sum:
-            self._search, self._searched_sum = self._steps(stays), stays.stays_sum
+        if not steps and self._may_have_later_legs and stays.sums.identities != self._searched_sum:
+            self._search, self._searched_sum = self._steps(stays), stays.sums.identities
             steps = list(islice(self._search, SEARCHED_MAX))
         return [
             copy

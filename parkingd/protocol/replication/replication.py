@@ -23,7 +23,6 @@ from typing import Final, Protocol
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
-from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.members import Member
@@ -56,10 +55,6 @@ is on another node's disk. Until then the joining node mints nothing."""
 OTHERS_MAX: Final = 3
 """The most members that are asked for events that one member's log no longer has. Each may send a
 full frame."""
-
-DIFFERING_MS: Final = 10_000
-"""Replicas with the same context may differ for this long without a fault: one has dropped a mark,
-and the removal of the stays that the mark hid is in transit to the other."""
 
 SPANS_MAX: Final = 32
 """The most ranges of missing events in one gap request."""
@@ -113,8 +108,8 @@ class ReplicationListener(Protocol):
     def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
         """A full exchange has ended; ``theirs`` is what the member's disk holds."""
 
-    def on_roots_differ(self, member: Member, now: Now) -> None:
-        """This member has the same context but a different state."""
+    def on_roots_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
+        """This member has the same context, so its checksums should be the same too."""
 
 
 class Replication:
@@ -137,9 +132,6 @@ class Replication:
         self._next_sync_ms: int | None = None
         self._scheduled: dict[str, int] = {}
         """The members to exchange with, and when that is due."""
-        self._differing: dict[str, int] = {}
-        """The members whose root differed at an equal context and has not matched since, with the
-        monotonic time of the first difference."""
 
     # --- push ----------------------------------------------------------------------------
 
@@ -420,14 +412,8 @@ class Replication:
         if theirs != self._shared.replica.state.context:
             return
         lists = {reply.list_checksum, self._shared.replica.state.list_checksum()} - {None}
-        if reply.root == own and len(lists) <= 1:
-            had_differed = self._differing.pop(member.name, None) is not None
-            if had_differed and self._shared.none_alive(self._differing)(now):
-                self._shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
-            return
-        since_ms = self._differing.setdefault(member.name, now.mono_ms)
-        if now.mono_ms - since_ms >= DIFFERING_MS:
-            self._listener.on_roots_differ(member, now)
+        are_equal = reply.root == own and len(lists) <= 1
+        self._listener.on_roots_compared(member, now, are_equal=are_equal)
 
     def _note_held(self, sender: Sender, theirs: CausalContext, root: bytes | None) -> None:
         """Record how many of this node's events the member holds. Only a message with a root
@@ -528,11 +514,3 @@ class Replication:
         if self._gaps or not self._shared.replica.state.is_contiguous():
             return False
         return all(m.head <= context.upto(m.replica) for m in self._shared.peers_in_lot())
-
-    def note_divergence(self, member: Member) -> None:
-        """Report a member with the same context but another root: one of the states is corrupt."""
-        self._shared.counters["divergences"] += 1
-        if WarningKind.REPLICAS_DIFFER not in self._shared.warnings:
-            is_over = self._shared.none_alive([member.name])
-            self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name), is_over)
-        self._shared.outbox.notice(Level.ERROR, "replicas_differ", member=member.name)

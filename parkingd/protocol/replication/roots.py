@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TypeVar
+from typing import TypeAlias, TypeVar
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
 from parkingd.protocol.context.node_context import NodeContext, from_wire
-from parkingd.protocol.members import LEFT, Member, MemberState
-from parkingd.protocol.replication.snapshots import Repair
+from parkingd.protocol.members import LEFT, MemberState
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 
 Checksum = TypeVar("Checksum", bytes, int)
+
+Conclusion: TypeAlias = Callable[[list[str], bool], None]
+"""Gets the names of the nodes that have won a vote, and whether the vote was tied."""
 
 
 @dataclass(slots=True)
@@ -43,12 +45,12 @@ class Roots:
         """Run `digest`: reply with the nodes grouped by root, when all respond or time runs out."""
         self._start(lambda done: self._reply(handle, done), now)
 
-    def repair(self, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
-        """Query all members for their roots. If most nodes with this node's context have another
-        root, or another root wins a tie, call ``take`` with a member that has it. The nodes with
-        the winning root vote on the list of known plates in the same way."""
+    def vote(self, conclude: Conclusion, now: Now) -> None:
+        """Query all members for their roots, and let the nodes with this node's context vote. The
+        nodes with the winning root vote on the list of known plates in the same way. ``conclude``
+        is not called if the members that did not vote could break a tie."""
         if not self.rounds:
-            self._start(lambda done: self._vote(done, take, now), now)
+            self._start(lambda done: self._tally(done, conclude), now)
 
     def _start(self, finish: Callable[[Round], None], now: Now) -> None:
         shared = self._shared
@@ -91,14 +93,16 @@ class Roots:
 
     def _reply(self, handle: int, done: Round) -> None:
         shared = self._shared
-        groups = {shared.replica.state.root().hex(): [shared.settings.name]}
+        state = shared.replica.state
+        groups = {state.combined_checksum().hex(): [shared.settings.name]}
         for name, answer in sorted(done.answers.items()):
-            groups.setdefault(answer.root.hex(), []).append(name)
+            checksum = state.checksums.combined(answer.root, answer.list_checksum)
+            groups.setdefault(checksum.hex(), []).append(name)
         unreachable = tuple(sorted([*done.unreachable, *done.waiting]))
         items = tuple(DigestGroup(root, tuple(sorted(names))) for root, names in groups.items())
         shared.replies.answer(handle, Digest(items, unreachable), is_read=True)
 
-    def _vote(self, done: Round, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
+    def _tally(self, done: Round, conclude: Conclusion) -> None:
         shared = self._shared
         state, own_name = shared.replica.state, shared.settings.name
         answers = {
@@ -117,9 +121,7 @@ class Roots:
             winners, is_tie = self._count({own_name: own_list} | lists)
         if is_tie and len(answers) < len(shared.peers_in_lot()):
             return  # A member that did not vote may decide the next round.
-        member = shared.members.get(winners[0])
-        if member is not None and own_name not in winners:
-            take(member, now, Repair.TIED if is_tie else Repair.OUTVOTED)
+        conclude(winners, is_tie)
 
     def _count(self, checksums: dict[str, Checksum]) -> tuple[list[str], bool]:
         """The nodes that have the winning checksum, and whether the vote was tied."""

@@ -17,6 +17,7 @@ from typing import Final, TypeVar
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.events.records import ORIGIN, SEQ, RequestEffect
+from parkingd.core.lot.levels import LEVEL_MIN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext, to_wire
 from parkingd.protocol.values.limits import (
@@ -109,7 +110,7 @@ class SnapshotServer:
             return
         serving = self.serving.get(sender.link)
         if serving is None or serving.has_begun:
-            serving = self.serving[sender.link] = self._frozen(sender.link, request.nonce)
+            serving = self.serving[sender.link] = self._frozen(sender, request.nonce)
         serving.nonce = request.nonce  # The peer may retry while the freeze waits for the disk.
         serving.deadline_ms = now.mono_ms + shared.settings.snapshot_timeout_ms
         self.serve_waiting()
@@ -134,8 +135,9 @@ class SnapshotServer:
             if not serving.has_begun and self._shared.replica.durable_seq >= serving.own_seq:
                 self._begin(serving)
 
-    def _frozen(self, route: Address | Route, nonce: int) -> Serving:
-        shared = self._shared
+    def _frozen(self, receiver: Sender, nonce: int) -> Serving:
+        shared, route = self._shared, receiver.link
+        assert route is not None
         state = shared.replica.state
         records = state.cut()
         requests = list(state.stays.requests.items())
@@ -154,7 +156,9 @@ class SnapshotServer:
             chunks = list(_packed(header.metadata, pack_metadata_chunk))
             header = replace(header, metadata=(), metadata_chunks=len(chunks))
             payloads = chain(chunks, payloads)
-        return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, state.root())
+        member = shared.members.get(receiver.name)
+        root = state.checksums.snapshot_root(LEVEL_MIN if member is None else member.level)
+        return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, root)
 
     def _begin(self, serving: Serving) -> None:
         serving.has_begun = True

@@ -17,7 +17,8 @@ from enum import Enum
 from typing import Final, Protocol
 
 from parkingd.core.events.kinds import Claim, Event, Setting
-from parkingd.core.events.records import ORIGIN, SEQ, Record
+from parkingd.core.events.records import ORIGIN, SEQ, Record, dot_of
+from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, Now
 from parkingd.errors import WireError
@@ -68,7 +69,7 @@ after the fault has ended."""
 
 
 class Repair(Enum):
-    """Why a node replaces its records with those of a member."""
+    """Why a node corrects its records by those of a member."""
 
     OUTVOTED = "outvoted"
     TIED = "tied"
@@ -76,6 +77,9 @@ class Repair(Enum):
     """Rows of the database were lost or changed: see `damage_repair`."""
     BOTH_DAMAGED = "both_damaged"
     """The sender may lack records too, so none is dropped here."""
+    COMPLETION = "completion"
+    """The sender was outvoted, but may have fields that an older version has dropped here. Only
+    those are taken: see `divergence`."""
 
 
 _BY_VOTE: Final = (Repair.OUTVOTED, Repair.TIED)
@@ -295,6 +299,12 @@ class Snapshots:
         metadata = unpack_metadata_untrusted(header.metadata) + receiving.metadata
         if not receiving.streams:
             yield from self._checked(receiving, header.records)
+            if receiving.repair is Repair.COMPLETION:
+                for records in self._staged_records(receiving, header):
+                    state.complete_records(records)
+                    yield
+                state.complete_metadata(metadata)
+                return
             joining = self._repaired if receiving.repair else self._merged
             yield from joining(receiving, header, context)
         elif receiving.records != trailer.records:
@@ -309,7 +319,8 @@ class Snapshots:
                 and context.contains(event.origin, event.seq)
                 and (event.origin, event.seq, event.time) not in theirs
             ]
-        if receiving.streams and state.root() != trailer.root:
+        roots = map(state.checksums.snapshot_root, (LEVEL, LEVEL_MIN))
+        if receiving.streams and trailer.root not in roots:
             raise WireError("malformed", "the snapshot does not match its root")
         self._shared.replica.raise_floors(context)
         self._shared.replica.apply_unknown_events()
@@ -335,11 +346,8 @@ class Snapshots:
         that the sender's context covers with the sender's records. `recover` follows."""
         replica = self._shared.replica
         sent: dict[Dot, Record] = {}
-        for payload in receiving.chunks:
-            if receiving.records < header.records:
-                records = unpack_records_untrusted(payload)
-                receiving.records += len(records)
-                sent.update(((record[ORIGIN], record[SEQ]), record) for record in records)
+        for records in self._staged_records(receiving, header):
+            sent.update((dot_of(it), replica.state.with_known_holder(it)) for it in records)
             yield
         own = replica.state.cut()
         if receiving.repair is Repair.BOTH_DAMAGED:
@@ -356,6 +364,15 @@ class Snapshots:
         for start in range(0, len(sound), CHUNK_RECORDS_MAX):
             replica.state.restore(sound[start : start + CHUNK_RECORDS_MAX], closed)
             yield
+
+    @staticmethod
+    def _staged_records(receiving: Receiving, header: SnapshotHeader) -> Iterator[list[Record]]:
+        """The records of each staged chunk. The chunks of remembered requests are skipped."""
+        for payload in receiving.chunks:
+            if receiving.records < header.records:
+                records = unpack_records_untrusted(payload)
+                receiving.records += len(records)
+                yield records
 
     def recover(self, now: Now) -> None:
         """Record again what only this node had before a repair, also its list removals."""
@@ -386,7 +403,6 @@ class Snapshots:
         shared.replica.release_commits()
         self._listener.on_join_paused(False)
         shared.counters["snapshots_joined"] += 1
-        shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
         shared.outbox.notice(
             Level.INFO, "snapshot_joined", member=receiving.member, records=receiving.records
         )

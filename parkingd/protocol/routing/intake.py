@@ -42,8 +42,6 @@ from parkingd.protocol.api.commands import (
     SetLot,
     Track,
     Write,
-    required_level,
-    uses_level_3_rules,
 )
 from parkingd.protocol.api.notify_commands import AddRecipient, RemoveRecipient
 from parkingd.protocol.api.outcomes import (
@@ -291,13 +289,6 @@ class Intake:
 
     def _write(self, command: Write, now: Now) -> Outcome | None:
         """None: see `PassageRecording.perform`."""
-        if (level := required_level(command)) and self._shared.common_level() < level:
-            return Failure(
-                Code.OLD_MEMBER,
-                "a member of version 0.3.0 or older would ignore this",
-                "upgrade every member, also those that are down: "
-                "`parkingd-ctl status` lists versions",
-            )
         if isinstance(command, ForgetPlate):
             return forget_plate(self._shared, command, now)
         if isinstance(command, Reading):
@@ -311,14 +302,10 @@ class Intake:
         if isinstance(command, ApplyDevices):
             return apply_devices(self._shared, command, now, has_cameras=self._has_cameras())
         if isinstance(command, SetLot):
-            outcome = self._settings.perform(command, now)
-        elif isinstance(command, ListChange):
-            outcome = self._listing.perform(command, now)
-        else:
-            return self._decommissioning.forget(command.name, now)
-        if uses_level_3_rules(command) and not isinstance(outcome, Failure):
-            self._settings.exclude_older_versions(now)
-        return outcome
+            return self._settings.perform(command, now)
+        if isinstance(command, ListChange):
+            return self._listing.perform(command, now)
+        return self._decommissioning.forget(command.name, now)
 
     def _record(self, command: CarChange, now: Now) -> Outcome:
         outcome = self._recording.perform(command, now)

@@ -712,7 +712,7 @@ class Approach(NamedTuple):
 
 
 class ApproachSeen(NamedTuple):
-    """The sender has decided a reading of this car, or has got its pulse. Needs level 4."""
+    """The sender has decided a reading of this car, or has got its pulse."""
 
     car: Approach
     mono_ms: int

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hypothesis import strategies as st
 
-from parkingd.core.cars.stays import SUM_MODULUS, stay_hash
+from parkingd.core.cars.stay_hashes import StaySums
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ
 from parkingd.core.state.lot_state import LotState
@@ -97,7 +97,9 @@ def assert_shows(state: LotState, events: list[Event]) -> None:
     assert stays.visible_count == len(visible)
     assert stays.stay_count == sum(len(stays.stays_of(plate)) for plate in stays.plates())
     assert stays.mark_count == sum(len(stays.marks_of(plate)) for plate in stays.plates())
-    assert stays.stays_sum == sum(map(stay_hash, visible)) % SUM_MODULUS
+    scanned = StaySums()
+    scanned.add(visible)
+    assert stays.sums == scanned
 
 
 class World(NamedTuple):

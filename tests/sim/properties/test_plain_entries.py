@@ -156,7 +156,7 @@ def test_applying_a_run_of_entries_equals_applying_each_event(
     alone = [one_by_one.apply_run(Run(ORIGIN, n, (each,))) for n, each in enumerate(packed, 1)]
     assert list(fresh) == [event for events in alone for event in events]
     assert at_once.state.stays.records() == one_by_one.state.stays.records()
-    for name in ("requests", "early", "conflicts", "visible_count", "stay_count", "stays_sum"):
+    for name in ("requests", "early", "conflicts", "visible_count", "stay_count", "sums"):
         assert getattr(at_once.state.stays, name) == getattr(one_by_one.state.stays, name), name
     assert at_once.state.root() == one_by_one.state.root()
     assert at_once.state.clock.last == one_by_one.state.clock.last

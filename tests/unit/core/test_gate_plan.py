@@ -283,7 +283,6 @@ def metadata_of(events: list[Event]) -> LotMetadata:
 @given(minted())
 def test_the_greatest_claim_wins_in_any_delivery_order(made: ClaimEvents) -> None:
     record, other = metadata_of(made.events), metadata_of(made.again)
-    assert record.digest() == other.digest()
     assert record.events == other.events
     for gate in {event.body.gate for event in made.events if isinstance(event.body, Claim)}:
         rivals = [

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.hand_count import ESTIMATING, HandCount
-from parkingd.core.lot.levels import LEVEL_OF_EXPIRY
 from parkingd.core.lot.registers import COUNT, LIKELY
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
@@ -32,5 +31,4 @@ def _start(count: HandCount) -> Setting:
 
 
 def _may_start(shared: NodeContext) -> bool:
-    has_started = shared.replica.state.metadata.setting_event(ESTIMATING)
-    return not has_started and shared.common_level() >= LEVEL_OF_EXPIRY
+    return shared.replica.state.metadata.setting_event(ESTIMATING) is None

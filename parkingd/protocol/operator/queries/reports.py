@@ -164,7 +164,7 @@ class Reports:
             (now.mono_ms - self._started_ms) / 1000,
             synced,
             ready,
-            state.root().hex(),
+            state.combined_checksum().hex(),
             self.lot(now) if shared.has_lot else None,
             tuple((each.value, counts[each]) for each in MemberState),
             state.metadata.gates,

@@ -9,7 +9,6 @@ from parkingd.formats.cameras.formats import FORMATS
 from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver
 from parkingd.formats.cameras.saved import saved_text
 from parkingd.formats.cameras.table_checks import table_faults
-from parkingd.formats.cameras.tables import newer_setting
 from parkingd.formats.cameras.trial import trial
 from tests.unit.formats.cameras.lane import Lane, camera, one_way
 from tests.unit.formats.cameras.samples import NOW_MS, NOW_S, unifi
@@ -119,9 +118,3 @@ def test_a_key_of_another_format_is_refused(name: str, keys: str, said: str) -> 
 )
 def test_a_condition_that_no_message_can_meet_is_a_fault(name: str, keys: str) -> None:
     assert list(table_faults(camera(one_way(name) + keys)))
-
-
-def test_what_the_previous_release_does_not_know_is_named() -> None:
-    assert newer_setting({"format": "tag"}) == 'format = "tag"'
-    assert newer_setting({"format": "frigate", "in_zone": "gate"}) == "in_zone"
-    assert newer_setting({"format": "milesight", "zone": "UTC"}) is None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.cars.plate_list import terms_of
+from parkingd.core.events.kinds import Setting
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -296,6 +297,16 @@ def test_the_second_car_of_a_permit_is_denied_until_the_first_has_left() -> None
     assert enter(a, "OTHER2").reason == "ok"
 
 
+def test_the_first_car_of_a_permit_keeps_it_when_it_comes_again_beside_the_second() -> None:
+    (a,) = lot_with("a", admit="known", policy="forgiving")
+    for plate in ("FIRST1", "OTHER2"):
+        put(a, plate, SHARED)
+        a.track(plate)
+        a.stage.pass_ms(11_000)
+    assert enter(a, "OTHER2", 1).reason == "permit_in_use"
+    assert enter(a, "FIRST1", 1).reason == "ok"
+
+
 def test_the_second_car_of_a_permit_is_a_visitor_and_takes_no_reserved_space() -> None:
     (a,) = lot_with("a")
     a.ask(SetGroupSpaces("season", 2, None), Change)
@@ -356,20 +367,9 @@ def test_in_the_mode_strong_one_of_two_cars_that_ask_at_once_gets_the_permit() -
     assert [decision(*it).reason for it in asked] == ["ok", "permit_in_use", "permit_in_use"]
 
 
-# --- older versions ------------------------------------------------------------------------------
-
-NEW_RULES = (
-    SetRule("admit", "known", None),
-    SetRule("nearmatch", "on", None),
-    ListPlate(ListRow(1, "KA314", terms=SHARED)),
-)
-
-
-@pytest.mark.parametrize("command", NEW_RULES)
-def test_a_new_rule_shuts_out_version_0_2_0(command: SetRule | ListPlate) -> None:
+def test_the_suffix_that_older_versions_have_appended_to_the_mode_is_ignored() -> None:
     (a,) = lot_with("a")
-    a.ask(command, Change)
-    assert a.node.state.metadata.setting_event("admission").body.value == "local+level3"
+    a.node._shared.replica.mint(Setting("admission", "local+level3", None), a.now.wall_ms)
     assert a.ask(ReadLot(), Lot).admission == "local"
 
 

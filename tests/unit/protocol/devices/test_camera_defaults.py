@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.facts import DevicesConfigured
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, CountedLot
 
 EXACT, FORGIVING = ("listed", "soft"), ("likely", "forgiving")
@@ -48,16 +46,6 @@ def test_a_camera_in_the_founders_file_sets_both(stage):
 @pytest.mark.parametrize("has_cameras", [False, True])
 def test_the_mode_strong_stays_exact(stage, has_cameras):
     lot = CountedLot(stage, admission="strong", has_cameras=has_cameras)
-    assert (lot.apply(BOTH_WAYS), settings(lot)) == ("", EXACT)
-
-
-def test_a_lot_with_an_older_member_stays_exact(stage):
-    lot = CountedLot(stage)
-    lot.a.node.members[0].level = 3
-    assert "when every member is upgraded" in lot.apply(ENTRANCE)
-    for rule in (SetRule("policy", "forgiving", None), SetRule("stayhours", 48, None)):
-        assert lot.a.ask(rule, Failure).code == ErrorCode.OLD_MEMBER
-    lot.a.node.members[0].level = 4
     assert (lot.apply(BOTH_WAYS), settings(lot)) == ("", EXACT)
 
 

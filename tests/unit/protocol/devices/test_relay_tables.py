@@ -75,12 +75,3 @@ def test_the_removed_devices_include_those_of_a_gate_that_stays():
     apply(a, lane(MQTT) + BROKER)
     answer = a.ask(command('gates.1.direction = "in"', dry_run=True), DeviceChangeList)
     assert answer.removed == ("gates.1.barrier", "mqtt")
-
-
-def test_a_table_that_an_older_member_would_ignore_is_refused():
-    a, _ = Stage().found("a", "b")
-    a.node.members[0].level = 3
-    loop = lane(SHELLY) + 'plates.format = "loop"'
-    for file in (loop, lane(SHELLY + ", tls = false"), lane(HTTP), lane(MQTT) + BROKER):
-        assert "upgrade" in a.ask(command(file), Failure).hint
-    assert apply(a, lane(SHELLY) + BROKER + "tls = true")

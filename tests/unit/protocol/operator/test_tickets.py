@@ -201,15 +201,6 @@ def test_the_entry_that_expired_first_gives_way(monkeypatch):
     assert [it["plate"] for it in items(a)] == [PLATE, "NEW1", "OLD1"]
 
 
-def test_beside_version_0_3_0_a_ticket_is_extended_but_gets_no_second_period_or_holder():
-    a, _ = lot_with("a", "b")
-    a.node.members[0].level = 3
-    assert "no holder was stored" in add(a, end=20, holder="Example Ltd").warnings[0]
-    assert add(a, 30, 385, Failure).code == ErrorCode.OLD_MEMBER
-    add(a, 20, 385)
-    assert groups_on(a, 1, 384) == ["", ""]
-
-
 def test_forget_erases_every_period():
     a, b = lot_with("a", "b")
     add(a, end=20, **FACTS)

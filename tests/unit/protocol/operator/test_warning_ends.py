@@ -18,9 +18,9 @@ from parkingd.protocol.api.facts import (
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.cluster.lifecycle.founding import MISMATCH_MS
-from parkingd.protocol.wire.messages import Address, Hello
+from parkingd.protocol.wire.messages import Address, Hello, RootQuery
 from tests.support.scripted import Box, Stage
-from tests.support.watching import member, status, warns
+from tests.support.watching import status, warns
 from tools.docs.warning_table import example
 
 ELSEWHERE = Address("10.9.9.9", 7744)
@@ -155,7 +155,10 @@ def test_a_lot_mismatch_ends_when_the_other_node_stops() -> None:
 def test_a_divergence_ends_when_the_other_node_stops() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    a.node._replication.note_divergence(member(a, "b"))
+    b.track("KA1")
+    b.node.state.stays.discard(*b.node.state.stays.visible("KA1"))
+    stage.holds = (RootQuery,)
+    stage.pass_ms(15_000)
     assert warns(a, WarningKind.REPLICAS_DIFFER)
     b.kill()
     stage.pass_ms(5_000)

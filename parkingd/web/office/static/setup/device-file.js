@@ -1,15 +1,12 @@
 /** Reads the tables of the devices, and writes the file that `devices apply` takes. */
 
-import { get, RequestError } from "../api/client.js";
-import { t } from "../text/translate.js";
+import { get } from "../api/client.js";
 
 /** @typedef {Record<string, unknown>} Table */
 
 /** @returns {Promise<Map<string, {table: Table, hasPassword?: boolean}>>} */
 export async function storedTables() {
   const { tables } = await get("devices_export");
-  // The shared address may have moved to a node of 0.3.0.
-  if (!tables) throw new RequestError(0, { code: "usage", reason: t("device.reload") });
   return new Map(
     tables.map(({ name, json, has_password: hasPassword }) => [
       name,

@@ -8,10 +8,11 @@ from parkingd.core.events.kinds import Body, Event, Join
 from parkingd.core.lot.levels import (
     LEVEL,
     is_level_key,
+    lot_level,
     registered_level,
 )
 from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, ReadSettings, SetRule
+from parkingd.protocol.api.commands import ForgetMember, ReadSettings
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingList
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
@@ -19,7 +20,7 @@ from tests.support.scripted import Box, Stage
 
 
 def common(box: Box) -> int:
-    return box.node._shared.common_level()
+    return lot_level(box.node.state.metadata)
 
 
 def test_every_node_writes_its_level_to_the_lot_metadata_as_a_hidden_setting() -> None:
@@ -66,15 +67,13 @@ def hears_of(box: Box, by: Box, origin: int, *bodies: Body) -> None:
     box.receive(by.sender(None), Delta((Run(origin, 1, tuple(events)),)))
 
 
-@pytest.mark.parametrize("level", [None, 3])
-def test_an_absent_older_member_blocks_new_features_until_it_is_forgotten(level) -> None:
+@pytest.mark.parametrize(("recorded", "level"), [(None, 1), (4, 4)])
+def test_an_absent_older_member_lowers_the_level_until_it_is_forgotten(recorded, level) -> None:
     a, b = Stage().found("a", "b")
-    hears_of(a, b, 9, Join("old", False, level))
-    a.ask(ForgetPlate("KA1"), Change)
-    forgiving = SetRule("policy", "forgiving", None)
-    assert a.ask(forgiving, Failure).code == ErrorCode.OLD_MEMBER
+    hears_of(a, b, 9, Join("old", False, recorded))
+    assert common(a) == level
     a.ask(ForgetMember("old"), Change)
-    a.ask(forgiving, Change)
+    assert common(a) == LEVEL
 
 
 def test_the_join_of_this_version_carries_its_level() -> None:

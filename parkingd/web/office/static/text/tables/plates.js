@@ -199,8 +199,4 @@ export const PLATES = {
     en: "Earlier details were replaced.",
     de: "Frühere Angaben wurden ersetzt.",
   },
-  "said:a member runs version 0.3.0, ": {
-    en: "Holders and later periods are not saved until every machine is updated.",
-    de: "Inhaber und spätere Zeiträume werden erst gespeichert, wenn alle Rechner aktualisiert sind.",
-  },
 };

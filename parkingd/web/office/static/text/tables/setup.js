@@ -125,7 +125,6 @@ export const SETUP = {
   "device.add_sign": { en: "Add a sign or lamp", de: "Anzeige oder Lampe eintragen" },
   "device.lamp": { en: "FULL lamp: {name}", de: "Besetzt-Lampe: {name}" },
   "device.more": { en: "More settings", de: "Weitere Einstellungen" },
-  "device.reload": { en: "Reload the page.", de: "Laden Sie die Seite neu." },
   "device.needs_broker": {
     en: "A topic needs the MQTT broker. Add that first, under Other devices.",
     de: "Ein Topic braucht den MQTT-Broker. Tragen Sie ihn zuerst unter Weitere Geräte ein.",

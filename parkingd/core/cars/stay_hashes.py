@@ -1,0 +1,54 @@
+"""The contribution of the visible stays to the root (the state checksum).
+
+The hashes of the stays are added, so the order does not matter, and an entry or an exit updates the
+sums without a scan.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterable
+from dataclasses import dataclass
+from hashlib import blake2b
+from typing import Final
+
+from parkingd.core.events.canonical import encode_stay_extra
+from parkingd.core.events.records import FLAGS_ONLY_EXTRAS, Stay
+
+SUM_MODULUS: Final = 1 << 128
+
+_pack_identity: Final = struct.Struct(">QQQH").pack
+_new_hash: Final = blake2b(digest_size=16).copy
+"""Copying a hash object takes two thirds as long as creating one with these parameters."""
+
+_ENCODED_EXTRAS: Final = {it: encode_stay_extra(it) for it in (None, *FLAGS_ONLY_EXTRAS)}
+"""The extras that most stays have."""
+
+
+@dataclass(slots=True)
+class StaySums:
+    """Two sums of 128-bit hashes over a set of stays."""
+
+    identities: int = 0
+    """Covers dot, time, gate and plate. The root of level 4 has only this sum."""
+    details: int = 0
+    """Covers the cause and the extra too."""
+
+    def add(self, stays: Iterable[Stay]) -> None:
+        """Add these stays to the set."""
+        self._update(stays, +1)
+
+    def subtract(self, stays: Iterable[Stay]) -> None:
+        """Remove these stays from the set."""
+        self._update(stays, -1)
+
+    def _update(self, stays: Iterable[Stay], sign: int) -> None:
+        identities = details = 0
+        for seq, origin, time, plate, gate, cause, extra in stays:
+            hashed = _new_hash()
+            hashed.update(_pack_identity(origin, seq, time, gate) + plate.encode())
+            identities += int.from_bytes(hashed.digest())
+            hashed.update((_ENCODED_EXTRAS.get(extra) or encode_stay_extra(extra)) + (cause or b""))
+            details += int.from_bytes(hashed.digest())
+        self.identities = (self.identities + sign * identities) % SUM_MODULUS
+        self.details = (self.details + sign * details) % SUM_MODULUS

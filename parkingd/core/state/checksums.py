@@ -1,0 +1,111 @@
+"""The checksums by which nodes compare their states.
+
+The *root* covers the visible stays and the lot metadata. The list of known plates has a checksum of
+its own, because it cannot be compared while an erasure is under way. Exit marks and remembered
+requests are in neither: each node discards them at its own time.
+
+Both hash the canonical encoding (`core.events.canonical`). While a member has level 4, all nodes
+compute the checksums of that level instead. Those hash the `repr` of Python, which escapes other
+characters in each version, and they omit holders, joins and some fields of stays and settings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cached_property
+from hashlib import blake2b
+from typing import Final
+
+from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.canonical import encode_metadata_event
+from parkingd.core.events.kinds import Claim, Found, Freeze, Join, Seal, Setting
+from parkingd.core.lot.levels import LEVEL_OF_EXPLICIT_CHECKSUMS, lot_level
+from parkingd.core.lot.metadata import LotMetadata
+
+ROOT_BYTES: Final = 16
+
+_LEVEL_4_SETTING_FIELDS: Final = 3
+"""The number of leading fields of a setting that the root of level 4 covers."""
+
+
+class _MetadataSummary:
+    """What the checksums need of one version of the lot metadata. Each part is computed once."""
+
+    def __init__(self, metadata: LotMetadata) -> None:
+        self._metadata = metadata
+        self.version = metadata.version
+        self.level = lot_level(metadata)
+
+    @cached_property
+    def joins(self) -> bytes:
+        return self._hash_events_of(Join)
+
+    @cached_property
+    def without_joins(self) -> bytes:
+        """Also without the reserved kinds, which no version writes."""
+        return self._hash_events_of(Found, Setting, Claim, Freeze, Seal)
+
+    def _hash_events_of(self, *kinds: type) -> bytes:
+        events = (it for it in self._metadata.events.values() if isinstance(it.body, kinds))
+        return _hash(sorted(map(encode_metadata_event, events)))
+
+    @cached_property
+    def of_level_4(self) -> bytes:
+        events, texts = self._metadata.events, []
+        for key in sorted(it for it in events if it[0] in ("found", "setting", "claim")):
+            event = events[key]
+            body = tuple(event.body)
+            if key[0] == "setting":
+                body = body[:_LEVEL_4_SETTING_FIELDS]
+            texts.append(repr((key, event.time, event.origin, body)).encode())
+        return _hash(texts)
+
+
+class Checksums:
+    """The checksums of one state."""
+
+    def __init__(self, stays: Stays, metadata: LotMetadata, plate_list: PlateList) -> None:
+        self._stays = stays
+        self._metadata = metadata
+        self._plate_list = plate_list
+        self._cached = _MetadataSummary(metadata)
+
+    @property
+    def _summary(self) -> _MetadataSummary:
+        if self._cached.version != self._metadata.version:
+            self._cached = _MetadataSummary(self._metadata)
+        return self._cached
+
+    @property
+    def _is_explicit(self) -> bool:
+        return self._summary.level >= LEVEL_OF_EXPLICIT_CHECKSUMS
+
+    def root(self) -> bytes:
+        """The root, at the level of the lot."""
+        root = self.snapshot_root(self._summary.level)
+        return _hash([root, self._summary.joins]) if self._is_explicit else root
+
+    def snapshot_root(self, level: int) -> bytes:
+        """The root with which a node of this level checks a snapshot. It omits the joins, because
+        the sender may lack the receiver's."""
+        identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
+        if level < LEVEL_OF_EXPLICIT_CHECKSUMS:
+            return _hash([identities, self._summary.of_level_4])
+        details = self._stays.sums.details.to_bytes(ROOT_BYTES, "big")
+        return _hash([identities, details, self._summary.without_joins])
+
+    def of_list(self) -> int:
+        """The checksum of the list of known plates, at the level of the lot."""
+        plates = self._plate_list
+        return plates.checksum if self._is_explicit else plates.level_4_checksum
+
+    def combined(self, root: bytes, list_checksum: int | None) -> bytes:
+        """The one checksum that `status` and `digest` show for a node with these two."""
+        if list_checksum is None or not self._is_explicit:
+            return root
+        return _hash([root, list_checksum.to_bytes(8, "big")])
+
+
+def _hash(parts: Iterable[bytes]) -> bytes:
+    return blake2b(b"".join(parts), digest_size=ROOT_BYTES).digest()
