@@ -18,7 +18,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.outcomes import Decision, Exit
 from parkingd.protocol.lanes.camera_lanes import TEXTS_MAX
-from parkingd.protocol.wire.messages import Opening
+from parkingd.protocol.wire.messages import ApproachSeen, Opening
 from tests.support.scripted import Stage
 from tests.unit.protocol.lanes.site import IN, OUT, STREET, YARD, Site
 
@@ -372,6 +372,20 @@ def test_the_other_nodes_know_the_car_of_a_node_that_dies(camera: str, victim: i
         if number == 1:
             site.boxes[victim].stop()
     assert (site.pulses, len(site.story)) == (2, 1)
+
+
+@either_way
+def test_a_members_late_report_does_not_replace_a_newer_reading(camera: str) -> None:
+    """Each node reads the car once without hearing of the other reading. The car then waits,
+    which continues the newer passage: a new one would open the arm again."""
+    site = Site(names="ab", posts="in turn")
+    site.stage.holds = (ApproachSeen,)
+    site.read(camera, CAR)
+    site.read(camera, CAR, 40)
+    site.stage.release()
+    site.read(STREET, OTHER)  # The next reading goes to the node that has the newer one.
+    barriers = [site.read(camera, CAR, 8).barrier for _ in range(2)]
+    assert barriers == ["opened", "skipped"]
 
 
 @pytest.mark.slow

@@ -97,6 +97,17 @@ def test_the_next_sender_repeats_nothing_and_reports_the_end() -> None:
     assert site.attempts == ["a", "b", "b"]
 
 
+def test_the_warnings_of_two_gates_begin_and_end_separately() -> None:
+    site = Site("a")
+    for gate in (1, 2):
+        do(site.boxes[0], "set_mode", gate=gate, mode="closed")
+        (message,) = site.within(80)
+        assert message.startswith(f"gate {gate} is closed")
+    for gate in (1, 2):
+        do(site.boxes[0], "set_mode", gate=gate, mode="auto")
+        assert site.within(40) == [f"resolved: gate {gate} is closed"]
+
+
 def test_a_restart_repeats_no_warning_and_loses_no_end() -> None:
     site = Site("a")
     do(a := site.boxes[0], "set_mode", gate=1, mode="closed")
@@ -185,6 +196,16 @@ def test_the_heartbeat_fails_over_and_stops_when_no_node_works() -> None:
     b.observe(StorageFailed("no space"))
     site.within(150)
     assert site.attempts == ["a", "a", "b"]
+
+
+def test_the_heartbeat_pauses_while_gates_are_unowned() -> None:
+    site = Site("a", kind=HEARTBEAT, warnings=False)
+    assert site.within(135)
+    unowned = WarningKind.GATES_UNOWNED.of(gates_word="gate", gates="2", are="is")
+    warn(site.boxes[0], unowned)
+    assert site.within(150) == []
+    warn(site.boxes[0], unowned, is_on=False)
+    assert site.within(150)
 
 
 def test_a_blocked_or_marked_plate_is_reported_once_whichever_node_decides() -> None:

@@ -48,6 +48,12 @@ def test_cars_that_return_count_for_longer(lot):
     assert [lot.after(days=it) for it in (2, 11, 2, 14, 2)] == [2, 2, 1, 1, 0]
 
 
+def test_a_blocked_plate_counts_no_longer_than_a_visitor(lot):
+    lot.come("OLXY77", "ULAB99")
+    lot.do("list_add", plate="OLXY77", access="deny")
+    assert [lot.after(hours=23), lot.after(hours=2)] == [2, 0]
+
+
 def test_a_ticket_does_not_prolong_a_stay_beyond_its_end(lot):
     lot.do("list_add", plate="OLXY77", until_ms=lot.a.now.wall_ms + 3 * 86_400_000)
     lot.come("OLXY77")
