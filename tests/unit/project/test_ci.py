@@ -96,6 +96,12 @@ def test_a_named_file_is_run_whatever_its_markers() -> None:
     assert {"takes_minutes", "search", "slow"} <= set(markers)
 
 
+def test_the_manual_names_a_test_for_each_command_of_the_readme() -> None:
+    commands = re.findall(r"parkingd-ctl (?:--name \w+ )?([a-z]+)\b", README.read_text())
+    rows = re.findall(r"(?m)^\| `parkingd-ctl ([a-z]+)` \| `tests/", MANUAL.read_text())
+    assert {"track", "top"} <= set(commands) <= set(rows)
+
+
 def test_the_gate_chooses_tests_only_by_marker_and_folder() -> None:
     calls = re.findall(r"run_tests (.*)", code_of(GATE))
     assert calls
