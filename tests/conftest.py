@@ -105,8 +105,8 @@ def pytest_runtest_makereport(item):
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """An empty cluster."""
-    with Cluster(tmp_path) as cluster:
+    """An empty cluster. A test that needs real starts sets its ``forks`` to False."""
+    with Cluster(tmp_path, forks=True) as cluster:
         yield cluster
 
 

@@ -20,6 +20,7 @@ from parkingd.formats.control.control_wire import Request
 from parkingd.system.rundir import control_socket_path
 from tests.support.golden_control import STORY, Frame, Recorded, reads_like
 from tests.support.harness import Cluster, ctl_plain
+from tests.support.polling import TIMEOUT_S
 from tests.support.stand_in import StandIn
 
 
@@ -52,7 +53,7 @@ def test_parkingd_ctl_of_0_1_0_works_with_a_current_daemon(
                 for answered in command.answered:
                     if answered["id"] != asked["id"]:
                         continue
-                    assert lane.poll(15_000), command.line
+                    assert lane.poll(TIMEOUT_S * 1_000), command.line
                     reply = msgpack.unpackb(lane.recv())
                     frame = {key: reply[key] for key in ("v", "id", "last", "kind")}
                     assert frame == {key: answered[key] for key in frame}, (command.line, reply)

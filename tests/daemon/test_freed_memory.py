@@ -10,9 +10,10 @@ from tools.bench.processes import status_bytes
 
 
 def test_the_16_mib_of_a_password_hash_do_not_stay_resident(cluster: Cluster) -> None:
+    cluster.forks = False
     gary = cluster.start("gary", "--office", 0)
     before = status_bytes(gary.process.pid, "RssAnon")
-    with closing(gary.client(30.0)) as client:
+    with closing(gary.client()) as client:
         for _ in range(2):
             sign_in(client)
     assert status_bytes(gary.process.pid, "RssAnon") - before < 12_000_000

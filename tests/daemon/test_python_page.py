@@ -13,7 +13,7 @@ import pytest
 import parkingd
 from tests import ROOT
 from tests.support.harness import Cluster
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 PAGE = ROOT / "docs/programs/python.md"
 
@@ -34,7 +34,7 @@ def test_the_documented_examples_work_and_a_restart_loses_no_call(
     runner.run(page, out=said.append)
     assert runner.failures == 0, "".join(said)
 
-    with parkingd.connect("gary", timeout=20) as lot, ThreadPoolExecutor(4) as lanes:
+    with parkingd.connect("gary", timeout=TIMEOUT_S) as lot, ThreadPoolExecutor(4) as lanes:
         calls = [lanes.submit(lot.track, f"AGAIN {n}", 1) for n in range(200)]
         gary.stop()
         cluster.start("gary", answers=False)
@@ -50,7 +50,7 @@ def test_a_list_of_past_cars_is_recorded_once(cluster: Cluster) -> None:
     noon = datetime(2026, 8, 1, 12, tzinfo=UTC)
     cars = [parkingd.PastCar(f"OLD {number}", 1, noon) for number in range(1_100)]
     cars.append(parkingd.PastCar("OLD 7", 99, noon))
-    with parkingd.connect(control=f"ipc://{gary.control}", timeout=20) as lot:
+    with parkingd.connect(control=f"ipc://{gary.control}", timeout=TIMEOUT_S) as lot:
         first = lot.import_cars(cars)
         assert (first.accepted, first.skipped, first.failed_count) == (1_100, 0, 1)
         assert [row.line for row in first.failed] == [1_101]
@@ -77,7 +77,7 @@ def test_a_program_backs_up_a_node_and_stops_it(cluster: Cluster) -> None:
 def test_a_program_turns_an_entry_into_an_exit_and_erases_the_plate(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     request = "3f0a9c5e7d214b86a1c2d3e4f5061728"
-    with parkingd.connect(control=f"ipc://{gary.control}", timeout=20) as lot:
+    with parkingd.connect(control=f"ipc://{gary.control}", timeout=TIMEOUT_S) as lot:
         lot.track("GONE 1", 2)
         with pytest.raises(parkingd.Refused) as refusal:
             lot.forget_plate("GONE 1")

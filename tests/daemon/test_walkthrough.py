@@ -9,6 +9,7 @@ from tests.support.polling import until
 
 
 def test_three_nodes_keep_one_record_when_one_is_killed_and_returns(cluster: Cluster) -> None:
+    cluster.forks = False
     larry, gary, harry = cluster.start_all("larry", "gary", "harry")
     larry.read("track", "ABC123", 1)
     until(lambda: gary.plates() == harry.plates() == ["ABC123"], "the car is replicated")

@@ -110,6 +110,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock, control_socket_path
+from tests.support.polling import TIMEOUT_S
 from tests.support.rows import LISTED_NODE, ROW_PLATE
 
 REPLICA = 0xAB
@@ -360,7 +361,7 @@ class RunningServer:
         self._thread = threading.Thread(target=self._run)
         self._lock = ControlLock.acquire(path)
         self._thread.start()
-        assert self._bound.wait(5)
+        assert self._bound.wait(TIMEOUT_S)
 
     def _run(self) -> None:
         asyncio.set_event_loop(self._loop)
@@ -411,7 +412,7 @@ class RunningServer:
         if self._thread.is_alive():
             with suppress(RuntimeError):  # The loop has just closed.
                 self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join(10)
+        self._thread.join(TIMEOUT_S)
         assert not self._thread.is_alive()
 
 

@@ -25,6 +25,7 @@ from typing import Any, NamedTuple, Self
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.parkingd import main as daemon_main
 from parkingd.client.control.client import ControlClient
+from tests.support.forking import ForkedDaemon
 from tests.support.http import Address
 from tests.support.polling import TIMEOUT_S, until
 
@@ -35,7 +36,9 @@ CTL_COMMAND = (
     "import sys; from parkingd.cli.ctl import main; sys.exit(main())",
 )
 
-_living: set[subprocess.Popen[bytes]] = set()
+Process = subprocess.Popen[bytes] | ForkedDaemon
+
+_living: set[Process] = set()
 
 
 @atexit.register
@@ -102,9 +105,7 @@ class Ended(NamedTuple):
 class Daemon:
     """One daemon, running or ended."""
 
-    def __init__(
-        self, name: str, process: subprocess.Popen[bytes], log: Path, control: Path
-    ) -> None:
+    def __init__(self, name: str, process: Process, log: Path, control: Path) -> None:
         self.name = name
         self.process = process
         self.log = log
@@ -229,11 +230,13 @@ class Daemon:
 
 
 class Cluster:
-    """Daemons of one user on one machine."""
+    """Daemons of one user on one machine. With ``forks``, a daemon that has only flags starts as a
+    `ForkedDaemon`."""
 
     daemon_type = Daemon
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, *, forks: bool = False) -> None:
+        self.forks = forks
         self.root = root
         self.home = root / "home"
         self.home.mkdir(parents=True, exist_ok=True)
@@ -287,14 +290,19 @@ class Cluster:
 
     def _launch(self, name: str, words: Sequence[str], control: Path, **environment: str) -> Daemon:
         log = self.root / f"{name}-{len(self.daemons)}.log"
-        with log.open("wb") as stderr:
-            process = subprocess.Popen(
-                words,
-                env=self.environment(**environment),
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.DEVNULL,
-                stderr=stderr,
-            )
+        log.write_bytes(b"")
+        program, flags = tuple(words[: len(COMMAND)]), words[len(COMMAND) :]
+        if self.forks and program == COMMAND and not environment:
+            process: Process = ForkedDaemon(flags, self.environment(), log)
+        else:
+            with log.open("wb") as stderr:
+                process = subprocess.Popen(
+                    words,
+                    env=self.environment(**environment),
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.DEVNULL,
+                    stderr=stderr,
+                )
         _living.add(process)
         self.daemons.append(daemon := self.daemon_type(name, process, log, control))
         return daemon

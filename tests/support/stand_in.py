@@ -14,6 +14,7 @@ from parkingd.formats.control.control_wire import (
     encode_reply,
 )
 from parkingd.system.rundir import ControlLock
+from tests.support.polling import TIMEOUT_S
 
 POLL_MS = 10
 
@@ -30,13 +31,13 @@ class StandIn:
         self._ended, self._bound = threading.Event(), threading.Event()
         self._thread = threading.Thread(target=self._run)
         self._thread.start()
-        assert self._bound.wait(5)
+        assert self._bound.wait(TIMEOUT_S)
 
     def stop(self) -> None:
         """Stop the fake daemon. Idempotent."""
         if not self._ended.is_set():
             self._ended.set()
-            self._thread.join(10)
+            self._thread.join(TIMEOUT_S)
             self._lock.release()
 
     def begin(self) -> None:

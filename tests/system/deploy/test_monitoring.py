@@ -12,6 +12,7 @@ from parkingd.protocol.api.commands import AskToEnter
 from parkingd.web.ops.metrics import exposition
 from tests import ROOT
 from tests.support.ops_stage import OpsOnStage
+from tests.support.polling import TIMEOUT_S
 from tests.support.scripted import Stage
 
 MONITORING = ROOT / "docs/monitoring"
@@ -28,7 +29,7 @@ def promtool(*words: str | Path, stdin: bytes = b"") -> str:
         input=stdin,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
-        timeout=60,
+        timeout=TIMEOUT_S,
         check=False,
     )
     said = done.stdout.decode()

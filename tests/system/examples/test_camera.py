@@ -14,6 +14,7 @@ from parkingd.protocol.api.commands import AskToEnter, Command
 from parkingd.protocol.api.outcomes import Decision, Outcome
 from tests import ROOT
 from tests.support.control_fake import RunningServer, running
+from tests.support.polling import TIMEOUT_S
 from tests.support.programs import program_or_skip
 
 EXAMPLES = ROOT / "examples"
@@ -43,7 +44,7 @@ def run_camera(
         env=environ,
         capture_output=True,
         text=True,
-        timeout=60,
+        timeout=TIMEOUT_S,
     )
     assert (done.returncode, done.stderr) == (0, "")
     return done.stdout.splitlines()

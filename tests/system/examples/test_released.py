@@ -16,7 +16,7 @@ import pytest
 
 from tests import ROOT
 from tests.support.harness import Cluster
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.ports import free_port
 from tests.support.programs import program_or_skip
 from tests.system.mqtt.broker import Mosquitto
@@ -74,7 +74,7 @@ def started(script, *words, daemon=None):
 
 def output(script, *words, daemon=None, lines=""):
     with started(script, *words, daemon=daemon) as process:
-        text, _ = process.communicate(lines, timeout=100)
+        text, _ = process.communicate(lines, timeout=TIMEOUT_S)
     assert process.returncode == 0, text
     return text
 
@@ -178,4 +178,4 @@ def test_the_relay_prints_a_pulse(script):
         subprocess.run([program_or_skip("curl"), "-sf", "--noproxy", "*", url], check=True)
         assert "relay 0 is on for 1 s" in relay.stdout.readline()
         relay.send_signal(signal.SIGINT)
-        assert relay.wait(30) == 0
+        assert relay.wait(TIMEOUT_S) == 0

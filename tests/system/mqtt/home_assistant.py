@@ -40,7 +40,7 @@ class HomeAssistant(NamedTuple):
             states = {it["entity_id"]: it["state"] for it in self.get("states")}
             return {name: states.get(prefix + name) for name in wanted}
 
-        until(lambda: shown() == wanted, lambda: f"{shown()} is {wanted}", 60)
+        until(lambda: shown() == wanted, lambda: f"{shown()} is {wanted}")
 
     def recipe(self, title: str) -> str:
         """The tables of a recipe, with this address and token."""

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.protocol.lanes.pulses import FAILED_MS, LIVE_MS
 from tests.support.certificates import make_certificate
 from tests.support.harness import Cluster, Daemon, frozen
 from tests.support.polling import until
@@ -41,6 +42,7 @@ def test_a_broker_that_froze_before_the_car_delivers_no_command_later(
         broker.until_latest(f"nodes/{node.name}", "online")
     with frozen(broker):
         assert barrier_for(nodes[0], "KA111") == "failed"
+        last((LIVE_MS - FAILED_MS) / 1_000)  # The response comes before the last attempt expires.
     last(PULSE_WINDOW_S)
     assert broker.texts(ZIGBEE_TOPIC) == []
     assert barrier_for(nodes[0], "KB222") == "opened"

@@ -232,7 +232,13 @@ def test_every_recipe_has_a_trial() -> None:
     assert RECIPES.keys() - TRIALS.keys() == others
 
 
-@pytest.mark.parametrize("title", TRIALS)
+def case(title: str):
+    """Installing Home Assistant takes minutes."""
+    marks = [pytest.mark.takes_minutes] if title.startswith("home-assistant") else []
+    return pytest.param(title, marks=marks)
+
+
+@pytest.mark.parametrize("title", [case(title) for title in TRIALS])
 def test_a_recipe_has_its_effect(
     cluster: Cluster, broker: Mosquitto, monkeypatch: pytest.MonkeyPatch, title: str
 ) -> None:

@@ -88,7 +88,7 @@ def test_a_running_node_is_given_a_peer(lab: NetLab) -> None:
     first, second = (lab.boot(name, mdns=False) for name in ("lane-1", "lane-2"))
     for daemon in (first, second):
         until(daemon.is_ready, f"{daemon.name} is ready")
-    answer = second.read("join", str(lab.machines["lane-1"].address), "--timeout", 20)
+    answer = second.read("join", str(lab.machines["lane-1"].address))
     assert (answer["state"], answer["name"]) == ("connected", "lane-1")
     lab.until_together()
     agree([first, second])

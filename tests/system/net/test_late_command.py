@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from tests import ROOT
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import NetLab
 from tests.system.net.network import run
 
@@ -66,7 +66,7 @@ def test_a_lost_command_stays_lost_after_its_sender_gives_up_dies_or_freezes(
         ]
         for sender in senders:
             sender.stdin.write(b"\n")
-        assert [senders[it].wait(20) for it in (0, 1, 3)] == [0, -9, 0]
+        assert [senders[it].wait(TIMEOUT_S) for it in (0, 1, 3)] == [0, -9, 0]
         # Only the plain socket, which shows that the test can fail, still holds its command.
         assert len(run(*node.prefix, "ss", "--tcp", "--no-header").splitlines()) == 1
         run(*device.prefix, "nft", "delete table ip lossy")

@@ -37,7 +37,7 @@ def test_every_node_names_each_reason_why_the_address_would_not_move(lab: NetLab
                 for it in every
             )
 
-        until(is_said, text, 60)
+        until(is_said, text)
 
     def post(host: str, *more: str) -> None:
         words = (

@@ -70,9 +70,17 @@ class AttendedLot:
         return self.daemons[-1]
 
     def arrive(self, plate: str, gate: int) -> None:
-        """The camera of a gate reads a plate."""
+        """The camera of a gate reads a plate, and posts again if a busy node has done nothing."""
         path, headers = f"/v1/gates/{gate}/plates", json_headers(self.token)
-        fetch(self.last.address("api"), path, {"plate": plate}, headers).checked()
+
+        def is_posted() -> bool:
+            response = fetch(self.last.address("api"), path, {"plate": plate}, headers)
+            if response.status == 504 and "nothing was done" in response.text:
+                return False
+            response.checked()
+            return True
+
+        until(is_posted, f"{plate} is posted")
 
     def pulses_at(self, gate: int) -> int:
         """How many pulses the barrier of this gate has got."""
@@ -92,7 +100,7 @@ class AttendedLot:
 def attended_lot(root: Path) -> Iterator[AttendedLot]:
     """Start the car park."""
     pulses: list[Received] = []
-    with Cluster(root) as cluster, StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+    with Cluster(root, forks=True) as cluster, StandInRelay("127.0.0.1", 0, pulses.append) as relay:
         flags = ("--office", 0, "--api", 0, "--spaces", SPACES)
         daemons = [cluster.start(name, *flags) for name in ("lane-1", "lane-2", "office")]
         for daemon in daemons:

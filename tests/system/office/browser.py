@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import Any, Final
 
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 PROGRAM: Final = "chromium"
 FLAGS: Final = (
@@ -69,7 +69,7 @@ class Browser:
         os.close(self._out)
         self._replies.close()
         self._process.terminate()
-        self._process.wait(20)
+        self._process.wait(TIMEOUT_S)
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def do(self, method: str, **params: Any) -> dict[str, Any]:

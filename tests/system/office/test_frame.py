@@ -77,7 +77,7 @@ def test_the_page_follows_the_address_away_from_a_silent_node(lot: AttendedLot) 
         with frozen(lot.daemons[0]):
             del ports[0]
             # Each idle connection of the browser still leads to the silent node, and costs a copy.
-            until(lambda: "lane-2 ·" in desk.text(), "the next node answers", 35)
+            until(lambda: "lane-2 ·" in desk.text(), "the next node answers")
         address.shutdown()
     lot.daemons[0].wait_for("members=3", "synced", "gates=4")
 

@@ -58,7 +58,7 @@ def test_an_unknown_name_is_throttled_too_and_not_logged(cluster: Cluster) -> No
         answer = page.ask("/v1/sign_in", body)
         return None if answer.code == (401, "wrong_password") else answer
 
-    throttled = until(refusal, "the name has to wait", 100)
+    throttled = until(refusal, "the name has to wait")
     assert throttled.code == (429, "too_many_attempts")
     assert int(throttled.headers["Retry-After"]) >= 1
     assert "my secret" not in gary.stderr()

@@ -23,7 +23,7 @@ MARKUP = "<img src=x onerror=alert(1)>"
 
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Daemon]]:
-    with Cluster(tmp_path_factory.mktemp("office")) as cluster:
+    with Cluster(tmp_path_factory.mktemp("office"), forks=True) as cluster:
         yield open_office(cluster)
 
 
@@ -87,7 +87,7 @@ def test_the_page_fits_the_screen(page: Browser, tmp_path: Path, screen: str, da
 
 
 def test_the_page_reports_a_lost_node_and_resumes_when_it_is_back(tmp_path: Path) -> None:
-    with Cluster(tmp_path) as cluster, Browser() as browser:
+    with Cluster(tmp_path, forks=True) as cluster, Browser() as browser:
         gary = cluster.start("gary", "--ops", 0)
         port = url(gary).rstrip("/").rpartition(":")[2]
         browser.open(url(gary))
@@ -99,7 +99,7 @@ def test_the_page_reports_a_lost_node_and_resumes_when_it_is_back(tmp_path: Path
 
 
 def test_the_sign_shows_no_number_while_its_node_is_frozen(tmp_path: Path) -> None:
-    with Cluster(tmp_path) as cluster, Browser() as sign:
+    with Cluster(tmp_path, forks=True) as cluster, Browser() as sign:
         node = cluster.start("gary", "--ops", 0, "--spaces", 1234)
         node.wait_for("ready")
         sign.look_like(400, 800)

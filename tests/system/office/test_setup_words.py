@@ -37,7 +37,7 @@ def test_each_refusal_of_a_camera_has_a_text() -> None:
 def test_the_set_up_shows_the_shared_address_and_german_faults(
     tmp_path: Path, size: tuple[int, int]
 ) -> None:
-    with Cluster(tmp_path) as cluster, Desk() as desk:
+    with Cluster(tmp_path, forks=True) as cluster, Desk() as desk:
         api = free_port()
         node = cluster.start("lane-1", "--office", "0.0.0.0:0", "--api", f"0.0.0.0:{api}")
         node.wait_for("ready")

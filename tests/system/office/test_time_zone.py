@@ -19,7 +19,7 @@ RULE = "<+0545>-5:45"
 
 @pytest.fixture
 def node(tmp_path: Path) -> Iterator[Daemon]:
-    with Cluster(tmp_path) as cluster:
+    with Cluster(tmp_path, forks=True) as cluster:
         daemon = cluster.start("gary", "--api", 0)
         daemon.read("set", "time-zone", ZONE)
         yield daemon

@@ -19,9 +19,9 @@ from parkingd.protocol.api.commands import VERBS
 from tests.support.api import TOKENS
 from tests.support.harness import Daemon
 from tests.support.http import NO_RESPONSE, fetch
+from tests.support.polling import TIMEOUT_S
 
 ANSWER_S = 5.0
-GIVE_UP_S = 60.0
 
 
 class Result(NamedTuple):
@@ -86,7 +86,7 @@ def persist(
         answer = ask(daemon, verb, args, answer_s)
         if answer is not None and answer.get("reason") not in UNDECIDED:
             return answer
-        assert time.monotonic() - started_s < GIVE_UP_S, f"no answer to {verb} {args}"
+        assert time.monotonic() - started_s < TIMEOUT_S, f"no answer to {verb} {args}"
         time.sleep(0.05)
     raise AssertionError("unreachable")
 

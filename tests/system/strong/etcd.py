@@ -15,9 +15,6 @@ from tests.support.polling import until
 from tests.support.ports import free_port
 from tests.system.net.network import Machine, run
 
-ELECTION_S = 40.0
-"""On a busy machine etcd may need several elections, and it retries a lost read after 7 s."""
-
 _living: set[subprocess.Popen[bytes]] = set()
 
 
@@ -124,7 +121,7 @@ class EtcdCluster:
             if member.process is None or member.process.poll() is not None:
                 member.start(self.members)
         for member in self.members:
-            until(member.answers, f"{member.name} answers", ELECTION_S)
+            until(member.answers, f"{member.name} answers")
 
     @property
     def flags(self) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 
 from tests.support.harness import Daemon
+from tests.support.polling import until
 from tests.system.strong.clients import Ask, by_socket, persist
 from tests.system.strong.linear import Operation, first_wrong
 from tests.system.strong.lot import NAMES
@@ -22,16 +23,22 @@ CALM_S = float(os.environ.get("HISTORY_CALM_S", "2"))
 """How long the clients run before the fault, and after it."""
 
 
+def is_varied(history: list[Operation]) -> bool:
+    """Whether there is enough to check. A slow machine needs longer for that."""
+    answers = {operation.answer for operation in history}
+    return len(history) > 50 and answers >= {"admitted", "full", "exact", True, False}
+
+
 def history_of(
-    daemons: list[Daemon], seed: int, until: threading.Event, ask: Ask, answer_s: float
+    daemons: list[Daemon], seed: int, is_over: threading.Event, ask: Ask, answer_s: float
 ) -> list[Operation]:
-    """Run eight clients until the event is set, and return their history."""
+    """Run eight clients until the event is set and their history is varied, and return it."""
     history: list[Operation] = []
     failures: list[BaseException] = []
 
     def client(number: int) -> None:
         rng = random.Random(f"{seed} {number}")
-        while not until.is_set() and not failures:
+        while not (is_over.is_set() and is_varied(history)) and not failures:
             verb = rng.choice(("enter", "enter", "exit", "where", "lot"))
             plate = rng.choice(PLATES) if verb != "lot" else ""
             args = {"plate": plate} if plate else {}
@@ -47,6 +54,10 @@ def history_of(
     threads = [threading.Thread(target=client, args=(number,)) for number in range(CLIENTS)]
     for thread in threads:
         thread.start()
+    try:
+        until(lambda: not any(thread.is_alive() for thread in threads), "the history is varied")
+    except AssertionError as error:
+        failures.append(error)  # It stops the clients.
     for thread in threads:
         thread.join()
     assert not failures, failures
@@ -88,6 +99,4 @@ def check_history(
     thread.start()
     history = history_of(daemons, NAMES.index("gary"), is_over, ask, answer_s)
     thread.join()
-    assert len(history) > 50
-    assert {operation.answer for operation in history} >= {"admitted", "full", "exact", True, False}
     assert first_wrong(history, SPACES) is None

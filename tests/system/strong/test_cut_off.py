@@ -9,7 +9,7 @@ from uuid import uuid4
 from parkingd.client.control.client import Trouble
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
-from tests.system.strong.etcd import ELECTION_S, EtcdCluster
+from tests.system.strong.etcd import EtcdCluster
 from tests.system.strong.lot import NAMES, start
 
 
@@ -18,7 +18,7 @@ def code(daemon: Daemon, *words: str | int) -> str:
 
 
 def until_heard(daemon: Daemon) -> None:
-    until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} reaches a quorum", ELECTION_S)
+    until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} reaches a quorum")
 
 
 def test_a_minority_serves_no_reads_of_cars_but_lets_cars_out(

@@ -203,7 +203,7 @@ def test_a_full_etcd_is_recovered_by_the_documented_procedure(
         (member,) = etcd.members
         larry = start(cluster, "larry", etcd)
         larry.read("enter", "KA1", 1)
-        until(lambda: is_full(etcd), "etcd has no space left", 60)
+        until(lambda: is_full(etcd), "etcd has no space left")
         until(lambda: larry.ctl("enter", "KA2", 1).error["code"] == "engine_full", "larry says so")
         assert larry.plates() == ["KA1"]
         assert larry.read("exit", "KA1", 1)["matched"] == "later"

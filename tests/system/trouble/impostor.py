@@ -18,6 +18,7 @@ from parkingd.peers.secrets.keys import derive_keys
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message
+from tests.support.polling import TIMEOUT_S
 from tests.support.ports import free_port
 
 NAME = "mallory"
@@ -108,7 +109,7 @@ class Impostor:
         return decode_untrusted(frame, cluster=self.cluster)
 
     def serve_until(
-        self, condition: Callable[[], object], answer: bytes, timeout_s: float = 10.0
+        self, condition: Callable[[], object], answer: bytes, timeout_s: float = TIMEOUT_S
     ) -> None:
         """Reply to every request with this frame until the condition holds."""
         deadline_s = time.monotonic() + timeout_s

@@ -8,7 +8,7 @@ from typing import Any
 
 from parkingd.client.control.client import Trouble
 from tests.support.harness import Cluster, Daemon, agree, plate_numbers
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 CARS_BEFORE_THE_KILL = 300
 
@@ -18,7 +18,7 @@ class Driver(threading.Thread):
 
     def __init__(self, daemon: Daemon, prefix: str) -> None:
         super().__init__(daemon=True)
-        self._client = daemon.client(timeout_s=5.0)
+        self._client = daemon.client()
         self._plates = plate_numbers(prefix)
         self.acknowledged: list[str] = []
         self.trouble: Trouble | None = None
@@ -47,7 +47,7 @@ def test_a_node_killed_under_load_loses_nothing_that_it_acknowledged(cluster: Cl
     until(lambda: len(acknowledged()) >= CARS_BEFORE_THE_KILL, "enough cars")
     gary.end(signal.SIGKILL)
     for driver in drivers:
-        driver.join(10.0)
+        driver.join(TIMEOUT_S)
         assert driver.trouble is not None
         assert driver.trouble.code == "daemon_stopped"
     diane.read("track", "MEANWHILE1", 1)
@@ -77,7 +77,7 @@ def test_a_whole_car_park_that_was_switched_off_still_has_its_cars(cluster: Clus
     assert [car["plate"] for car in before] == ["BYDIANE", "BYGARY"]
     for daemon in everyone:
         daemon.process.send_signal(signal.SIGTERM)
-    assert [daemon.wait(10.0) for daemon in everyone] == [0, 0, 0]
+    assert [daemon.wait() for daemon in everyone] == [0, 0, 0]
 
     everyone = cluster.start_all(*names)
     agree(everyone)

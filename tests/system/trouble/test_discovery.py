@@ -15,11 +15,8 @@ from contextlib import suppress
 import pytest
 
 from tests.support.harness import COMMAND, Cluster, Daemon, findings
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.network import Network, refusal
-
-FOUND_S = 15.0
-"""The aim is 2 s; this leaves room for a machine that runs other tests."""
 
 
 @pytest.fixture
@@ -33,10 +30,7 @@ def network() -> Iterator[Network]:
 
 
 def all_members(daemons: list[Daemon]) -> bool:
-    return all(
-        daemon.ctl("wait", "--for", f"members={len(daemons)}", timeout_s=0.05).status == 0
-        for daemon in daemons
-    )
+    return all(daemon.read("status")["members"]["alive"] == len(daemons) for daemon in daemons)
 
 
 def test_three_daemons_of_one_machine_without_peers_find_each_other(cluster: Cluster) -> None:
@@ -46,7 +40,7 @@ def test_three_daemons_of_one_machine_without_peers_find_each_other(cluster: Clu
         until(daemon.answers, "it answers")
     started.append(cluster.start("joe", *host, mdns=True, lot=False))
     last_s = time.monotonic()
-    until(lambda: all_members(started), "three members", FOUND_S)
+    until(lambda: all_members(started), "three members")
     print(f"three members {time.monotonic() - last_s:.2f} s after the last answered")
     for daemon in started:
         daemon.wait_for("ready", "synced")
@@ -63,7 +57,7 @@ def test_three_machines_of_one_lan_find_each_other_by_mdns_alone(
     for daemon in started:
         until(daemon.answers, "it answers")
     last_s = time.monotonic()
-    until(lambda: all_members(started), "three members", FOUND_S)
+    until(lambda: all_members(started), "three members")
     print(f"three members {time.monotonic() - last_s:.2f} s after the last answered")
     for daemon in started:
         daemon.wait_for("ready", "synced")
@@ -87,7 +81,7 @@ def test_a_daemon_of_another_cluster_shows_in_discover_by_mdns(
     def states() -> set[str]:
         return {item["state"] for item in gary.read("discover")["items"]}
 
-    until(lambda: states() == {"other_cluster"}, "gary has heard of the other", FOUND_S)
+    until(lambda: states() == {"other_cluster"}, "gary has heard of the other")
     assert other.read("status")["members"]["alive"] == 1
     assert len(gary.wait_for_events("mdns_other_cluster")) == 1
 
@@ -98,8 +92,8 @@ def test_without_multicast_local_daemons_find_each_other_and_report_the_mdns_fai
     """Another process holds the mDNS port exclusively."""
     machine = network.add_machine(plugged=False).prefix
     block = (
-        "import socket, time; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM);"
-        "s.bind(('', 5353)); print('held', flush=True); time.sleep(60)"
+        "import signal, socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM);"
+        "s.bind(('', 5353)); print('held', flush=True); signal.pause()"
     )
     with subprocess.Popen([*machine, COMMAND[0], "-c", block], stdout=subprocess.PIPE) as holder:
         try:
@@ -150,7 +144,7 @@ class Screen:
         os.close(slave)
         self.text = ""
 
-    def read_until(self, pattern: str, timeout_s: float = 10.0) -> re.Match[str]:
+    def read_until(self, pattern: str, timeout_s: float = TIMEOUT_S) -> re.Match[str]:
         deadline_s = time.monotonic() + timeout_s
         while (found := re.search(pattern, self.text, re.MULTILINE)) is None:
             assert time.monotonic() < deadline_s, self.text
@@ -196,7 +190,7 @@ def test_on_a_terminal_the_banner_names_the_node_and_the_nodes_that_it_found(
 
         screen.type(b"\x03")  # Ctrl-C shuts it down gracefully.
         screen.read_until(r"left")
-        assert screen.process.wait(10.0) == 0
+        assert screen.process.wait(TIMEOUT_S) == 0
         assert "Traceback" not in screen.text
     finally:
         screen.close()

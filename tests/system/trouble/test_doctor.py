@@ -13,6 +13,7 @@ from tests.support.polling import until
 
 
 def test_the_warnings_of_status_are_findings_at_every_entrance(cluster: Cluster) -> None:
+    cluster.forks = False  # The test waits for its own child to be stopped.
     flags = ("--api", 0, "--api-tokens", tokens(cluster), "--backup-dir", cluster.root / "copies")
     gary = cluster.start("gary", *flags)
     until(lambda: "backup" in findings(gary)[1], "the backup is reported")

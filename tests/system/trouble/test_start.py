@@ -21,6 +21,11 @@ from tests.support.polling import TIMEOUT_S, until
 from tests.support.programs import program_or_skip
 
 
+@pytest.fixture(autouse=True)
+def _real_starts(cluster: Cluster) -> None:
+    cluster.forks = False
+
+
 @pytest.mark.parametrize(
     ("flags", "said"),
     [
@@ -129,14 +134,14 @@ def test_a_port_in_use_is_named_and_the_exit_status_is_2(cluster: Cluster) -> No
 def test_wait_waits_for_a_daemon_that_is_started_after_it(cluster: Cluster) -> None:
     words = ("--name", "gary", "--runtime-dir", str(cluster.runtime / "all"))
     with subprocess.Popen(
-        [*CTL_COMMAND, "wait", "--for", "ready", *words, "--timeout", "60"],
+        [*CTL_COMMAND, "wait", "--for", "ready", *words, "--timeout", str(TIMEOUT_S)],
         env=cluster.environment(),
         stdout=subprocess.DEVNULL,
     ) as waiting:
         with pytest.raises(subprocess.TimeoutExpired):
             waiting.wait(2.0)
         cluster.start("gary")
-        assert waiting.wait(60.0) == 0
+        assert waiting.wait(TIMEOUT_S) == 0
 
 
 def test_wait_exits_with_status_3_when_no_daemon_starts(cluster: Cluster) -> None:
@@ -231,7 +236,7 @@ def test_a_database_of_a_newer_format_is_refused_and_left_alone(cluster: Cluster
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_a_signal_stops_the_daemon_gracefully_with_status_0(cluster: Cluster, number: int) -> None:
     gary = cluster.start("gary", lot=False)
-    assert gary.end(number, timeout_s=10.0) == 0
+    assert gary.end(number) == 0
     (started,) = gary.events("started")
     assert started["data"].endswith("/gary")
     assert started["addresses"]
@@ -247,7 +252,7 @@ def test_a_signal_during_startup_stops_the_daemon_without_a_traceback(
     """No member knows the node yet, so there is no one to notify."""
     gary = cluster.start("gary", answers=False)
     until(lambda: list(gary.control.parent.glob("*.lock")), "it has begun")
-    assert gary.end(number, timeout_s=10.0) == 0
+    assert gary.end(number) == 0
     assert all(line.startswith('{"ts": "') for line in gary.stderr().splitlines())
 
 

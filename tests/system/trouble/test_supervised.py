@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.harness import COMMAND, Cluster, Daemon
-from tests.support.polling import TIMEOUT_S, until
+from tests.support.polling import until
 from tests.support.ports import free_port
 
 WATCHDOG_USEC = 1_000_000
@@ -90,7 +90,7 @@ def test_the_daemon_notifies_stopping_and_sends_no_status_afterwards(
         assert gary.ctl("leave").status == 0
     else:
         gary.process.send_signal(signal.SIGTERM)
-    assert gary.wait(TIMEOUT_S) == 0
+    assert gary.wait() == 0
     after = notified.lines()[notified.lines().index("STOPPING=1") :]
     assert [line for line in after if line != "WATCHDOG=1"] == ["STOPPING=1", "STATUS=leaving"]
 

@@ -12,7 +12,7 @@ import zmq
 
 from parkingd.protocol.wire.messages import Hello, Refused
 from tests.support.harness import Cluster, Daemon
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.trouble.impostor import NAME, Impostor
 
 COOKIE = "the cookie of these tests"
@@ -88,7 +88,7 @@ def test_without_the_cookie_nothing_can_be_read_or_sent(guarded: tuple[Cluster, 
         mute.send(friend.hello(None, answer=False))
         hears = friend.connected(zmq.SUB, gary.port + 1)
         for _ in range(3):  # A subscriber with the cookie gets three heartbeats ...
-            assert hears.poll(5_000)
+            assert hears.poll(TIMEOUT_S * 1_000)
             hears.recv()
         assert not deaf.poll(0)  # ... and one without it gets nothing.
         assert not mute.poll(0)
@@ -119,7 +119,7 @@ def test_another_wire_version_is_answered_and_counted(guarded: tuple[Cluster, Da
     with Impostor(COOKIE) as newer:
         dealer = newer.connected(zmq.DEALER, gary.port)
         dealer.send(newer.foreign_frame())
-        assert dealer.poll(5_000)
+        assert dealer.poll(TIMEOUT_S * 1_000)
         answer = newer.decode(dealer.recv())
         assert answer.message == Refused("protocol_version", "2")
         assert answer.name == "gary"
@@ -198,7 +198,7 @@ def test_malformed_frames_at_the_router_are_counted_and_the_daemon_continues(
         dealer.send(NOISE[noise])
         until(lambda: _refusals(gary) > before, "a counted refusal")
         dealer.send(mallory.foreign_frame())  # The same connection still works.
-        assert dealer.poll(5_000)
+        assert dealer.poll(TIMEOUT_S * 1_000)
 
 
 def _refusals(daemon: Daemon) -> int:
@@ -230,7 +230,7 @@ def test_an_oversized_frame_closes_only_its_own_connection(
         dealer.send(bytes(50_000_000))
         another = mallory.connected(zmq.DEALER, gary.port)
         another.send(mallory.foreign_frame())
-        assert another.poll(5_000)
+        assert another.poll(TIMEOUT_S * 1_000)
     assert gary.plates() == ["SECRET1"]
 
 
@@ -242,12 +242,12 @@ def test_malformed_frames_published_by_a_member_are_counted_and_the_daemon_conti
     with Impostor(COOKIE) as mallory:
         dealer = mallory.connected(zmq.DEALER, gary.port)
         dealer.send(mallory.hello(lot, answer=False))
-        assert dealer.poll(5_000)
+        assert dealer.poll(TIMEOUT_S * 1_000)
         assert isinstance(mallory.decode(dealer.recv()).message, Hello)
         for noise in NOISE.values():
             before = _refusals(gary)
             # A subscription takes a moment, and frames published before that are lost.
-            deadline_s = time.monotonic() + 10
+            deadline_s = time.monotonic() + TIMEOUT_S
             while _refusals(gary) == before:
                 assert time.monotonic() < deadline_s
                 mallory.pub.send(noise)
@@ -276,7 +276,7 @@ def test_malformed_control_requests_are_counted_and_other_clients_are_served(
         noisy.send(
             msgpack.packb({"v": 1, "id": 5, "verb": "explode", "args": {}, "deadline_ms": 9})
         )
-        assert noisy.poll(5_000)
+        assert noisy.poll(TIMEOUT_S * 1_000)
         answer = msgpack.unpackb(noisy.recv())
         assert (answer["id"], answer["kind"], answer["body"]["code"]) == (5, "Error", "usage")
         assert _control_refusals(gary) == before + sent

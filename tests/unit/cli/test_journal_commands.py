@@ -20,7 +20,7 @@ from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.ctl import main
 from tests.support.control_fake import NOON
 from tests.support.journal_fake import JournalDaemon, event, journal_daemon
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 PROGRAM = "import sys; from parkingd.cli.ctl import main; sys.exit(main())"
 
@@ -223,7 +223,7 @@ def test_a_reader_without_events_yet_misses_nothing_after_a_journal_reset(
         daemon.journal = "0b"
         daemon.events[:] = [event(1), event(2, "denied"), event(3), event(4, "denied")]
         daemon.start()
-        out, err = ctl.communicate(timeout=20)
+        out, err = ctl.communicate(timeout=TIMEOUT_S)
     assert [json.loads(line)["seq"] for line in out.splitlines()] == [2, 4]
     notes = [json.loads(line)["code"] for line in err.splitlines()]
     assert notes == ["reconnecting", "reconnected", "begun_anew"]
@@ -239,7 +239,7 @@ def test_a_new_journal_replays_no_old_admission(daemon: JournalDaemon) -> None:
         daemon.journal = "0b"
         daemon.events[:] = [event(1, time=old), event(2, time=old), event(3, time=LATER)]
         daemon.start()
-        out, _ = ctl.communicate(timeout=20)
+        out, _ = ctl.communicate(timeout=TIMEOUT_S)
     assert json.loads(out)["seq"] == 3
 
 
@@ -368,7 +368,7 @@ def test_ending_a_watch_kills_the_running_hook(
     with start(daemon, "watch", "--from", "1", "--", "sh", "-c", script) as ctl:
         until((tmp_path / "pid").exists)
         ctl.send_signal(number)
-        _, err = ctl.communicate(timeout=20)
+        _, err = ctl.communicate(timeout=TIMEOUT_S)
     assert (ctl.returncode, err) == (status, "")
     assert is_gone(int((tmp_path / "pid").read_text()))
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from parkingd.cli.text.queued_output import queued_output
+from tests.support.polling import TIMEOUT_S
 
 BEGIN = """
 import logging, os, sys
@@ -96,7 +97,7 @@ with module.queued_output():
     print("x" * 100_000)
 print("nobody waits for this either", flush=True)
 """)
-    assert process.wait(30) == 0
+    assert process.wait(TIMEOUT_S) == 0
 
 
 def test_streams_without_a_descriptor_are_left_unchanged(monkeypatch: pytest.MonkeyPatch) -> None:

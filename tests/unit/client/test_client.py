@@ -17,7 +17,7 @@ from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import Reply, Request, encode_reply
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.stand_in import StandIn
 
 
@@ -127,7 +127,7 @@ def test_a_connection_that_closes_before_the_handshake_is_reopened(tmp_path: Pat
         accepted.close()
     path.unlink()
     with running(tmp_path):
-        reply = client.receive(time.monotonic() + 30)
+        reply = client.receive(time.monotonic() + TIMEOUT_S)
         client.close()
     assert isinstance(reply, Reply), reply
 
@@ -200,7 +200,7 @@ def test_a_late_error_is_not_mistaken_for_the_reply_to_the_next_request(
     entry = client.call("track", {"plate": "ABC123", "gate": 1})
     assert not isinstance(entry, Trouble), entry
     client.send("track", no_gate)
-    reply = client.page_of({client.send("lot", {})}, time.monotonic() + 5)
+    reply = client.page_of({client.send("lot", {})}, time.monotonic() + TIMEOUT_S)
     assert isinstance(reply, Reply)
     assert reply.kind == "Lot"
     trouble = client.call("track", no_gate)

@@ -15,7 +15,7 @@ from parkingd.client import awaited
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.protocol.api.commands import Track, WaitFor
 from tests.support.control_fake import RunningServer, running, vehicle_rows
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 @pytest.fixture
@@ -30,10 +30,10 @@ def paused(server: RunningServer) -> Iterator[None]:
 
     def pause() -> None:
         is_paused.set()
-        may_resume.wait(30)
+        may_resume.wait(TIMEOUT_S)
 
     server.on_loop(pause)
-    assert is_paused.wait(5)
+    assert is_paused.wait(TIMEOUT_S)
     try:
         yield
     finally:

@@ -27,7 +27,7 @@ from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Tra
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON_MS, RunningServer, running
 from tests.support.journal_fake import JournalDaemon, event, journal_daemon
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.sample_documents import SHOWN
 from tests.support.stand_in import StandIn
 
@@ -50,7 +50,7 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
 
 @pytest.fixture
 def lot(server: RunningServer, tmp_path: Path) -> Iterator[parkingd.CarPark]:
-    with parkingd.connect("gary", runtime_dir=str(tmp_path), timeout=2) as lot:
+    with parkingd.connect("gary", runtime_dir=str(tmp_path), timeout=TIMEOUT_S) as lot:
         yield lot
 
 
@@ -228,10 +228,10 @@ def test_a_request_lost_in_a_restart_is_retried_with_the_same_id(
         ThreadPoolExecutor(1) as lane,
     ):
         entry = lane.submit(lot.track, "ABC 123", 1)
-        assert silent_daemon.was_asked.wait(5)
+        assert silent_daemon.was_asked.wait(TIMEOUT_S)
         silent_daemon.stop()
         silent_daemon.start()
-        assert entry.result(5).plate == "ABC123"
+        assert entry.result(TIMEOUT_S).plate == "ABC123"
     assert len(silent_daemon.asked) == 2
     assert len(set(silent_daemon.asked)) == 1
     assert len(silent_daemon.first_ms - {None}) == 1  # Both have the time of the first attempt.
@@ -243,11 +243,11 @@ def test_leave_is_not_retried_after_a_restart(silent_daemon: SilentUntilRestart)
         ThreadPoolExecutor(1) as thread,
     ):
         left = thread.submit(lot.leave)
-        assert silent_daemon.was_asked.wait(5)
+        assert silent_daemon.was_asked.wait(TIMEOUT_S)
         silent_daemon.stop()
         silent_daemon.start()
         with pytest.raises(parkingd.NoAnswer):
-            left.result(5)
+            left.result(TIMEOUT_S)
     assert len(silent_daemon.asked) == 1
 
 
@@ -337,7 +337,7 @@ def test_closing_the_client_ends_a_waiting_event_reader(
         reported = thread.submit(list, reader.watch(after=0))
         until(lambda: bool(journal.asked))
         reader.close()
-        assert reported.result(5) == []
+        assert reported.result(TIMEOUT_S) == []
     with pytest.raises(parkingd.NoAnswer, match="closed"):
         reader.log()
 

@@ -14,7 +14,7 @@ from parkingd.control import import_pace
 from parkingd.control.import_pace import DELAY_S_MAX, SPACING, ImportPace
 from parkingd.protocol.api.outcomes import Digest, ImportResult
 from tests.support.control_fake import running
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 BATCH_S = 0.004
 
@@ -61,7 +61,7 @@ def test_a_held_reply_holds_up_no_other_and_is_sent_later_or_at_the_stop(
         assert isinstance(client, ControlClient)
 
         def next_id() -> int:
-            reply = client.receive(time.monotonic() + 30)
+            reply = client.receive(time.monotonic() + TIMEOUT_S)
             assert not isinstance(reply, Trouble)
             return reply.id
 

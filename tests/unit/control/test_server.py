@@ -33,7 +33,7 @@ from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock
 from tests.support.control_fake import RunningServer, running, vehicle_rows
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.support.rows import ROW_PLATE
 
 
@@ -74,7 +74,7 @@ def request(id_: int, verb: str, deadline_ms: int = 5_000, **args: object) -> by
 
 
 def answer(client: Client) -> Reply:
-    assert client.poll(5_000), "no answer"
+    assert client.poll(TIMEOUT_S * 1_000), "no answer"
     return decode_reply(client.recv())
 
 
@@ -126,7 +126,7 @@ def test_replies_that_are_ready_together_are_sent_as_one_message(
     server.on_loop(lambda: server.server.reply_all(answers))
     assert answer(other).id == 7
     for ids in together:
-        assert client.poll(5_000)
+        assert client.poll(TIMEOUT_S * 1_000)
         assert [decode_reply(part).id for part in client.recv_multipart()] == ids
 
 
@@ -394,7 +394,7 @@ def test_a_flood_of_requests_does_not_starve_the_event_loop(
     server.on_loop(count_turn)
     for id_ in range(3_000):
         client.send(request(id_, "lot"))
-    assert done.wait(20)
+    assert done.wait(TIMEOUT_S)
     steps = [after - before for before, after in pairwise(seen_at_turns)]
     assert max(steps) <= 2 * control.FRAMES_PER_TURN
 
@@ -432,7 +432,7 @@ def test_a_request_without_an_absolute_deadline_expires_during_a_longer_pause(
         time.sleep(1.5)
 
     server.on_loop(pause)
-    assert is_paused.wait(5)
+    assert is_paused.wait(TIMEOUT_S)
     client.send(request(2, "exit", deadline_ms=1_200, plate="A1", gate=1))
     client.send(request(3, "exit", deadline_ms=60_000, plate="A2", gate=1))
     assert [answer(client).id, answer(client).id] == [2, 3]
@@ -482,7 +482,7 @@ def test_a_deleted_socket_file_is_recreated(server: RunningServer) -> None:
 def test_a_client_that_never_completes_the_handshake_is_disconnected(server, monkeypatch):
     monkeypatch.setattr(listener, "HANDSHAKE_S", 0.01)
     with socket.socket(socket.AF_UNIX) as bare, bare.makefile("rb") as received:
-        bare.settimeout(10)
+        bare.settimeout(TIMEOUT_S)
         bare.connect(str(server.path))
         assert received.read() == zmtp.GREETING
 

@@ -48,7 +48,7 @@ def ask(
         client = Etcd(credentials, "garage", facts.append, ended)
         for count, request in enumerate(requests, 1):
             client.submit(request)
-            await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)
+            await until_async(lambda count=count: len(facts) >= count or failures)
         await client.close()
         assert not failures, failures
         return facts

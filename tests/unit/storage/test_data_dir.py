@@ -18,6 +18,7 @@ import pytest
 
 from parkingd.errors import ConfigError
 from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION, DataDir, new_replica_id
+from tests.support.polling import TIMEOUT_S
 
 WALL_MS = 1_790_000_000_000
 
@@ -70,14 +71,14 @@ def test_a_directory_held_by_another_process_is_refused_naming_it(tmp_path: Path
         with pytest.raises(ConfigError, match=f"in use by process {holder.pid}") as refused:
             opened(tmp_path / "n")
         assert "--data-dir" in refused.value.hint
-        holder.communicate(timeout=20)
+        holder.communicate(timeout=TIMEOUT_S)
     opened(tmp_path / "n").close()
 
 
 def test_the_lock_of_a_killed_process_is_free_again(tmp_path: Path) -> None:
     with held(tmp_path / "n") as holder:
         holder.kill()
-        holder.wait(timeout=20)
+        holder.wait(timeout=TIMEOUT_S)
     opened(tmp_path / "n").close()
 
 

@@ -31,6 +31,7 @@ from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests.sim.engine.disk import FakeDisk
+from tests.support.polling import TIMEOUT_S
 
 WALL_MS = 1_790_000_000_000
 A, B = 7, REPLICA_MAX - 1
@@ -84,7 +85,7 @@ class SqliteBench(Bench):
         complete = [batch.token for batch in self.submitted if not batch.open_ended]
         heard: list[Fact] = []
         while complete:
-            heard.append(self.facts.get(timeout=20))
+            heard.append(self.facts.get(timeout=TIMEOUT_S))
             if isinstance(heard[-1], Persisted) and heard[-1].token == complete[-1]:
                 break
         self.submitted = []
@@ -94,7 +95,7 @@ class SqliteBench(Bench):
         assert self.store is not None
         answers: queue.SimpleQueue[object] = queue.SimpleQueue()
         self.store.query_past(query, answers.put)
-        return answers.get(timeout=20)
+        return answers.get(timeout=TIMEOUT_S)
 
     def crash(self) -> None:
         """Simulate a power failure: keep the files as they are now, and discard later writes."""

@@ -14,7 +14,7 @@ from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.system.clock import boot_ms
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 from tests.unit.devices.barriers.scripted_device import Script, ScriptedDevice, http, relay_at, soon
 
 
@@ -243,11 +243,11 @@ def test_a_name_server_that_hangs_delays_no_command(monkeypatch: pytest.MonkeyPa
         driver = device.driver("shelly", host="relay.test")
         with pytest.raises(DeviceError, match="does not resolve"):
             driver.write(1_000, boot_ms() + 200)
-        assert waiting.acquire(timeout=10)
+        assert waiting.acquire(timeout=TIMEOUT_S)
         may_answer.set()
         until(lambda: all(it.name != "device-lookup" for it in threading.enumerate()))
         may_answer.clear()
         driver.write(1_000, soon())
-        assert waiting.acquire(timeout=10)
+        assert waiting.acquire(timeout=TIMEOUT_S)
         may_answer.set()
     assert len(device.requests) == 1

@@ -18,6 +18,7 @@ from parkingd.errors import ConfigError
 from parkingd.peers.secrets import keys
 from parkingd.peers.secrets.keys import COOKIE_BYTES_MAX, Cookie, derive_keys, load_cookie
 from parkingd.peers.transport.curve import key_pair
+from tests.support.polling import TIMEOUT_S
 
 not_root = pytest.mark.skipif(os.geteuid() == 0, reason="root may write everywhere")
 
@@ -256,4 +257,4 @@ def test_two_processes_that_start_together_share_one_cookie(tmp_path: Path) -> N
         )
         for _ in range(2)
     ]
-    assert len({start.communicate(timeout=30)[0] for start in starts}) == 1
+    assert len({start.communicate(timeout=TIMEOUT_S)[0] for start in starts}) == 1

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 import zmq
 
+from tests.support.polling import TIMEOUT_S
+
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[4]
@@ -29,7 +31,7 @@ CASES = pytest.mark.parametrize(
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "tests.support.stalled_links", *arguments]
     return subprocess.run(
-        command, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False
+        command, cwd=ROOT, capture_output=True, text=True, timeout=TIMEOUT_S, check=False
     )
 
 

@@ -26,7 +26,7 @@ from parkingd.peers.transport.sockets import (
 )
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address
-from tests.support.polling import until_async
+from tests.support.polling import TIMEOUT_S, until_async
 from tests.support.stations import (
     CLUSTER,
     KEYS,
@@ -152,7 +152,7 @@ def test_a_node_without_a_zap_handler_refuses_every_client(context: Context) -> 
         )
         port = router.bind_to_random_port("tcp://127.0.0.1")
         dealer.connect(f"tcp://127.0.0.1:{port}")
-        assert monitor.poll(5_000)
+        assert monitor.poll(TIMEOUT_S * 1_000)
         event = int.from_bytes(monitor.recv_multipart()[0][:2], sys.byteorder)
         assert event != zmq.EVENT_HANDSHAKE_SUCCEEDED
         dealer.disable_monitor()

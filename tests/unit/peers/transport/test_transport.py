@@ -23,7 +23,7 @@ from parkingd.peers.transport.sockets import (
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
-from tests.support.polling import until_async
+from tests.support.polling import TIMEOUT_S, until_async
 from tests.support.stations import (
     CLUSTER,
     KEYS,
@@ -247,7 +247,7 @@ def test_a_closed_link_is_freed_without_the_garbage_collector() -> None:
         client.transport.send(unused_address(), b"x")
         assert links() == before + 1
         await until_async(lambda: client.links)
-        await until_async(lambda: links() == before, timeout_s=5, pause_s_max=0.5)
+        await until_async(lambda: links() == before, pause_s_max=0.5)
 
     gc.disable()
     try:
@@ -440,7 +440,7 @@ def test_queued_replies_are_sent_before_close_returns(monkeypatch: pytest.Monkey
             leaver.transport.close()
             await until_async(lambda: dealer.poll(0))
             heard = []
-            while len(heard) < len(said) and dealer.poll(5_000):
+            while len(heard) < len(said) and dealer.poll(TIMEOUT_S * 1_000):
                 heard.append(dealer.recv())
             assert heard == said
 
@@ -627,7 +627,7 @@ def test_a_burst_to_a_peer_that_does_not_read_is_bounded_and_counted() -> None:
             assert sent < 2_000
             assert client.counted("dropped_full") == 1
             for _ in range(sent + 1):
-                assert router.poll(10_000)
+                assert router.poll(TIMEOUT_S * 1_000)
                 router.recv_multipart()
 
     play(act)

@@ -14,6 +14,7 @@ from parkingd.formats.documents.office import Site
 from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.api.facts import StorageSlow
 from parkingd.protocol.values.past import Latest
+from tests.support.polling import TIMEOUT_S
 from tests.support.scripted import Stage
 
 
@@ -47,4 +48,4 @@ def test_both_reads_are_answered_from_memory_while_the_disk_hangs(
         assert (await replies.get())["has_journal"]
         assert replies.empty()
 
-    asyncio.run(asyncio.wait_for(poll(), 30))
+    asyncio.run(asyncio.wait_for(poll(), TIMEOUT_S))

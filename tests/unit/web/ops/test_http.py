@@ -23,7 +23,7 @@ from parkingd.web.http.server import UNIDENTIFIED_MAX, HttpServer
 from parkingd.web.ops import capacity
 from parkingd.web.ops.capacity import Router
 from tests.support.ops_stage import ANY_PORT, BIG, Client, Running, answer, running
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 
 @pytest.fixture
@@ -318,7 +318,7 @@ def test_a_probe_is_served_while_all_places_for_probes_are_busy(
     server = Running(lambda ended: HttpServer(ANY_PORT, Router(hang).route, ended))
     with server.connect() as busy:
         busy.ask("/livez?hang")
-        assert has_begun.wait(10)
+        assert has_begun.wait(TIMEOUT_S)
         assert server.get("/livez").status == 200
         assert busy.is_closed()
     server.stop()
