@@ -424,6 +424,54 @@ class Digest(ListAnswer[EqualNodes]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Replica:
+    """The replica of one node, as that node has last reported it."""
+
+    name: str
+    replica: str
+    member_state: str
+    state: str
+    lacks: int | None = None
+    age_s: float | None = None
+    root: str | None = None
+    vector: Mapping[str, int] = field(default_factory=dict)
+    missing: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Delivery:
+    """Consecutive events of one origin that reached the answering node by the same path."""
+
+    origin: str
+    replica: str
+    first: int
+    last: int
+    path: str
+    age_s: float
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Retained:
+    """Data that is kept until the disk of every member has it."""
+
+    kept: int
+    waits_for: Mapping[str, int]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplicaList(ListAnswer[Replica]):
+    """The version vectors of all nodes by name, how events arrive here, and what is kept."""
+
+    items: tuple[Replica, ...]
+    origins: tuple[str, ...]
+    old_ids: int
+    received: Mapping[str, int]
+    deliveries: tuple[Delivery, ...]
+    log: Retained
+    tombstones: Retained
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Candidate:
     """One address that discovery proposed."""
 

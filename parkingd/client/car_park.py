@@ -47,6 +47,7 @@ from parkingd.client.answers import (
     PastCar,
     PlateList,
     RecipientList,
+    ReplicaList,
     Report,
     Revocation,
     SearchResult,
@@ -647,6 +648,11 @@ class Requests:
     def digest(self) -> Digest:
         """Which nodes have equal states."""
         return self._ask(Digest, "digest")
+
+    @_request
+    def replicas(self) -> ReplicaList:
+        """The version vector of each node, what it lacks, and how events reach this node."""
+        return self._ask(ReplicaList, "replicas")
 
     @_request
     def version(self) -> Version:

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import AHEAD_MS_MAX
 from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
 from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
@@ -65,6 +66,16 @@ class Reach:
     """When the next `Unreachable` is due."""
     redial_ms: int = 0
     """When the next hello to its address is due."""
+
+
+class ContextReport(NamedTuple):
+    """The events that a node has reported to hold, with its checksums where they are comparable."""
+
+    context: CausalContext
+    root: bytes | None
+    list_checksum: int | None
+    mono_ms: int
+    """When the report arrived."""
 
 
 @dataclass(slots=True)
@@ -122,6 +133,8 @@ class Member:
     counts only once we hold every event that the member itself had minted by then."""
     reported_held: tuple[int, int] = (0, 0)
     """The member's last report: (the highest of our seqs that it holds, its own head then)."""
+    report: ContextReport | None = None
+    """Its latest causal context, for `replicas`. No decision depends on it."""
     beat_ms: int = 0
     """Local monotonic milliseconds at which its last heartbeat arrived."""
     pause_ms: int = 0

@@ -42,6 +42,7 @@ from parkingd.protocol.api.commands import (
     ReadLog,
     ReadLot,
     ReadMembers,
+    ReadReplicas,
     ReadSettings,
     ReadStatus,
     ReadUnmatched,
@@ -108,6 +109,7 @@ from parkingd.protocol.api.outcomes import (
     VersionNodes,
     Wait,
 )
+from parkingd.protocol.api.replica_outcomes import Delivery, ReplicaList, ReplicaRow, Retained
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.polling import TIMEOUT_S
@@ -215,6 +217,8 @@ class FakeNode:
                 return (_STATUS,)
             case ReadDigest():
                 return (Digest((DigestGroup("c0ffee", ("gary", "mary")),), ("joe",)),)
+            case ReadReplicas():
+                return (_REPLICAS,)
             case ReadCameras(name=name):
                 return (CameraList(tuple(it for it in CAMERAS if name in (None, it.name))),)
             case ReadDevices():
@@ -325,6 +329,23 @@ _LOT = Lot(
     groups=(GroupRow("season", 80, 1),),
     free_for_all=20,
 )
+_REPLICAS = ReplicaList(
+    (
+        ReplicaRow(
+            "gary", 1, "alive", "current", 0, 0.0, b"\xc0\xff\xee", (("gary", 9), ("joe", 4))
+        ),
+        ReplicaRow(
+            "joe", 2, "dead", "behind", 2, 14.2, b"\xab", (("gary", 7), ("joe", 4)), (("gary", 2),)
+        ),
+    ),
+    ("gary", "joe"),
+    0,
+    (("push", 3), ("gap_repair", 1), ("anti_entropy", 0), ("snapshot", 0)),
+    (Delivery("joe", 2, 1, 3, "push", 30.0), Delivery("joe", 2, 4, 4, "gap_repair", 20.0)),
+    Retained(2, (("joe", 2),)),
+    Retained(5, (("joe", 1),)),
+)
+
 _STATUS = Status(
     replica=REPLICA,
     incarnation=1,

@@ -56,6 +56,7 @@ _CLASS_NAMES: Final = {
     "Lot": "LotCounts",
     "MemberRow": "Member",
     "RefusalRow": "DeviceRefusal",
+    "ReplicaRow": "Replica",
     "RowFailure": "FailedRow",
     "SettingRow": "Setting",
     "StatusGates": "GateCounts",

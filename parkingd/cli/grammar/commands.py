@@ -478,6 +478,12 @@ _NODES: Final = {
         ("digest", "digest --json"),
         verb="digest",
     ),
+    "replicas": CommandHelp(
+        "",
+        "Show the version vectors, and what each node lacks.",
+        ("replicas", "replicas --name larry --json"),
+        verb="replicas",
+    ),
     "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }
 

@@ -35,6 +35,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "GateList": "gate owner epoch state claims target mode mode_reason name",
     "PlateList": "plate access group until reason by time valid_from days hours zone permit holder",
     "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
+    "ReplicaList": "name member_state state lacks age_s root replica vector missing",
     "CameraList": "name state nodes last_heard heard_by sender last_car plate heartbeat_s "
     "clock_offset_s refused_at refused_by refused_sender cause cars exits unreadable_share "
     "unmatched_share",
@@ -204,6 +205,12 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     kind = document["kind"]
     if kind == "Decision":
         yield _decision(document, colour)
+        return
+    if kind == "ReplicaList":
+        # Its typed answers are slow to import, and no other table needs them.
+        from parkingd.cli.text.replica_table import replica_lines  # noqa: PLC0415
+
+        yield from replica_lines(document)
         return
     if kind in ("Report", "GateReport") and document["items"]:
         yield from _report_table(document)
@@ -446,9 +453,16 @@ def _items(document: Document) -> Iterable[Document]:
         return [next(iter(gate["cars"]), {}) | gate for gate in document["gates"]]
     if document["kind"] == "SearchResult":
         return [(it["last"] or {}) | _access(it["listed"]) | it for it in document["items"]]
+    if document["kind"] == "ReplicaList":
+        return [it | _pairs(it, "vector") | _pairs(it, "missing") for it in document["items"]]
     if document["kind"] == "GateList":
         return [item | {"note": _gate_note(item)} for item in document["items"]]
     return list(document["items"])
+
+
+def _pairs(item: Document, field: str) -> Document:
+    """This field of the item as a list of ``key:value``."""
+    return {field: [f"{key}:{value}" for key, value in item[field].items()]}
 
 
 def _access(listed: Document | None) -> Document:

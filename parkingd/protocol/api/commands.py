@@ -197,6 +197,11 @@ class ReadDigest:
 
 
 @dataclass(frozen=True, slots=True)
+class ReadReplicas:
+    """Ask every member for its version vector, and read how replication works on this node."""
+
+
+@dataclass(frozen=True, slots=True)
 class ReadCameras:
     """Read what all nodes have heard from their cameras."""
 
@@ -588,6 +593,7 @@ Command: TypeAlias = (
     | AskToEnter
     | ReadStatus
     | ReadMembers
+    | ReadReplicas
     | ReadCameras
     | ReadDevices
     | CheckDevice
@@ -990,6 +996,8 @@ VERBS: Final = {verb.name: verb for verb in (
          _READERS, needs_quorum=False),
     Verb("digest", ReadDigest, "Compare the state checksums of all nodes", "Digest", _READERS,
          needs_quorum=False),
+    Verb("replicas", ReadReplicas, "The version vectors of all nodes, and what each lacks",
+         "ReplicaList", _READERS, needs_quorum=False),
     Verb("wait", WaitFor, "Wait until conditions hold", "Wait", _READERS,
          (required("conditions", CONDITIONS, "Such as members=3, inside>=1, past or ready"),),
          needs_quorum=False),

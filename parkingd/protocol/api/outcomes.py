@@ -16,6 +16,7 @@ from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, Omitted, WallMs
+from parkingd.protocol.api.replica_outcomes import ReplicaList
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
@@ -800,6 +801,7 @@ Outcome: TypeAlias = (
     | Status
     | Isolation
     | Digest
+    | ReplicaList
     | CandidateList
     | CameraList
     | DeviceList

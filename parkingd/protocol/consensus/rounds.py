@@ -42,6 +42,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
 from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
+from parkingd.protocol.context.deliveries import DeliveryPath
 from parkingd.protocol.context.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.log_replay import LogReplay
@@ -342,7 +343,7 @@ class Consensus:
             self._remember_fullness(before, now)
 
     def _apply(self, run: LogRun, now: Now) -> None:
-        self._replication.take((Run(AGREED, run.first, run.events),), now)
+        self._replication.take(Run(AGREED, run.first, run.events), DeliveryPath.ETCD, now)
 
     def _remember_fullness(self, before: tuple[bool, bool], now: Now) -> None:
         """Record that the lot has become full, or is no longer full: see `registers`."""

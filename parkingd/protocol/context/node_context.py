@@ -17,6 +17,7 @@ from parkingd.protocol.api.settings import ADMISSION_MODES, STRONG, NodeSettings
 from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.clock.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.offsets import ClockOffsets
+from parkingd.protocol.context.deliveries import Deliveries
 from parkingd.protocol.context.journal import Journal
 from parkingd.protocol.context.outbox import Outbox, Replies
 from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, CLOCK_STEP_MS, Member, Members
@@ -54,6 +55,7 @@ class NodeContext:
         )
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()
+        self.deliveries = Deliveries()
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
         """Warnings that last until they are cleared. `Reports` derives the others from state."""
         self._warning_ends: dict[WarningKind, Callable[[Now], bool] | None] = {}

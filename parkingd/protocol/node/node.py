@@ -49,6 +49,7 @@ from parkingd.protocol.api.commands import (
     ReadCandidates,
     ReadDevices,
     ReadMembers,
+    ReadReplicas,
     ReadStatus,
     RecordExit,
     Track,
@@ -202,7 +203,7 @@ class Node:
         self._device_overview, self._signs = parts.device_overview, parts.signs
         self._endpoints, self._lanes = parts.endpoints, parts.lanes
         self._past, self._notifier = parts.past, parts.notifier
-        self._access = parts.access
+        self._access, self._replica_queries = parts.access, parts.replica_queries
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
         self._late_requests = LateRequests()
@@ -385,7 +386,7 @@ class Node:
                 self._shared.counters["refused_other_lot"] += 1
             case Delta():
                 free = self.state.free
-                self._replication.receive_delta(message, now)
+                self._replication.receive_delta(member, sender, message, now)
                 self._fair_shares.on_delta(member, self.state.free - free)
             case Pull():
                 if self._fair_shares.may_answer(message.shares):
@@ -414,6 +415,7 @@ class Node:
                 self._roots.receive_query(sender, message)
             case RootAnswer():
                 self._roots.receive_answer(sender, message)
+                self._replica_queries.receive_answer(member, message, now)
             case FreezeReport():
                 pass  # Version 0.1.0 sends it, and seals only when every member has reported.
             case EnterAsk():
@@ -568,6 +570,8 @@ class Node:
                 self._shared.outbox.reply(handle, status)
             case ReadMembers():
                 self._shared.outbox.reply(handle, self._reports.members(now))
+            case ReadReplicas():
+                self._replica_queries.ask(handle, deadline_ms, now)
             case ReadCameras(name=name):
                 self._shared.outbox.reply(handle, self._device_overview.cameras(name, now))
             case ReadDevices():
@@ -768,6 +772,7 @@ class Node:
         self._access.revocations.tick(now)
         if self._roots.rounds:
             self._roots.tick(now)
+        self._replica_queries.tick(now)
 
     def _deadlines_ms(self) -> Iterator[int]:
         yield from (deadline_ms for _, _, deadline_ms in self._intake.waiting)

@@ -33,6 +33,7 @@ from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.operator.queries.replicas import ReplicaQueries
 from parkingd.protocol.operator.queries.reports import Reports
 from parkingd.protocol.operator.queries.waits import Waits
 from parkingd.protocol.operator.queries.warning_monitor import WarningMonitor
@@ -98,6 +99,7 @@ class Parts:
     notifier: Notifier
     gate_rows: GateRows
     reports: Reports
+    replica_queries: ReplicaQueries
     office: OfficeQueries
     warning_monitor: WarningMonitor
     intake: Intake

@@ -39,6 +39,7 @@ class Schedule:
             parts.snapshots.next_deadline,
             parts.leaving.next_deadline,
             parts.roots.next_deadline,
+            parts.replica_queries.next_deadline,
             parts.waits.next_deadline,
             parts.access.revocations.next_deadline,
             parts.founding.next_deadline,
@@ -97,6 +98,7 @@ class Schedule:
             or parts.waits.waiting
             or parts.access.revocations.waiting
             or parts.roots.rounds
+            or parts.replica_queries.refreshes
             or snapshots.receiving is not None
             or snapshots.server.serving
             or parts.leaving.is_leaving

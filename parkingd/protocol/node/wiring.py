@@ -41,6 +41,7 @@ from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.operator.queries.replicas import ReplicaQueries
 from parkingd.protocol.operator.queries.reports import Reports
 from parkingd.protocol.operator.queries.waits import Waits
 from parkingd.protocol.operator.queries.warning_monitor import WarningMonitor
@@ -194,6 +195,7 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         lambda: parts.consensus.majority(parts.intake.exit_queue.count),
         now,
     )
+    parts.replica_queries = ReplicaQueries(shared, attendance)
     parts.office = OfficeQueries(
         shared,
         parts.reports,

@@ -16,25 +16,28 @@ checksums) must be equal too.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, Protocol
 
+from parkingd.core.lot.agreed_log import AGREED
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.deliveries import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
-from parkingd.protocol.members import Member
+from parkingd.protocol.members import ContextReport, Member
 from parkingd.protocol.replica.context_limits import has_room_for
 from parkingd.protocol.replication.push_pace import PushPace
 from parkingd.protocol.values.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.wire.codec import spare_bytes
 from parkingd.protocol.wire.messages import (
+    Address,
     ContextWire,
     Delta,
     Pull,
     PullReply,
+    Route,
     Run,
     Sender,
     Shares,
@@ -124,6 +127,8 @@ class Replication:
         self._published = shared.replica.durable_seq
         self._pace = PushPace()
         self._gaps: dict[ReplicaId, Gap] = {}
+        self._wants: dict[tuple[str, ReplicaId], tuple[Address | Route, Want]] = {}
+        """By member and origin: the latest gap request, and the link of its answer."""
         self._pulls: dict[int, tuple[str, int]] = {}
         self._short_log: ShortLog | None = None
         self._joined_nonce = 0
@@ -154,31 +159,55 @@ class Replication:
         self._published = 0
         self._next_sync_ms = None
 
-    def receive_delta(self, delta: Delta, now: Now) -> None:
-        """Apply the events of a push or a gap repair."""
+    def receive_delta(self, member: Member, sender: Sender, delta: Delta, now: Now) -> None:
+        """Apply the events of a push, a gap repair, or the second half of an exchange."""
         if self.is_paused:
             return
         if self._shared.replica.is_empty and not self.full_exchanges:
             return  # The first exchange will show whether a snapshot can be streamed instead.
-        self.take(delta.runs, now)
+        for run in delta.runs:
+            self.take(run, self._path_of(run, member, sender), now)
 
-    def take(self, runs: Iterable[Run], now: Now) -> int:
+    def _path_of(self, run: Run, member: Member, sender: Sender) -> DeliveryPath:
+        """Why the member has sent this run. A delta does not say so, but its link and content do.
+
+        A member whose publications cannot be subscribed to sends copies of them. They have events
+        that are newer than its last exchange.
+        """
+        if sender.link is None:
+            return DeliveryPath.PUSH
+        link, want = self._wants.get((member.name, run.origin), (None, Want(())))
+        if link == sender.link and any(first == run.first for _, first, _ in want.spans):
+            return DeliveryPath.GAP_REPAIR
+        report = member.report
+        is_newer = report is not None and not report.context.contains(run.origin, run.first)
+        if is_newer and run.origin in (sender.replica, AGREED):
+            return DeliveryPath.PUSH
+        return DeliveryPath.ANTI_ENTROPY
+
+    def take(self, run: Run, path: DeliveryPath, now: Now) -> int:
         """Apply the events that are new here, and return their number."""
         shared = self._shared
         shared.limit_clock_advance(now)
-        count = 0
-        for run in runs:
-            try:
-                fresh = shared.replica.apply_run(run)
-            except WireError as error:
-                shared.counters[f"refused_{error.reason}"] += 1
-                continue
-            count += len(fresh)
-            if fresh:
-                self._listener.on_events_applied(fresh, now)
-            self._detect_gap(run.origin, run.last, now)
-        shared.counters["events_received"] += count
-        return count
+        try:
+            fresh = shared.replica.apply_run(run)
+        except WireError as error:
+            shared.counters[f"refused_{error.reason}"] += 1
+            return 0
+        if fresh:
+            self._note_delivery(run, fresh, path, now)
+            self._listener.on_events_applied(fresh, now)
+        self._detect_gap(run.origin, run.last, now)
+        shared.counters["events_received"] += len(fresh)
+        return len(fresh)
+
+    def _note_delivery(self, run: Run, fresh: Events, path: DeliveryPath, now: Now) -> None:
+        note = self._shared.deliveries.note
+        if len(fresh) == len(run.events):
+            note(run.origin, run.first, run.last, path, now)
+            return
+        for event in fresh:
+            note(run.origin, event.seq, event.seq, path, now)
 
     # --- gaps ----------------------------------------------------------------------------
 
@@ -226,6 +255,7 @@ class Replication:
             if member is not None:
                 shared.counters["gap_requests"] += 1
                 want = Want(tuple((origin, *span) for span in spans[:SPANS_MAX]))
+                self._wants[member.name, origin] = member.link, want
                 shared.outbox.send(member.link, want)
 
     def receive_want(self, sender: Sender, want: Want) -> None:
@@ -290,7 +320,7 @@ class Replication:
             return
         theirs = from_wire(pull.context)
         self._note_context(sender, theirs, pull.durable)
-        self._note_held(sender, theirs, pull.root)
+        self._note_held(sender, ContextReport(theirs, pull.root, None, now.mono_ms))
         self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
         context, durable = to_wire(shown), self._durable_wire()
@@ -316,7 +346,7 @@ class Replication:
         member.rtt_ms = float(now.mono_ms - asked[1])
         theirs = from_wire(reply.context)
         self._note_context(sender, theirs, reply.durable)
-        self._note_held(sender, theirs, reply.root)
+        self._note_held(sender, ContextReport(theirs, reply.root, reply.list_checksum, now.mono_ms))
         self._listener.on_shares(member.name, reply.shares, is_synced=False)
         if self.is_paused:
             return
@@ -327,7 +357,7 @@ class Replication:
         if reply.behind and replica.is_empty:
             self._listener.on_log_too_short(member, now)
             return
-        fresh = self.take(reply.runs, now)
+        fresh = sum(self.take(run, DeliveryPath.ANTI_ENTROPY, now) for run in reply.runs)
         context = shared.replica.state.context
         is_behind = reply.behind and not context.covers(theirs)
         if is_behind and reply.nonce > self._joined_nonce:
@@ -415,11 +445,18 @@ class Replication:
         are_equal = reply.root == own and len(lists) <= 1
         self._listener.on_roots_compared(member, now, are_equal=are_equal)
 
-    def _note_held(self, sender: Sender, theirs: CausalContext, root: bytes | None) -> None:
-        """Record how many of this node's events the member holds. Only a message with a root
-        counts, because only then does ``theirs`` include all of the member's own events."""
-        member = self._shared.members.get(sender.name)
-        if member is not None and root is not None:
+    def _note_held(self, sender: Sender, report: ContextReport) -> None:
+        """Keep the member's report, and record how many of this node's events it holds. For that
+        only a report with a root counts, because only then does it include all of the member's own
+        events."""
+        member, theirs = self._shared.members.get(sender.name), report.context
+        if member is None:
+            return
+        before = member.report
+        if report.list_checksum is None and before is not None and before.context == theirs:
+            report = report._replace(list_checksum=before.list_checksum)  # A pull has none.
+        member.report = report
+        if report.root is not None:
             held, head = theirs.upto(self._shared.replica_id), theirs.upto(member.replica)
             member.reported_held = (held, head)
 

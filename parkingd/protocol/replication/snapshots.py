@@ -20,10 +20,11 @@ from parkingd.core.events.kinds import Claim, Event, Setting
 from parkingd.core.events.records import ORIGIN, SEQ, Record, dot_of
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.ids import Dot, Now
+from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.deliveries import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.replication.recovery import (
@@ -106,6 +107,8 @@ class Receiving:
     trailer: SnapshotTrailer | None = None
     slices: Iterator[None] | None = None
     """The join in progress; each step is one slice."""
+    gained: list[tuple[ReplicaId, int, int]] = field(default_factory=list)
+    """(origin, first seq, last seq) of the events that the join has added to the context."""
 
 
 class SnapshotListener(Protocol):
@@ -309,6 +312,11 @@ class Snapshots:
             yield from joining(receiving, header, context)
         elif receiving.records != trailer.records:
             raise WireError("malformed", "the snapshot has the wrong number of records")
+        receiving.gained = [
+            (origin, *span)
+            for origin in context.replicas()
+            for span in state.context.missing(context, origin)
+        ]
         state.join_context(context, header.early, header.hybrid_high, metadata)
         if receiving.repair in _BY_VOTE:
             theirs = {(event.origin, event.seq, event.time) for event in metadata}
@@ -403,6 +411,8 @@ class Snapshots:
         shared.replica.release_commits()
         self._listener.on_join_paused(False)
         shared.counters["snapshots_joined"] += 1
+        for origin, first, last in receiving.gained:
+            shared.deliveries.note(origin, first, last, DeliveryPath.SNAPSHOT, now)
         shared.outbox.notice(
             Level.INFO, "snapshot_joined", member=receiving.member, records=receiving.records
         )

@@ -21,7 +21,7 @@ TABLE = {
     "read attendant operator": """
         vehicles where similar export conflicts unmatched settings devices
         recipients cameras list list_export
-        journal events past report members discover digest wait office search doctor""",
+        journal events past report members discover digest replicas wait office search doctor""",
     "attendant operator": """
         correct correct_to_exit remove set_inside set_mode pulse_gate list_add list_rows
         list_remove list_preview let_in""",

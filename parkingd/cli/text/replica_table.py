@@ -1,0 +1,48 @@
+"""The table of `replicas`: a headline, the version vectors, and what has arrived and is kept."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from parkingd.cli.text import replica_words as words
+from parkingd.client.answers import Replica, ReplicaList, answer_of
+from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
+
+DELIVERIES_SHOWN: Final = 5
+"""The table has the latest ranges of events, and JSON has all."""
+
+
+def replica_lines(document: Document) -> Iterator[str]:
+    """The lines for a terminal."""
+    return map(printable, _lines(answer_of(ReplicaList, document)))
+
+
+def _lines(replicas: ReplicaList) -> Iterator[str]:
+    yield words.headline(replicas, {})
+    yield ""
+    origins = [words.origin_title(origin, replicas) for origin in replicas.origins]
+    rows = [["NODE \\ ORIGIN", *origins, "STATE", "AS OF", "ROOT"]]
+    rows += [_cells(row, replicas) for row in replicas]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(map(str.ljust, row, widths)).rstrip()
+    yield ""
+    log, tombstones = words.kept(replicas)
+    yield f"received  {', '.join(words.received(replicas).values())}"
+    yield f"kept      {log}"
+    yield f"          {tombstones}"
+    label = "latest"
+    for delivery in reversed(replicas.deliveries[-DELIVERIES_SHOWN:]):
+        yield f"{label:<10}{words.delivery_words(delivery)}, {words.age_words(delivery.age_s)}"
+        label = ""
+
+
+def _cells(row: Replica, replicas: ReplicaList) -> list[str]:
+    vector = []
+    for origin in replicas.origins:
+        lack = f" -{row.missing[origin]}" if origin in row.missing else ""
+        vector.append(f"{row.vector.get(origin, '?')}{lack}")
+    root = row.root[:8] if row.root else "-"
+    return [row.name, *vector, words.state_of(row), words.age_words(row.age_s), root]
