@@ -17,11 +17,12 @@ from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 NAMES: Final = ("larry", "gary", "harry")
 
 REQUEST_S_MAX: Final = 15.0
-AGREE_S_MAX: Final = 15.0
-"""Connected nodes converge within a second, or within 5 s after one was down."""
+AGREE_S_MAX: Final = 60.0
+"""Connected nodes converge within a second, or within 5 s after one was down. The rest is for a
+busy machine."""
 AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
 """The limit while a node is dead: the others may lack events that only that node recorded."""
-CONNECT_S_MAX: Final = 15.0
+CONNECT_S_MAX: Final = 60.0
 
 
 def flags_of(spaces: int) -> tuple[str, ...]:
@@ -89,6 +90,11 @@ class LaneComputers:
         if isinstance(answer, Trouble):
             raise Unexpected(f"{name}: {verb}: {answer.code}: {answer.reason}")
         return answer
+
+    def are_all_alive(self) -> bool:
+        """Whether the first running daemon responds, and sees all three as alive."""
+        status = self._clients[self.running[0]].call("status", {})
+        return not isinstance(status, Trouble) and status["members"]["alive"] == len(NAMES)
 
     living, ask = running, call  # The names in the `replay_day.py` of 0.2.0.
 

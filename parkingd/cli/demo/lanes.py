@@ -9,6 +9,7 @@ from __future__ import annotations
 import http.client
 import json
 import secrets
+import signal
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -61,6 +62,7 @@ class Lanes(LaneComputers):
         self.relay = StandInRelay(HOST, 0, self._count)
         self.pulses = self.pulses_without_one = 0
         self._found_dead_s: dict[str, float] = {}
+        self._frozen: frozenset[str] = frozenset()
         self._office_ports = {name: _free_port() for name in NAMES}
         self._ports: dict[str, int] = {}
         self._posts = ThreadPoolExecutor(POSTS_MAX)
@@ -72,6 +74,7 @@ class Lanes(LaneComputers):
     def start_unsynced(self, *names: str) -> None:
         """Start these daemons, each with a free port for the cameras."""
         for name in names:
+            self._frozen -= {name}
             self._ports[name] = port = _free_port()
             flags = ("--api", str(port), "--api-tokens", str(self._token_file))
             office = ("--office", f"{HOST}:{self._office_ports[name]}")
@@ -88,9 +91,23 @@ class Lanes(LaneComputers):
                 self.kill(name)
                 self.start_unsynced(name)
 
+    def freeze(self, name: str) -> None:
+        """Stop the daemon with SIGSTOP. The cameras skip it, because each post would time out."""
+        self._frozen |= {name}
+        self._cluster.processes[name].send_signal(signal.SIGSTOP)
+
+    def thaw(self, name: str) -> None:
+        """Let a frozen daemon continue."""
+        self._cluster.processes[name].send_signal(signal.SIGCONT)
+        self._frozen -= {name}
+
     @property
     def alive(self) -> list[str]:
         """The daemons that serve, the one that has run longest first. Any thread may ask."""
+        return [name for name in self._existing if name not in self._frozen]
+
+    @property
+    def _existing(self) -> list[str]:
         processes = dict(self._cluster.processes)
         return [
             name for name, it in processes.items() if it.poll() is None and name in self._clients
@@ -103,7 +120,7 @@ class Lanes(LaneComputers):
     @property
     def _dead(self) -> list[str]:
         """The daemons that do not run. The cameras keep posting to them."""
-        return [name for name in NAMES if name not in self.alive]
+        return [name for name in NAMES if name not in self._existing]
 
     def close(self) -> None:
         """Close the connections; the daemons keep running."""
@@ -135,7 +152,8 @@ class Lanes(LaneComputers):
 
     def post(self, movement: Movement) -> dict[str, Any]:
         """Post one reading to all nodes. Returns the first Exit or admission, or else a denial."""
-        posts = [self._posts.submit(self._post, port, movement) for port in self._ports.values()]
+        ports = [port for name, port in self._ports.items() if name not in self._frozen]
+        posts = [self._posts.submit(self._post, port, movement) for port in ports]
         responses = []
         for post in as_completed(posts):
             response = post.result()
@@ -170,9 +188,9 @@ class Lanes(LaneComputers):
         return f"the relay got {self.pulses:,} pulses, {dead:,} of them while a node was dead"
 
     def picture(self, glyphs: Glyphs) -> list[Line]:
-        """The arms as the relay holds them now, and what the cameras do."""
-        upper: list[Part] = []
-        lower: list[Part] = []
+        """The arms as the relay holds them now, and which nodes are dead."""
+        upper: list[Part] = [("Barriers:", "title")]
+        lower: list[Part] = [" " * len("Barriers:")]
         for gate in self._gates:
             is_up = self.relay.is_on(gate)
             style = "good" if is_up else "plain"
@@ -181,9 +199,9 @@ class Lanes(LaneComputers):
             lower.append((f" {gate} {glyphs.full}{lowered}".ljust(ARM_COLUMNS), style))
         dead = self._dead
         state = f" {', '.join(dead)} {'are' if dead[1:] else 'is'} dead"
-        upper.append((state, "bad") if dead else (" all nodes run", "dim"))
-        note = (" cameras post to all 3", "dim")
-        return [line(("Barriers: ", "title"), self.summary()), line(*upper), line(*lower, note)]
+        upper.append((state, "bad") if dead else (" cameras post to each node", "dim"))
+        lower.append((f" {self.pulses:,} pulses at the relay", "dim"))
+        return [line(*upper), line(*lower)]
 
 
 def _free_port() -> int:

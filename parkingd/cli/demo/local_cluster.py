@@ -25,8 +25,9 @@ from typing import Final, NoReturn
 
 from parkingd.client.control.client import ControlClient
 
-START_S_MAX: Final = 20.0
-"""The timeout for a control socket to appear. That takes half a second on an idle machine."""
+START_S_MAX: Final = 90.0
+"""The timeout for a control socket to appear. That takes half a second on an idle machine, and
+a daemon that fails to start is noticed at once."""
 
 STOP_S_MAX: Final = 10.0
 """The timeout for a daemon to hand over its gates and exit."""

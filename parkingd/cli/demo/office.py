@@ -27,6 +27,7 @@ from parkingd.system.clock import wall_ms
 GATE_NAMES: Final = ("North", "Market", "River", "Side gate")
 DRIVER, READ_AS = "QZ-NZ 7197", "QZ-NZ 7191"
 ACCOUNT: Final = "visitor"
+TASK: Final = "Open it, and let in the driver who waits."
 
 
 class DemoOffice:
@@ -74,16 +75,15 @@ class DemoOffice:
 
     @property
     def task(self) -> str:
-        """What the visitor can try."""
+        """What a visitor without the dashboard and its keys can try."""
         process = self._cluster.processes.get(NAMES[0])
-        task = "Open it, and let in the driver who waits."
         if process is None or process.poll() is not None:
-            return task
-        return f"{task} Then stop {NAMES[0]}: kill -9 {process.pid}"
+            return TASK
+        return f"{TASK} Then stop {NAMES[0]}: kill -9 {process.pid}"
 
     def picture(self) -> list[Line]:
         """The link and the task."""
         port = self.proxy.port
         forward = f"  (ssh -L {port}:{HOST}:{port})" if "SSH_CONNECTION" in os.environ else ""
         link = line(("Office: ", "title"), self.proxy.link, (forward, "dim"))
-        return [link, line((self.task, "dim"))]
+        return [link, line((TASK, "dim"))]

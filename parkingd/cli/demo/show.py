@@ -1,9 +1,9 @@
 """``demo``: an accelerated day at a car park on the dashboard, with daemons killed along the way.
 
 It starts three daemons, imports the previous day, and replays the cars of a real day (`data/`) a
-few hundred times faster than real time. Periodically one daemon is killed and later restarted.
-The dashboard shows the cluster, with the barriers of `lanes` below it. Everything is cleaned up,
-however the demo ends.
+few hundred times faster than real time. Periodically one daemon is killed and later restarted,
+until the visitor causes `faults` with the keys. The dashboard shows the cluster, with the barriers
+of `lanes` below it. Everything is cleaned up, however the demo ends.
 
 Without a terminal that can move its cursor, the demo prints what happens and ends with one frame.
 """
@@ -24,6 +24,7 @@ from typing import Final, NamedTuple
 
 from parkingd.cli.demo.car_park_day import GATES, Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
+from parkingd.cli.demo.faults import Faults
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of
 from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, run_script
@@ -31,6 +32,7 @@ from parkingd.cli.demo.office import DemoOffice
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.top.app import Footer, glyphs_of, run_live
 from parkingd.cli.top.ink import Glyphs, Line
+from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.ui import Ui
 from parkingd.system.clock import wall_ms
 
@@ -49,6 +51,11 @@ DAY_S: Final = 86_400
 DOWN_SHARE: Final = 0.4
 """The part of the time between two kills for which a daemon is down."""
 
+REJOIN_POLL_S: Final = 0.5
+
+KEYS_S: Final = 0.1
+"""The longest time for which a key waits between two cars."""
+
 
 class Arrival(NamedTuple):
     """One movement and when it is due, in seconds since midnight."""
@@ -60,32 +67,32 @@ class Arrival(NamedTuple):
 class Dashboard:
     """Shows the dashboard and the barriers in this terminal. Without one it only keeps time."""
 
-    def __init__(self, cluster: LocalCluster) -> None:
+    def __init__(self, cluster: LocalCluster, meanwhile: Callable[[], None] = lambda: None) -> None:
+        """``meanwhile`` is called repeatedly during every `wait`."""
         self._cluster = cluster
+        self._meanwhile = meanwhile
         self._closed = threading.Event()
         has_cursor = os.environ.get("TERM", "dumb") not in ("", "dumb")
         self.is_shown = has_cursor and sys.stdin.isatty() and sys.stdout.isatty()
 
-    def run(
-        self, session: Session, play: Callable[[], None], picture: Footer, shown: Callable[[], str]
-    ) -> None:
-        """Call ``play``, and show the dashboard above ``picture`` until one of the two ends.
-        ``shown`` names the daemon to watch, at the start and whenever that one has died."""
+    def run(self, session: Session, play: Callable[[], None], footer: Footer) -> None:
+        """Call ``play``, and show the dashboard above ``footer`` until one of the two ends."""
         if not self.is_shown:
             play()
             top = [str(self._cluster.find("parkingd-ctl")), "--name", SHOWN, "top", "--once"]
             subprocess.run(top, env=self._cluster.environment, check=True)
             return
         ui = Ui(glyphs=glyphs_of(os.environ, session.out.encoding))
+        socket = self._cluster.socket(SHOWN)
+        nodes = LocalNodes(socket, [socket.parent.parent])
         with ThreadPoolExecutor(1) as thread:  # The dashboard needs the main thread, for signals.
             playing = thread.submit(play)
+
+            def lines(glyphs: Glyphs) -> Sequence[Line] | None:
+                return None if playing.done() else footer.lines(glyphs)
+
             try:
-                ended_by = run_live(
-                    session,
-                    lambda: self._cluster.socket(shown()),
-                    ui,
-                    lambda glyphs: None if playing.done() else picture(glyphs),
-                )
+                ended_by = run_live(session, nodes, ui, footer._replace(lines=lines))
             finally:
                 self._closed.set()
         if ended_by is not None:
@@ -94,7 +101,14 @@ class Dashboard:
 
     def wait(self, seconds: float) -> bool:
         """Wait ``seconds``. Returns False if the user quit the dashboard."""
-        return not self._closed.wait(max(0.0, seconds))
+        until_s = time.monotonic() + seconds
+        while True:
+            self._meanwhile()
+            left_s = max(0.0, until_s - time.monotonic())
+            if self._closed.wait(min(left_s, KEYS_S)):
+                return False
+            if left_s <= KEYS_S:
+                return True
 
     def announce(self, text: str) -> None:
         """Print a line of commentary if there is no live dashboard."""
@@ -105,12 +119,20 @@ class Dashboard:
 class Show:
     """Replays the cars, and kills and restarts the daemons."""
 
-    def __init__(self, nodes: LaneComputers, dashboard: Dashboard, kill_every_s: float) -> None:
+    def __init__(
+        self,
+        nodes: LaneComputers,
+        dashboard: Dashboard,
+        kill_every_s: float,
+        may_kill: Callable[[], bool] = lambda: True,
+    ) -> None:
+        self._may_kill = may_kill
         self._nodes = nodes
         self._dashboard = dashboard
         self._kill_every_s = kill_every_s
         self._victims = cycle(VICTIMS)
         self._down: str | None = None
+        self._is_rejoining = False
         self._incident_s = time.monotonic() + kill_every_s / 2
         self._inside: set[str] = set()
         self.came = self.left = self.turned_away = self.kills = 0
@@ -131,26 +153,33 @@ class Show:
 
     def _wait_until(self, due_s: float) -> bool:
         """Wait, killing and restarting daemons on schedule. Returns False if the user quit."""
-        while self._incident_s <= due_s:
+        while self._incident_s <= max(due_s, time.monotonic()):  # Also if the cars are late.
             if not self._dashboard.wait(self._incident_s - time.monotonic()):
                 return False
             self._incident()
         return self._dashboard.wait(due_s - time.monotonic())
 
     def _incident(self) -> None:
+        """Take the next step of the schedule. The time until the next kill counts from the moment
+        when the restarted daemon has joined, so that even a busy machine shows all three alive."""
         down_s = self._kill_every_s * DOWN_SHARE
-        if self._down is None:
+        pause_s = 0.0
+        if self._down is not None:
+            self._dashboard.announce(f"{self._down} is started again")
+            self._nodes.start_unsynced(self._down)
+            self._down, self._is_rejoining = None, True
+        elif not self._may_kill():
+            pause_s = float("inf")
+        elif self._is_rejoining:
+            self._is_rejoining = not self._nodes.are_all_alive()
+            pause_s = REJOIN_POLL_S if self._is_rejoining else self._kill_every_s - down_s
+        else:
             self._down = next(self._victims)
             self._dashboard.announce(f"{self._down} is killed (-9)")
             self._nodes.kill(self._down)
             self.kills += 1
-            self._incident_s += down_s
-        else:
-            self._dashboard.announce(f"{self._down} is started again")
-            self._nodes.start_unsynced(self._down)
-            self._down = None
-            # After a slow start, all three nodes still get their time together.
-            self._incident_s = max(self._incident_s, time.monotonic()) + self._kill_every_s - down_s
+            pause_s = down_s
+        self._incident_s = max(self._incident_s, time.monotonic()) + pause_s
 
     def idle(self, each_second: Callable[[], None]) -> None:
         """Keep all daemons running until the user quits."""
@@ -257,8 +286,9 @@ def _play(session: Session) -> int:
         lanes.call(SHOWN, "set_time_zone", {"time_zone": morning_zone(wall_ms())})
         lanes.import_past(past_of(yesterday, steps), wall_ms())
         lanes.apply_devices()
-        dashboard = Dashboard(cluster)
-        show = Show(lanes, dashboard, args.kill_every)
+        faults = Faults(lanes)
+        dashboard = Dashboard(cluster, faults.apply)
+        show = Show(lanes, dashboard, args.kill_every, lambda: not faults.is_used)
         show.open(opening_of(steps))
         office = cleanup.enter_context(closing(DemoOffice(cluster, lanes, dashboard.announce)))
         office.issue_tickets(car.plate for step in steps for car in step.movements)
@@ -269,11 +299,12 @@ def _play(session: Session) -> int:
             if args.seconds is None and office.is_visited and dashboard.wait(0):
                 dashboard.announce("the day is over; the office stays open until Ctrl-C")
                 show.idle(lanes.restart_killed)
+            faults.end_all()
             lanes.restart_killed(after_s=0)
 
         def picture(glyphs: Glyphs) -> list[Line]:
-            return lanes.picture(glyphs) + office.picture()
+            return [faults.picture(), *lanes.picture(glyphs), *office.picture()]
 
-        dashboard.run(session, play, picture, lambda: next(iter(lanes.alive), SHOWN))
+        dashboard.run(session, play, Footer(picture, faults.keys))
         print(f"# {lanes.summary()}\n# {show.summary()}", flush=True)
     return 0

@@ -32,7 +32,7 @@ from parkingd.client.control.client import (
     Trouble,
     timed_out,
 )
-from parkingd.client.control.target import Target, any_of_one_lot, find_socket
+from parkingd.client.control.target import Target, any_of_one_lot, find_socket, names_one_daemon
 from parkingd.client.operations.conventions import (
     LONGER_TIMEOUTS_S,
     SAID,
@@ -143,6 +143,8 @@ class Session:
         self._unreachable: Trouble | None = None
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
+        self.names_one_daemon = names_one_daemon(self._target(), environ)
+        """Whether the user has asked for one particular daemon."""
         self.request_id: bytes | None = None
         """The request id of the change in progress."""
         self.may_have = may_have(command)

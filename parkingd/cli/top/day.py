@@ -37,6 +37,9 @@ NARROW_WIDTH: Final = 60
 MIDDLE_ROWS: Final = 6
 """From this height on, the vertical axis also has a label at half the capacity."""
 
+CURVE_MINUTES_MIN: Final = 120
+"""With cars in a shorter part of the day, the curve is a few columns beside an empty area."""
+
 
 class _Scale(NamedTuple):
     """The vertical scale of the curve."""
@@ -50,6 +53,13 @@ class _Scale(NamedTuple):
         """The height of a column in steps; at least 1 if any car is inside."""
         height = round(cars * self.limit_rows * steps / max(1, self.spaces))
         return min(self.rows * steps, max(int(cars > 0), height))
+
+
+def has_curve(model: Model) -> bool:
+    """Whether the curve shows enough to take space from the other panels."""
+    if model.lot is None or model.traffic is None:
+        return False
+    return sum(1 for cars in model.traffic.levels(model.lot.inside) if cars) >= CURVE_MINUTES_MIN
 
 
 def day_lines(model: Model, ui: Ui, width: int, height: int) -> list[Line]:

@@ -7,13 +7,13 @@ only what the dashboard can show.
 from __future__ import annotations
 
 import time
+from collections import Counter
 from itertools import pairwise
 from typing import Any, Final
 
 from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
-    Compared,
     Counted,
     EventPage,
     Listed,
@@ -21,10 +21,11 @@ from parkingd.cli.top.model import (
     Model,
     Moment,
     Polled,
+    Replicated,
     after,
 )
 from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
-from parkingd.client.answers import VehicleList
+from parkingd.client.answers import ReplicaList, VehicleList
 from parkingd.formats.documents.car_events import DAY_MS, HOUR_MS
 from parkingd.formats.documents.document_values import Document, envelope, rfc3339
 from parkingd.formats.documents.last_day import LastDay
@@ -62,22 +63,47 @@ _LONGEST: Final = (
 """Plate, gate and minutes."""
 
 _LATEST: Final[tuple[tuple[float, str, dict[str, Any]], ...]] = (
-    (21.4, "admitted", {"plate": "KAPI314", "gate": 2, "member": "larry"}),
-    (18.9, "exited", {"plate": "HDX2204", "gate": 4, "member": "gary", "stay_s": 5_412}),
-    (16.2, "admitted", {"plate": "ABC123", "gate": 1, "member": "gary"}),
-    (11.8, "entered", {"plate": "ABC123", "gate": 3, "member": "harry", "by": "track"}),
+    (21.4, "admitted", {"plate": "KAPI314", "gate": 2, "member": "larry", "seq": 1_388}),
+    (
+        18.9,
+        "exited",
+        {"plate": "HDX2204", "gate": 4, "member": "gary", "stay_s": 5_412, "seq": 2_042},
+    ),
+    (16.2, "admitted", {"plate": "ABC123", "gate": 1, "member": "gary", "seq": 2_043}),
+    (11.8, "entered", {"plate": "ABC123", "gate": 3, "member": "harry", "by": "track", "seq": 917}),
     (11.7, "conflict", {"plate": "ABC123", "gate": 3}),
     (9.3, "warning", {"member": "gary", "text": "overbooked by 3"}),
-    (7.1, "exited", {"plate": "SWR1860", "gate": 1, "member": "gary", "stay_s": 812}),
-    (4.4, "denied", {"plate": "MAQ77", "gate": 2, "member": "larry", "reason": "full"}),
-    (1.6, "member_suspect", {"member": "harry"}),
-    (0.3, "gate_released", {"gate": 4, "member": "gary", "target": "larry"}),
+    (
+        7.1,
+        "exited",
+        {"plate": "SWR1860", "gate": 2, "member": "larry", "stay_s": 812, "seq": 1_389},
+    ),
+    (4.4, "denied", {"plate": "MAQ77", "gate": 1, "member": "gary", "reason": "full"}),
+    (
+        1.4,
+        "exited",
+        {"plate": "ERB404", "gate": 2, "member": "larry", "stay_s": 2_950, "seq": 1_390},
+    ),
+    (0.6, "member_suspect", {"member": "harry"}),
+    (0.3, "gate_released", {"gate": 4, "member": "gary", "target": "larry", "seq": 2_044}),
 )
+"""Seconds ago, type and fields. ``seq`` is the number of the event at its origin."""
+
+_IDS: Final = {"gary": "6a6d1f0c52e3b7a1", "harry": "6a6d1f1390c4d26e", "larry": "6a6d1f07e81b3f45"}
+
+_DELIVERIES: Final = (
+    ("harry", 1, 915, "push", 48.0),
+    ("larry", 1, 1_388, "push", 21.4),
+    ("harry", 916, 917, "anti_entropy", 10.9),
+    ("larry", 1_389, 1_389, "gap_repair", 6.9),
+    ("larry", 1_390, 1_390, "push", 1.4),
+)
+"""Origin, first and last seq, path, and seconds ago."""
 
 
 def demo_model() -> Model:
-    """Three nodes, one of them suspect; a gate that moves, more cars than spaces, a plate in
-    conflict."""
+    """Three nodes, one of them cut off and behind; a gate that moves, more cars than spaces, a
+    plate in conflict."""
     model = Model()
     for message in _messages():
         model = after(model, message)
@@ -90,7 +116,7 @@ def _messages() -> list[Message]:
     return [
         _polled(9.0, received=88_200, sent=80_300, events=1_204),
         EventPage(NOW, numbered),
-        Compared(NOW, _digest()),
+        Replicated(NOW, read(ReplicaList, _replicas())),
         Counted(NOW, _traffic()),
         Listed(NOW, read(VehicleList, {"items": _stays()}).items),
         _polled(0.0, received=96_900, sent=87_800, events=1_217),
@@ -115,10 +141,13 @@ def _history() -> list[dict[str, Any]]:
 
 
 def _latest() -> list[dict[str, Any]]:
-    return [
-        {"type": kind, "time": rfc3339(AT_MS - int(ago_s * 1_000)), **more}
-        for ago_s, kind, more in _LATEST
-    ]
+    items = []
+    for ago_s, kind, more in _LATEST:
+        item = {"type": kind, "time": rfc3339(AT_MS - int(ago_s * 1_000)), **more}
+        if "seq" in more:
+            item["dot"] = [_IDS[more["member"]], more["seq"]]
+        items.append(item)
+    return items
 
 
 def _traffic() -> Traffic:
@@ -186,12 +215,30 @@ def _polled(ago_s: float, received: int, sent: int, events: int) -> Polled:
     return Polled(at, _document("Status", status), members, gates)
 
 
-def _digest() -> Document:
-    groups = [
-        {"root": _ROOT, "nodes": ["gary", "larry"]},
-        {"root": _OTHER_ROOT, "nodes": ["harry"]},
-    ]
-    return _document("Digest", {"items": groups, "unreachable": []})
+def _replicas() -> Document:
+    vector = {"gary": 2_044, "harry": 917, "larry": 1_390}
+    missing = {"gary": 1, "larry": 1}
+    current = {"member_state": "alive", "state": "current", "lacks": 0, "age_s": 0.0}
+    current |= {"root": _ROOT, "vector": vector}
+    behind = {"member_state": "suspect", "state": "behind", "lacks": 2, "age_s": 2.1}
+    behind |= {"root": _OTHER_ROOT, "missing": missing}
+    behind["vector"] = {origin: seq - missing.get(origin, 0) for origin, seq in vector.items()}
+    rows = {"gary": current, "harry": behind, "larry": current}
+    received: Counter[str] = Counter()
+    deliveries = []
+    for origin, first, last, path, age_s in _DELIVERIES:
+        received[path] += last - first + 1
+        span = {"origin": origin, "replica": _IDS[origin], "first": first, "last": last}
+        deliveries.append(span | {"path": path, "age_s": age_s})
+    body = {
+        "items": [{"name": name, "replica": _IDS[name], **row} for name, row in rows.items()],
+        "origins": list(vector),
+        "received": received,
+        "deliveries": deliveries,
+        "log": {"kept": 2, "waits_for": {"harry": 2}},
+        "tombstones": {"kept": 1_846, "waits_for": {"harry": 1}},
+    }
+    return _document("ReplicaList", body)
 
 
 _MEMBERS: Final = [
@@ -201,16 +248,14 @@ _MEMBERS: Final = [
         "last_heard_s": heard_s,
         "rtt_ms": rtt_ms,
         "gates": gates,
-        "version": "0.1.0",
+        "version": "0.5.0",
         "address": address,
         "incarnation": 1,
-        "events_behind": behind,
-        "synced_s": synced_s,
     }
-    for name, state, heard_s, rtt_ms, gates, address, behind, synced_s in (
-        ("gary", "alive", 0.0, None, 2, "10.0.0.1:7744", None, None),
-        ("harry", "suspect", 1.6, 0.9, 1, "10.0.0.3:7744", 14, 3.1),
-        ("larry", "alive", 0.1, 0.4, 1, "10.0.0.2:7744", 0, 0.9),
+    for name, state, heard_s, rtt_ms, gates, address in (
+        ("gary", "alive", 0.0, None, 2, "10.0.0.1:7744"),
+        ("harry", "suspect", 1.6, 0.9, 1, "10.0.0.3:7744"),
+        ("larry", "alive", 0.1, 0.4, 1, "10.0.0.2:7744"),
     )
 ]
 

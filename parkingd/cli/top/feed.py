@@ -1,12 +1,13 @@
 """Queries the daemon and produces messages for the model, in four threads with a connection each.
 
-The first thread polls status, members and gates. The second requests the digest, which takes as
+The first thread polls status, members and gates. The second compares the replicas, which takes as
 long as the slowest member. The third follows the journal, if the daemon has one. The fourth counts
 the traffic of the last 24 hours, and polls the longest stays every few seconds.
 All messages go into one queue, so a key press never waits for the daemon.
 
-When the daemon dies, the threads reconnect with exponential backoff up to `RETRY_S_MAX`. A timeout
-does not count as a disconnection: the request is retried, and the data is shown as stale.
+When the daemon dies, the threads reconnect with exponential backoff up to `RETRY_S_MAX`, to the
+daemon that `LocalNodes` names then. A timeout does not count as a disconnection: the request is
+retried, and the data is shown as stale.
 """
 
 from __future__ import annotations
@@ -15,9 +16,9 @@ import queue
 import threading
 import time
 from collections.abc import Callable, Mapping
-from pathlib import Path
 from typing import Final
 
+from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.model import (
     Compared,
     Counted,
@@ -28,9 +29,10 @@ from parkingd.cli.top.model import (
     Moment,
     NoEventStream,
     Polled,
+    Replicated,
 )
 from parkingd.cli.top.reading import MINUTE_MS, read, read_traffic
-from parkingd.client.answers import VehicleList
+from parkingd.client.answers import ReplicaList, Status, VehicleList
 from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
@@ -53,8 +55,10 @@ RETRY_S_MIN: Final = 0.2
 RETRY_S_MAX: Final = 3.0
 """The bounds of the reconnection delay, which doubles after each attempt."""
 
-COMPARE_S: Final = 2.0
-"""The minimum interval between digest requests, each of which queries every member."""
+COMPARE_S: Final = 0.5
+DIGEST_S: Final = 2.0
+"""The minimum interval between requests for the replicas, and for the digest of an older daemon.
+Each request queries every member."""
 
 _POLL_TRIGGERS: Final = ("member_", "gate_")
 """Events with these prefixes change other panels, so they trigger a poll, at most once in
@@ -96,18 +100,18 @@ class Feed:
 
     def __init__(
         self,
-        path: Callable[[], Path],
+        nodes: LocalNodes,
         interval_s: float,
         timeout_s: float,
         wake: Callable[[], None],
     ) -> None:
-        """``path`` returns the control socket for each new connection."""
-        self._path = path
+        self._nodes = nodes
         self._timeout_s = timeout_s
         self._wake = wake
         self._messages: queue.SimpleQueue[Message] = queue.SimpleQueue()
         self._stopping = threading.Event()
         self._poll_now = threading.Event()
+        self._compare_now = threading.Event()
         self._interval_s = interval_s
         self._journal_id: object = None
         """The id of the journal that is being followed. Its sequence numbers survive a restart of
@@ -131,6 +135,7 @@ class Feed:
         """Stop the threads, and wait briefly for requests in flight."""
         self._stopping.set()
         self._poll_now.set()
+        self._compare_now.set()
         until_s = time.monotonic() + STOP_WAIT_S
         for thread in self._threads:
             thread.join(max(0.0, until_s - time.monotonic()))
@@ -140,6 +145,7 @@ class Feed:
         if interval_s != self._interval_s:
             self._interval_s = interval_s
             self._poll_now.set()
+            self._compare_now.set()
 
     def take(self) -> list[Message]:
         """The messages since the last call. An exception of a thread is raised again here."""
@@ -163,7 +169,8 @@ class Feed:
         """Connect and run ``act``; after a failure, reconnect with backoff."""
         retry_s = RETRY_S_MIN
         while not self._stopping.is_set():
-            client = ControlClient.connect(self._path(), self._timeout_s)
+            socket = self._nodes.socket()
+            client = ControlClient.connect(socket, self._timeout_s)
             if isinstance(client, ControlClient):
                 began_s = time.monotonic()
                 try:
@@ -176,6 +183,9 @@ class Feed:
                 trouble = client
             if trouble is None or self._stopping.is_set():
                 return
+            if self._nodes.socket() != socket:
+                retry_s = RETRY_S_MIN
+                continue
             if act == self._poll and not _is_timeout(trouble):
                 self._publish(Lost(read_moment(), trouble.reason, trouble.code, trouble.hint))
             self._stopping.wait(retry_s)
@@ -193,13 +203,33 @@ class Feed:
                 if isinstance(answer, Trouble) and _is_fatal(answer):
                     return answer
             if isinstance(status, dict) and isinstance(members, dict):
+                if (lot := read(Status, status).lot) is not None:
+                    self._nodes.lot = lot.lot
                 lot_gates = gates if isinstance(gates, dict) else None
                 self._publish(Polled(read_moment(), status, members, lot_gates))
             self._poll_now.wait(max(0.0, begun_s + self._interval_s - time.monotonic()))
         return None
 
     def _compare(self, client: ControlClient) -> Trouble | None:
-        """Poll the digest, which compares the roots of all members."""
+        """Poll the replicas at every interval, and after new events, whose paths they have."""
+        while not self._stopping.is_set():
+            begun_s = time.monotonic()
+            answer = self._ask(client, "replicas")
+            if not isinstance(answer, Trouble):
+                replicas = read(ReplicaList, answer)
+                silent = [row.name for row in replicas if row.member_state in ("suspect", "dead")]
+                self._publish(Replicated(read_moment(), replicas, self._nodes.isolated_s(silent)))
+            elif answer.code == CODE_USAGE:
+                return self._compare_roots(client)
+            elif _is_fatal(answer):
+                return answer
+            self._stopping.wait(max(0.0, begun_s + COMPARE_S - time.monotonic()))
+            self._compare_now.wait(max(0.0, begun_s + self._interval_s - time.monotonic()))
+            self._compare_now.clear()
+        return None
+
+    def _compare_roots(self, client: ControlClient) -> Trouble | None:
+        """Poll the digest of a daemon that lacks the verb `replicas`."""
         while not self._stopping.is_set():
             begun_s = time.monotonic()
             digest = self._ask(client, "digest")
@@ -207,7 +237,7 @@ class Feed:
                 return digest
             if isinstance(digest, dict):
                 self._publish(Compared(read_moment(), digest))
-            pause_s = max(COMPARE_S, self._interval_s)
+            pause_s = max(DIGEST_S, self._interval_s)
             self._stopping.wait(max(0.0, begun_s + pause_s - time.monotonic()))
         return None
 
@@ -246,6 +276,7 @@ class Feed:
         missed = _number(page, "missed") if wait_s else 0
         if items or missed or not wait_s:
             self._publish(EventPage(read_moment(), items, missed, is_first=not wait_s))
+            self._compare_now.set()
             if wait_s and any(
                 str(item.get("type", "")).startswith(_POLL_TRIGGERS) for item in items
             ):

@@ -21,6 +21,9 @@ GROUPS_MAX: Final = 3
 BARS_MIN: Final = MINUTE_BUCKETS
 """The minimum length of a sparkline: one minute, the period of the rate beside it."""
 
+SWITCH_NOTE_S: Final = 10.0
+"""For this long the second line says that the dashboard has gone on with another node."""
+
 _FLOW_CAPTION_WIDTH: Final = 100
 """A narrower window leaves out the caption of the sparkline."""
 
@@ -39,6 +42,14 @@ HELP: Final = (
     ("Ctrl-Z", "suspend; fg resumes"),
 )
 
+REPLICAS_HELP: Final = (
+    "Each row is the version vector of a node: how many events of each origin it has.",
+    "7 -2 means that it has the first 7, and lacks 2 that another node has.",
+    "AS OF is the age of its report. The origin old sums up all former replica ids.",
+    "An event comes by push, or else by gap repair, anti-entropy or snapshot.",
+    "The log and the tombstones are kept until the disk of every member has them.",
+)
+
 
 def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
     """The status badges. Each has a word, so that none depends on colour."""
@@ -48,6 +59,8 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
         found.append((" DISCONNECTED ", "bad badge"))
     elif model.is_stale(now, ui.interval_s):
         found.append((f" STALE {ago(model.age_s(now) or 0)} ", "warn badge"))
+    elif model.own_isolated_s is not None:
+        found.append((" ISOLATED ", "warn badge"))
     if model.polled is not None and any(each.is_overdue for each in concerns):
         found.append((" DEGRADED ", "warn badge"))
     if ui.paused:
@@ -87,6 +100,8 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
         return "restart parkingd here", "bad"
     if model.is_stale(now, ui.interval_s):
         return "check this machine", "warn"
+    if isolations := model.isolations():
+        return f"{', '.join(isolations)} cut off", "warn"
     concerns = model.concerns()
     if not concerns:
         return "all is well", "good"
@@ -106,10 +121,18 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
         since = clock(model.polled.wall_ms)
         text = f"{model.node} is running, but has not responded since {since}"
         return line((fit(text, width, glyphs), "warn"))
+    before = model.predecessor
+    if before is not None and now.mono_s - before.at.mono_s < SWITCH_NOTE_S:
+        text = f"{before.name} has stopped; the dashboard now watches {model.node}"
+        return line((fit(text, width, glyphs), "warn"))
     concerns = model.concerns()
-    if not concerns:
+    isolations = [
+        f"{name} is isolated for another {ago(left_s)}; `isolate off` there ends it"
+        for name, left_s in model.isolations().items()
+    ]
+    texts = [*isolations, *(each.text for each in concerns)]
+    if not texts:
         return line((fit(_traffic_summary(model), width, glyphs), "dim"))
-    texts = [each.text for each in concerns]
     shown = len(texts)
     while True:
         rest = f" (+{len(texts) - shown} more)" if shown < len(texts) else ""
@@ -119,7 +142,8 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
         shown -= 1
     if rest and width_of(text) > width:
         text = fit(texts[0], width - len(rest), glyphs) + rest
-    return line((fit(text, width, glyphs), "warn" if concerns[0].is_overdue else "plain"))
+    is_urgent = isolations or concerns[0].is_overdue
+    return line((fit(text, width, glyphs), "warn" if is_urgent else "plain"))
 
 
 def _traffic_summary(model: Model) -> str:
@@ -144,7 +168,10 @@ def lot_summary(model: Model, now: Moment) -> str:
         return ""
     since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
     source = ", in and out are net changes" if model.has_stream is False else ""
-    place = f"{model.cluster}, seen by {model.node}, up {duration(model.uptime_s + since_s)}"
+    switch = "" if model.predecessor is None else f" since {model.predecessor.name} stopped"
+    place = (
+        f"{model.cluster}, seen by {model.node}{switch}, up {duration(model.uptime_s + since_s)}"
+    )
     return f"{place}{_quorum_summary(model.majority)}{source}"
 
 
@@ -268,4 +295,7 @@ def help_lines(width: int, glyphs: Glyphs) -> list[Line]:
         ("DEGRADED", "strong"),
         " needs attention: see line 2",
     )
-    return [line(("Keys", "title")), line(""), *rows, line(""), words]
+    isolated = line(("ISOLATED", "strong"), " `isolate` cuts this node off from its peers")
+    legend = [line(text) for text in REPLICAS_HELP]
+    keys_page = [line(("Keys", "title")), *rows, line(""), words, isolated]
+    return [*keys_page, line(""), line(("Replicas", "title")), *legend]

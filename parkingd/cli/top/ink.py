@@ -38,6 +38,7 @@ PALETTE: Final[Mapping[str, Style]] = {
     "badge": Style(bold=True, reverse=True),
     "in": Style(color="green"),
     "out": Style(color="blue"),
+    "repair": Style(color="magenta", bold=True),
     "curve": Style(color="cyan", dim=True),
     "over": Style(color="red", dim=True),
 }

@@ -1,9 +1,11 @@
 """Lays out one frame from the model, the view state and the window size. Pure.
 
-Up to 109 columns the panels are stacked, with the gates beside the replicas. From 110 columns there
-are two columns of panels. A tall window also shows the 24-hour curve. At 80x24 the curve appears
-only when the lot panel is maximised, and the stays replace the replicas when they have the focus.
-Each panel first gets its minimum height, then its preferred height; events and stays take the rest.
+Up to 109 columns the panels are stacked, with the members beside the gates. From 110 columns there
+are two columns of panels. A tall window also shows the 24-hour curve, unless that is nearly empty.
+At 80x24 the curve appears only when the lot panel is maximised, and the stays replace the replicas
+when they have the focus. The replicas take the whole space below the lot if they have the focus and
+need it. Each panel first gets its minimum height, then its preferred height; events and stays take
+the rest.
 """
 
 from __future__ import annotations
@@ -12,7 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
-from parkingd.cli.top import day, header, panels
+from parkingd.cli.top import day, header, panels, replicas
 from parkingd.cli.top.ink import Glyphs, Line, cut, faded, line, width_of
 from parkingd.cli.top.model import Model, Moment
 from parkingd.cli.top.panels import Drawing
@@ -32,7 +34,22 @@ COLUMNS: Final = (
 TWO_COLUMNS_WIDTH: Final = 110
 COLUMN_GAP: Final = 2
 
-REPLICAS_WIDTH_MIN: Final = 24
+LEFT_SHARE: Final = 0.53
+RIGHT_WIDTH_MIN: Final = 72
+LEFT_WIDTH_MIN: Final = 48
+"""The left one of two columns gets its share of the width, but first the right one gets enough for
+the version vectors of three nodes."""
+
+MEMBERS_FIXED_WIDTH: Final = 24
+"""The width of the members beside the gates, without their names."""
+
+TRIO_ROWS: Final = 3
+"""The rows of three nodes take precedence over the lines below them."""
+
+TRIO_HEIGHT: Final = 5
+REPLICAS_HEIGHT: Final = 7
+"""The height of the members and of the replicas of three nodes. They get it before any other panel
+grows, so that the smallest window shows a partition."""
 
 DAY_ROOM: Final = 24
 """The number of lines below the lot from which the 24-hour curve is shown."""
@@ -41,7 +58,7 @@ DAY_SHARE: Final = 0.3
 DAY_HEIGHT_MAX: Final = 19
 """A taller curve adds no information."""
 
-STAYS_ROOM: Final = 22
+STAYS_ROOM: Final = 24
 """The height of the stacked layout from which the stays get a panel of their own."""
 
 LOT_HEIGHT: Final = 3
@@ -53,7 +70,7 @@ HEIGHT_MAX: Final = 10_000
 _DRAW: Final[Mapping[Panel, Callable[[Model, Ui, int, Moment], Drawing]]] = {
     Panel.MEMBERS: panels.members,
     Panel.GATES: panels.gates,
-    Panel.REPLICAS: panels.replicas,
+    Panel.REPLICAS: replicas.replicas,
     Panel.EVENTS: panels.events,
     Panel.STAYS: panels.stays,
 }
@@ -103,16 +120,20 @@ def compose(
 def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
     """The height that shows every line."""
     ui = replace(ui, maximised=False)
-    drawn = {panel: _DRAW[panel](model, ui, width // 2, now) for panel in _DRAW}
+    widths = (
+        _two_column_widths(width) if width >= TWO_COLUMNS_WIDTH else _stacked_widths(model, width)
+    )
+    drawn = {panel: _DRAW[panel](model, ui, widths[panel], now) for panel in _DRAW}
     wants = {panel: max(PANEL_HEIGHT_MIN, _preferred_height(each)) for panel, each in drawn.items()}
     if width >= TWO_COLUMNS_WIDTH:
         left = wants[Panel.MEMBERS] + wants[Panel.GATES] + wants[Panel.STAYS]
         panels_height = max(left, wants[Panel.REPLICAS] + wants[Panel.EVENTS])
     else:
-        beside = max(wants[Panel.GATES], wants[Panel.REPLICAS])
-        panels_height = wants[Panel.MEMBERS] + beside + wants[Panel.STAYS] + wants[Panel.EVENTS]
+        beside = max(wants[Panel.MEMBERS], wants[Panel.GATES])
+        panels_height = beside + wants[Panel.REPLICAS] + wants[Panel.STAYS] + wants[Panel.EVENTS]
+        panels_height = max(panels_height, STAYS_ROOM)
     below = panels_height
-    if model.has_stream is not False:
+    if day.has_curve(model):
         below = max(below, DAY_ROOM)
     while below - _day_height(model, below) < panels_height:
         below += 1
@@ -120,8 +141,8 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
 
 
 def _day_height(model: Model, below: int) -> int:
-    """The height of the 24-hour curve; 0 if it does not fit or the daemon has no events."""
-    if below < DAY_ROOM or model.has_stream is False:
+    """The height of the 24-hour curve; 0 if it does not fit or is nearly empty."""
+    if below < DAY_ROOM or not day.has_curve(model):
         return 0
     height = min(round(below * DAY_SHARE), DAY_HEIGHT_MAX)
     return height - 1 + height % 2
@@ -147,51 +168,53 @@ def _body(
     rest = Size(room.width, room.height - len(lot))
     arrange = _two_columns if room.width >= TWO_COLUMNS_WIDTH else _stacked
     top = [cut(each, room.width, ui.glyphs) for each in lot]
+    if ui.focus is Panel.REPLICAS:
+        drawing = _DRAW[ui.focus](model, ui, room.width, now)
+        if _preferred_height(drawing) > rest.height - TRIO_HEIGHT - PANEL_HEIGHT_MIN:
+            return [*top, *_panel(ui.focus, drawing, ui, rest, extents)]
     return [*top, *arrange(model, ui, rest, now, extents)]
 
 
 def _stacked(
     model: Model, ui: Ui, room: Size, now: Moment, extents: dict[Panel, Extent]
 ) -> list[Line]:
-    has_stays = room.height >= STAYS_ROOM
-    side = Panel.STAYS if ui.focus is Panel.STAYS and not has_stays else Panel.REPLICAS
-    right = max(REPLICAS_WIDTH_MIN, (room.width - COLUMN_GAP) * 3 // 8)
-    if side is Panel.REPLICAS and any(gate.name for gate in model.gates):
-        right = REPLICAS_WIDTH_MIN
-    widths = {
-        Panel.MEMBERS: room.width,
-        Panel.GATES: room.width - COLUMN_GAP - right,
-        side: right,
-        **({Panel.STAYS: room.width} if has_stays else {}),
-        Panel.EVENTS: room.width,
-    }
-    drawn = {panel: _DRAW[panel](model, ui, width, now) for panel, width in widths.items()}
-    rows = [panel for panel in widths if panel is not side]
-    asked = {panel: _preferred_height(drawn[panel]) for panel in rows}
-    if side is Panel.REPLICAS:
-        asked[Panel.GATES] = max(asked[Panel.GATES], _preferred_height(drawn[side]))
-    heights = share(room.height, (PANEL_HEIGHT_MIN,) * len(rows), list(asked.values()))
-    lines: list[Line] = []
-    for panel, height in zip(rows, heights, strict=True):
-        made = _panel(panel, drawn[panel], ui, Size(widths[panel], height), extents)
-        if panel is Panel.GATES:
-            beside = _panel(side, drawn[side], ui, Size(widths[side], height), extents)
-            made = _beside(made, beside)
-        lines += made
+    widths = _stacked_widths(model, room.width)
+    below = [Panel.REPLICAS, Panel.STAYS, Panel.EVENTS]
+    if room.height < STAYS_ROOM:
+        below.remove(Panel.REPLICAS if ui.focus is Panel.STAYS else Panel.STAYS)
+    beside = (Panel.MEMBERS, Panel.GATES)
+    drawn = {panel: _DRAW[panel](model, ui, widths[panel], now) for panel in (*beside, *below)}
+    asked = {Panel.MEMBERS: max(_preferred_height(drawn[panel]) for panel in beside)}
+    asked |= {panel: _preferred_height(drawn[panel]) for panel in below}
+    heights = dict(zip(asked, _heights(room.height, asked, ui), strict=True))
+    heights[Panel.GATES] = heights[Panel.MEMBERS]
+
+    def lines_of(panel: Panel) -> list[Line]:
+        return _panel(panel, drawn[panel], ui, Size(widths[panel], heights[panel]), extents)
+
+    lines = _beside(*map(lines_of, beside))
+    for panel in below:
+        lines += lines_of(panel)
     return lines
+
+
+def _stacked_widths(model: Model, width: int) -> dict[Panel, int]:
+    name_width = max((width_of(member.name) for member in model.members), default=0)
+    left = min(max(MEMBERS_FIXED_WIDTH + name_width, width * 2 // 5), width // 2)
+    beside = {Panel.MEMBERS: left, Panel.GATES: width - COLUMN_GAP - left}
+    return dict.fromkeys(_DRAW, width) | beside
 
 
 def _two_columns(
     model: Model, ui: Ui, room: Size, now: Moment, extents: dict[Panel, Extent]
 ) -> list[Line]:
-    left = (room.width - COLUMN_GAP) * 53 // 100
-    widths = (left, room.width - COLUMN_GAP - left)
+    widths = _two_column_widths(room.width)
     columns: list[list[Line]] = []
-    for width, chosen in zip(widths, COLUMNS, strict=True):
+    for chosen in COLUMNS:
+        width = widths[chosen[0]]
         drawn = [_DRAW[panel](model, ui, width, now) for panel in chosen]
-        heights = share(
-            room.height, (PANEL_HEIGHT_MIN,) * len(drawn), list(map(_preferred_height, drawn))
-        )
+        asked = dict(zip(chosen, map(_preferred_height, drawn), strict=True))
+        heights = _heights(room.height, asked, ui)
         columns.append(
             [
                 made
@@ -200,6 +223,23 @@ def _two_columns(
             ]
         )
     return _beside(*columns)
+
+
+def _two_column_widths(width: int) -> dict[Panel, int]:
+    both = width - COLUMN_GAP
+    left = max(LEFT_WIDTH_MIN, min(round(both * LEFT_SHARE), both - RIGHT_WIDTH_MIN))
+    return dict.fromkeys(COLUMNS[0], left) | dict.fromkeys(COLUMNS[1], both - left)
+
+
+def _heights(room: int, asked: Mapping[Panel, int], ui: Ui) -> list[int]:
+    """The heights of panels above each other, from their preferred heights."""
+    least = dict.fromkeys(asked, PANEL_HEIGHT_MIN)
+    replicas_height = room if ui.focus is Panel.REPLICAS else REPLICAS_HEIGHT
+    for panel, height in ((Panel.MEMBERS, TRIO_HEIGHT), (Panel.REPLICAS, replicas_height)):
+        if panel in asked:
+            spare = room - sum(least.values())
+            least[panel] += max(0, min(spare, min(height, asked[panel]) - PANEL_HEIGHT_MIN))
+    return share(room, list(least.values()), list(asked.values()))
 
 
 def share(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
@@ -222,7 +262,7 @@ def share(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
 
 
 def _preferred_height(drawing: Drawing) -> int:
-    return _heading_height(drawing) + max(1, drawing.rows.total)
+    return _heading_height(drawing) + max(1, drawing.rows.total) + len(drawing.foot)
 
 
 def _heading_height(drawing: Drawing) -> int:
@@ -234,18 +274,18 @@ def _panel(
 ) -> list[Line]:
     """The title, the column headings if any, and the rows that fit."""
     total = drawing.rows.total
-    visible = max(0, size.height - _heading_height(drawing))
-    extents[panel] = Extent(drawing.first, total, visible)
+    room = max(0, size.height - _heading_height(drawing))
+    visible = max(room - len(drawing.foot), min(room, TRIO_ROWS))
+    extents[panel] = Extent(drawing.first, total, visible, drawing.start)
     last = max(0, total - visible)
-    begin = last if panel is Panel.EVENTS else 0
-    top = min(max(ui.tops.get(panel, drawing.first + begin) - drawing.first, 0), last)
+    top = min(max(ui.tops.get(panel, drawing.first + drawing.start) - drawing.first, 0), last)
     shown = drawing.rows.lines(top, top + visible)
     summary = [drawing.summary] if drawing.summary else []
     if total > visible and (panel is not Panel.EVENTS or not ui.follows):
         summary.append(f"{top + 1}-{top + len(shown)} of {total}")
     head = [drawing.head] if drawing.head is not None else []
     title = _title(panel, ", ".join(summary), ui, size.width)
-    return _filled([title, *head, *shown], size, ui.glyphs)
+    return _filled([title, *head, *shown, *drawing.foot, *drawing.extra], size, ui.glyphs)
 
 
 def _title(panel: Panel, summary: str, ui: Ui, width: int) -> Line:

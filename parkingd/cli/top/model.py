@@ -25,6 +25,7 @@ from parkingd.client.answers import (
     Majority,
     Member,
     MemberList,
+    ReplicaList,
     Status,
     Stay,
 )
@@ -49,6 +50,9 @@ STALE_INTERVALS: Final = 2.5
 """The same limit in poll intervals, for a dashboard that polls less often."""
 
 UNKNOWN: Final = "unknown"
+
+LOCAL: Final = "local"
+"""The path of an event that the watched node has recorded itself."""
 
 NO_EVENTS: Final = "this daemon has no event stream"
 
@@ -80,10 +84,20 @@ class Polled:
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """The roots of all members."""
+    """The roots of all members, from a daemon that lacks the verb `replicas`."""
 
     at: Moment
     digest: Document
+
+
+@dataclass(frozen=True, slots=True)
+class Replicated:
+    """The version vectors of all members."""
+
+    at: Moment
+    replicas: ReplicaList
+    isolated_s: Mapping[str, float] = field(default_factory=dict)
+    """The silent members that run on this machine and are isolated, with the remaining seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,7 +145,9 @@ class Lost:
     hint: str = ""
 
 
-Message: TypeAlias = Polled | Compared | EventPage | NoEventStream | Counted | Listed | Lost
+Message: TypeAlias = (
+    Polled | Compared | Replicated | EventPage | NoEventStream | Counted | Listed | Lost
+)
 
 
 class LastCar(NamedTuple):
@@ -140,6 +156,13 @@ class LastCar(NamedTuple):
     plate: str
     direction: str
     at_ms: int
+
+
+class Predecessor(NamedTuple):
+    """The node that the dashboard watched before, and when it went on with another."""
+
+    name: str
+    at: Moment
 
 
 class Sample(NamedTuple):
@@ -164,7 +187,9 @@ class Model:
     version: str = ""
     incarnation: int = 0
     uptime_s: float = 0.0
-    synced: bool = False
+    own_isolated_s: float | None = None
+    """The remaining time for which `isolate` cuts the node off."""
+    predecessor: Predecessor | None = None
     status_concerns: tuple[Concern, ...] = ()
     lot: LotCounts | None = None
     majority: Majority | None = None
@@ -174,6 +199,10 @@ class Model:
     groups: tuple[EqualNodes, ...] | None = None
     """The groups of equal roots; None: not compared yet."""
     silent: tuple[str, ...] = ()
+    replicas: ReplicaList | None = None
+    """None: not compared yet, or the daemon is too old."""
+    isolated_s: Mapping[str, float] = field(default_factory=dict)
+    """See `Replicated`."""
 
     events: tuple[Event, ...] = ()
     """The events, the newest last."""
@@ -206,6 +235,23 @@ class Model:
             if name in group.nodes:
                 return group.root
         return None
+
+    def isolations(self) -> dict[str, float]:
+        """The nodes that are known to be isolated, each with the remaining seconds."""
+        own = {} if self.own_isolated_s is None else {self.node: self.own_isolated_s}
+        return {**self.isolated_s, **own}
+
+    def path_of(self, event: Event) -> str:
+        """How this event has reached the node: `LOCAL`, or the path of a delivery. It is empty for
+        a line that is not replicated, and for one from before the node's start."""
+        if event.dot is None or self.replicas is None:
+            return ""
+        replica, seq = event.dot
+        for delivery in self.replicas.deliveries:
+            if delivery.replica == replica and delivery.first <= seq <= delivery.last:
+                return delivery.path
+        is_own = any(row.replica == replica and row.name == self.node for row in self.replicas)
+        return LOCAL if is_own else ""
 
     def rate(self, counter: str) -> float | None:
         """The rate of a counter per second; None if there are too few samples."""
@@ -262,7 +308,7 @@ class Model:
 def after(model: Model, message: Message) -> Model:
     """The model after this message."""
     following = _folded(model, message)
-    if not isinstance(message, Polled | Compared):
+    if not isinstance(message, Polled | Compared | Replicated):
         return following
     # A concern in the first poll may be as old as the daemon. Differing roots count from now.
     is_first = isinstance(message, Polled) and model.polled is None
@@ -277,6 +323,8 @@ def _folded(model: Model, message: Message) -> Model:
             return _polled(model, message)
         case Compared(digest=digest):
             return _compared(model, read(Digest, digest))
+        case Replicated():
+            return _replicated(model, message)
         case EventPage():
             return _with_events(model, message)
         case NoEventStream(reason=reason):
@@ -294,11 +342,27 @@ def _folded(model: Model, message: Message) -> Model:
 def _compared(model: Model, digest: Digest) -> Model:
     """The largest group comes first. Among equal sizes, the connected node's group does."""
     groups = sorted(digest, key=lambda group: (-len(group.nodes), digest.node not in group.nodes))
-    return replace(model, groups=tuple(groups), silent=digest.unreachable)
+    return replace(model, groups=tuple(groups), silent=digest.unreachable, replicas=None)
+
+
+def _replicated(model: Model, message: Replicated) -> Model:
+    """The groups of equal roots are those of the live nodes in the same answer."""
+    replicas = message.replicas
+    names: dict[str, tuple[str, ...]] = {}
+    for row in replicas:
+        if row.root is not None and row.member_state == "alive":
+            names[row.root] = (*names.get(row.root, ()), row.name)
+    groups = tuple(EqualNodes(root=root, nodes=nodes) for root, nodes in names.items())
+    digest = Digest(node=replicas.node, at=replicas.at, items=groups, unreachable=())
+    return replace(_compared(model, digest), replicas=replicas, isolated_s=message.isolated_s)
 
 
 def _polled(model: Model, message: Polled) -> Model:
     status = read(Status, message.status)
+    if model.node not in ("", status.node):
+        model = replace(model, predecessor=Predecessor(model.node, message.at), incarnation=0)
+    if model.replicas is not None and model.replicas.node != status.node:
+        model = replace(model, replicas=None, groups=None, isolated_s={})
     members = read(MemberList, message.members).items
     lot = status.lot
     is_same_process = status.incarnation == model.incarnation
@@ -322,7 +386,7 @@ def _polled(model: Model, message: Polled) -> Model:
         version=next((each.version for each in members if each.name == status.node), ""),
         incarnation=status.incarnation,
         uptime_s=status.uptime_s,
-        synced=status.synced,
+        own_isolated_s=status.isolated_s,
         status_concerns=tuple(of_status(status, members)),
         lot=lot,
         majority=status.majority,

@@ -11,20 +11,21 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from parkingd.cli.text.event_words import ago
+from parkingd.cli.text.replica_words import path_words
 from parkingd.cli.top.concerns import ROOTS
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, width_of
-from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, UNKNOWN, Model, Moment
+from parkingd.cli.top.model import LOCAL, NO_EVENTS, STALE_AFTER_S, Model, Moment
 from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
 from parkingd.core.plates.normalization import mask_plate
 
-WIDE_GAP_WIDTH: Final = 60
+WIDE_GAP_WIDTH: Final = 76
 """From this panel width, two blanks separate the columns."""
 
 OWNER_WIDTH_MIN: Final = 6
-ROOT_FROM_WIDTH: Final = 26
-"""A narrower panel of replicas has names instead of roots."""
+GATE_FIXED_WIDTH: Final = 24
+"""The name of a gate leaves this much for its number, its state and its owner."""
 
 WEEK_MS: Final = 6 * 24 * 3_600 * 1_000
 """Beyond six days, the name of a weekday is ambiguous."""
@@ -81,6 +82,12 @@ class Drawing(NamedTuple):
     rows: Rows
     first: int = 0
     """The number of the first row, when earlier rows are no longer kept."""
+    start: int = 0
+    """The row that is at the top until the user scrolls, if not all rows fit."""
+    foot: Sequence[Line] = ()
+    """Lines below the rows, which do not scroll."""
+    extra: Sequence[Line] = ()
+    """Lines that fill what room is left."""
 
 
 RowT = TypeVar("RowT")
@@ -149,9 +156,20 @@ def plate_shown(plate: str, ui: Ui) -> str:
     return mask_plate(plate) if ui.masked else plate
 
 
-def _matches(text: str, words: Iterable[object]) -> bool:
+def matches(text: str, words: Iterable[object]) -> bool:
+    """Whether a row with these words passes the filter ``text``."""
     wanted = text.casefold()
     return not wanted or any(wanted in str(word).casefold() for word in words if word is not None)
+
+
+def do_roots_differ(model: Model) -> bool:
+    """Whether the roots have differed for longer than events in transit can explain."""
+    return any(concern.key == ROOTS for concern in model.concerns())
+
+
+def path_style(path: str) -> str:
+    """The style of a delivery path. Those that make up for a missed push stand out."""
+    return "plain" if path in ("push", "etcd", LOCAL) else "repair"
 
 
 # --- members -------------------------------------------------------------------------------------
@@ -162,18 +180,18 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen = [
         member
         for member in model.members
-        if _matches(ui.filter_of(Panel.MEMBERS), (member.name, member.state, member.address))
+        if matches(ui.filter_of(Panel.MEMBERS), (member.name, member.state, member.address))
     ]
     chosen.sort(key=_member_order(ui.sort_of(Panel.MEMBERS), model.node))
     usual = model.groups[0].root if model.groups else None
     late_s = model.age_s(now) or 0.0
-    do_roots_differ = _do_roots_differ(model)
+    is_lasting = do_roots_differ(model)
 
     def root(member: Member) -> Part:
         found = model.root_of(member.name)
         if found is None:
             return "-", "dim"
-        return found[:8], "bad" if found != usual and do_roots_differ else "dim"
+        return found[:8], "bad" if found != usual and is_lasting else "dim"
 
     def heard(member: Member) -> Part:
         if member.name == model.node or model.lost is not None:
@@ -187,9 +205,11 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("state", 7, lambda m: (m.state, STATE_STYLES.get(m.state, "plain"))),
         Column("name", 0, lambda m: (m.name, "strong")),
         Column("heard", 7, heard, right=True),
-        Column("trip ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", right=True),
+        Column(
+            "trip ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", 46, right=True
+        ),
         Column("gates", 5, lambda m: str(m.gates), right=True),
-        Column("root", 8, root),
+        Column("root", 8, root, from_width=56),
         Column("version", 9, lambda m: (m.version, "dim"), from_width=76),
         Column("address", 21, lambda m: (m.address or "", "dim"), from_width=96),
         Column("incarnation", 13, lambda m: (str(m.incarnation), "dim"), from_width=112),
@@ -225,7 +245,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen = [
         gate
         for gate in model.gates
-        if _matches(ui.filter_of(Panel.GATES), _gate_words(gate, ui.glyphs))
+        if matches(ui.filter_of(Panel.GATES), _gate_words(gate, ui.glyphs))
     ]
     chosen.sort(key=_gate_order(ui.sort_of(Panel.GATES), model))
 
@@ -238,15 +258,19 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return f"{last.direction} {plate} {age}", last.direction
 
     mode: Column[Gate] = Column("mode", 6, _mode)
-    name_width = min(max((width_of(it.name) for it in model.gates), default=0), width // 2 - 4)
+    name_width = min(
+        max((width_of(it.name) for it in model.gates), default=0), width - GATE_FIXED_WIDTH
+    )
     name: Column[Gate] = Column("name", max(4, name_width), lambda g: g.name or ("-", "dim"))
+    owner_width = max((width_of(_owner(it, ui.glyphs)) for it in model.gates), default=0)
+    epoch_from_width = 66 + name_width if name_width else 37 + min(owner_width, 20)
     columns: list[Column[Gate]] = [
         Column("gate", 4, lambda g: (str(g.gate), "strong"), right=True),
         *((name,) if name_width else ()),
         Column("state", 9, lambda g: (g.state, STATE_STYLES.get(g.state, "plain"))),
         *((mode,) if any(gate.mode != "auto" for gate in model.gates) else ()),
         Column("owner", 0, lambda g: _owner(g, ui.glyphs)),
-        Column("epoch", 5, lambda g: str(g.epoch), name_width and 66 + name_width, right=True),
+        Column("epoch", 5, lambda g: str(g.epoch), epoch_from_width, right=True),
     ]
     gap = 1 + (width >= WIDE_GAP_WIDTH)
     taken = OWNER_WIDTH_MIN + sum(it.width + gap for it in columns if width >= it.from_width)
@@ -255,7 +279,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     head, rows = table(columns, chosen, width, ui.glyphs)
     counts = [
         f"{count} {state}"
-        for state in ("served", "moving", "unowned", "contested")
+        for state in _GATE_RANK
         if (count := sum(gate.state == state for gate in model.gates))
     ]
     held = [
@@ -263,7 +287,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         for mode in ("open", "closed")
         if (count := sum(gate.mode == mode for gate in model.gates))
     ]
-    return Drawing(", ".join((*counts, *held)), head, rows)
+    return Drawing(", ".join((*held, *counts)), head, rows)
 
 
 def _mode(gate: Gate) -> Part:
@@ -302,74 +326,6 @@ def _gate_order(name: str, model: Model) -> Callable[[Gate], tuple[object, ...]]
             return lambda g: (g.gate,)
 
 
-# --- replicas ------------------------------------------------------------------------------------
-
-
-def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
-    """Groups of equal roots, and how fast events come."""
-    if model.lost is not None or model.is_stale(now, ui.interval_s):
-        return Drawing(UNKNOWN, None, fixed([]))
-    facts = [line((fact, "dim")) for fact in _facts(model)]
-    if model.groups is None:
-        return Drawing("not compared yet", None, fixed(facts))
-    other, other_style = ("differs", "bad") if _do_roots_differ(model) else ("syncing", "dim")
-    kinds = [("equal" if at == 0 else other, group) for at, group in enumerate(model.groups)]
-    rows: list[Line] = []
-    for kind, group in kinds:
-        names = ", ".join(group.nodes)
-        if _matches(ui.filter_of(Panel.REPLICAS), (kind, names, group.root)):
-            style = "good" if kind == "equal" else other_style
-            word = f"{len(group.nodes)} {kind}"
-            root = f"{group.root[:8]} " * (width >= ROOT_FROM_WIDTH)
-            rows.append(line((f"{word:<9}", style), " ", (root, "dim"), names))
-    silent = ", ".join(model.silent)
-    if silent and _matches(ui.filter_of(Panel.REPLICAS), ("silent", silent)):
-        word = f"{len(model.silent)} silent"
-        rows.append(
-            line((f"{word:<9}", "warn"), " ", "-------- " * (width >= ROOT_FROM_WIDTH), silent)
-        )
-    if len(model.groups) > 1:
-        summary = "not all equal" if _do_roots_differ(model) else "syncing"
-    elif silent:
-        summary = f"{len(model.silent)} silent"
-    else:
-        summary = f"all {sum(len(group.nodes) for group in model.groups)} equal"
-    return Drawing(summary, None, fixed([*rows, *facts]))
-
-
-def _do_roots_differ(model: Model) -> bool:
-    """Whether the roots have differed for longer than events in transit can explain."""
-    return any(concern.key == ROOTS for concern in model.concerns())
-
-
-def _facts(model: Model) -> list[str]:
-    events, received, sent = (
-        model.rate(name) for name in ("events_received", "bytes_in", "bytes_out")
-    )
-    synced = "in sync" if model.synced else "not in sync yet"
-    behind = _behind(model)
-    if events is None or received is None or sent is None:
-        return [synced, *behind]
-    return [
-        f"{synced}, {events:.1f} events/s in",
-        f"{received / 1_000:.1f} KB/s in, {sent / 1_000:.1f} out",
-        *behind,
-    ]
-
-
-def _behind(model: Model) -> list[str]:
-    """Which members lack events, and when this node last had all events of each."""
-    facts = []
-    ages = [member.synced_s for member in model.members if member.synced_s is not None]
-    if ages:
-        facts.append(f"last full sync {min(ages):.0f} s ago")
-    for member in model.members:
-        if member.events_behind:
-            events = "event" if member.events_behind == 1 else "events"
-            facts.append(f"{member.name}: {member.events_behind} {events} behind")
-    return facts
-
-
 # --- events --------------------------------------------------------------------------------------
 
 
@@ -384,17 +340,25 @@ def events(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     wanted = ui.filter_of(Panel.EVENTS)
     chosen = model.events
     if wanted:
-        chosen = tuple(each for each in chosen if _matches(wanted, _event_words(each, ui)))
+        chosen = tuple(each for each in chosen if matches(wanted, _event_words(each, model, ui)))
+    paths = {it.path for it in model.replicas.deliveries} if model.replicas else set()
+    path_width = max(len(path_words(it)) for it in (LOCAL, *paths))
+
+    def path(event: Event) -> Part:
+        found = model.path_of(event)
+        return path_words(found), path_style(found)
+
     columns: tuple[Column[Event], ...] = (
         Column("time", 8, lambda e: (clock(e.at_ms), "dim")),
-        Column("type", 14, lambda e: (e.type, _EVENT_STYLES.get(e.type, "plain"))),
+        Column("type", 15, lambda e: (e.type, _EVENT_STYLES.get(e.type, "plain"))),
         Column("plate", 10, lambda e: plate_shown(e.plate, ui) if e.plate else "", from_width=36),
         Column("gate", 4, lambda e: "" if e.gate is None else str(e.gate), right=True),
+        *([Column("path", path_width, path)] if model.replicas else []),
         Column("what", 0, lambda e: (_what(e, ui), "dim")),
     )
     _, rows = table(columns, chosen, width, ui.glyphs)
     summary = f"{model.events_missed} missed" if model.events_missed else ""
-    return Drawing(summary, None, rows, 0 if wanted else model.events_before)
+    return Drawing(summary, None, rows, 0 if wanted else model.events_before, start=rows.total)
 
 
 def _what(event: Event, ui: Ui) -> str:
@@ -403,10 +367,10 @@ def _what(event: Event, ui: Ui) -> str:
     return ": ".join(filter(None, (event.member, detail)))
 
 
-def _event_words(event: Event, ui: Ui) -> tuple[object, ...]:
+def _event_words(event: Event, model: Model, ui: Ui) -> tuple[object, ...]:
     """The values that the filter searches. They exclude masked plates."""
     plate = plate_shown(event.plate, ui) if event.plate else None
-    return (event.type, plate, event.gate, _what(event, ui))
+    return (event.type, plate, event.gate, path_words(model.path_of(event)), _what(event, ui))
 
 
 # --- stays ---------------------------------------------------------------------------------------
@@ -423,7 +387,7 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return plate_shown(stay.plate, ui), stay.gate, names.get(stay.gate)
 
     wanted = ui.filter_of(Panel.STAYS)
-    chosen = [stay for stay in model.stays if _matches(wanted, words(stay))]
+    chosen = [stay for stay in model.stays if matches(wanted, words(stay))]
     columns: tuple[Column[Stay], ...] = (
         Column("plate", 10, lambda s: (plate_shown(s.plate, ui), "strong")),
         Column(

@@ -8,7 +8,7 @@ raises. All text is made printable, so that it cannot move the cursor.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import MISSING, dataclass, fields, is_dataclass
+from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
 from datetime import UTC, datetime
 from functools import cache
 from itertools import cycle
@@ -39,6 +39,8 @@ class Event:
     member: str | None
     detail: str
     """The other fields of the event, as text."""
+    dot: tuple[str, int] | None = None
+    """The replicated event that this line reports."""
 
 
 class GateCars(NamedTuple):
@@ -103,7 +105,12 @@ def read_traffic(day: LastDay, now_ms: int) -> Traffic:
 def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:
     """One event. An event without a readable time gets the time of its arrival."""
     at_ms = read_time_ms(item.get("time"), arrived_ms)
-    return read(Event, {**item, "at_ms": at_ms, "detail": detail_of(item)})
+    event = read(Event, {**item, "at_ms": at_ms, "detail": detail_of(item), "dot": None})
+    match item.get("dot"):
+        case [str(replica), int(seq)]:
+            return replace(event, dot=(replica, seq))
+        case _:
+            return event
 
 
 def read_time_ms(text: object, default_ms: int) -> int:

@@ -29,6 +29,7 @@ _COLOURS: Final = {
     "yellow": "#e6c14c",
     "red": "#ff7b72",
     "blue": "#79b8ff",
+    "magenta": "#d2a8ff",
 }
 """These colours are legible on the background, even when dimmed."""
 

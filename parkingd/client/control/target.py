@@ -20,6 +20,7 @@ from parkingd.client.control.client import (
     Trouble,
 )
 from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import Document
 from parkingd.system.rundir import (
     SYSTEM_DIR,
     Daemon,
@@ -88,17 +89,28 @@ def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
     """The first daemon that is ready, or else responds; None if they may keep different lots. One
     that reports no lot counts with those in its directory, where daemons discover each other."""
     probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
-    statuses = {}
-    for daemon in daemons:
-        if not isinstance(client := ControlClient.connect(daemon.socket, probe_s), Trouble):
-            with closing(client):
-                if not isinstance(status := client.call("status", {}), Trouble):
-                    statuses[daemon] = status
+    statuses = {it: status for it in daemons if (status := status_of(it, probe_s)) is not None}
     lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}
     unknown = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
     if len({(it.cluster, lot) for it, lot in lots.items()}) + len(unknown) > 1:
         return None
     return max(statuses, key=lambda it: statuses[it]["ready"], default=None)
+
+
+def status_of(daemon: Daemon, timeout_s: float) -> Document | None:
+    """The status of this daemon; None if it does not report one in time."""
+    client = ControlClient.connect(daemon.socket, timeout_s)
+    if isinstance(client, Trouble):
+        return None
+    with closing(client):
+        status = client.call("status", {})
+    return None if isinstance(status, Trouble) else status
+
+
+def names_one_daemon(given: Target, environ: Mapping[str, str]) -> bool:
+    """Whether a flag or a variable asks for one particular daemon."""
+    variables = (environ.get("PARKINGD_CONTROL"), environ.get("PARKINGD_NAME"))
+    return any((given.control, given.name, *variables))
 
 
 def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:

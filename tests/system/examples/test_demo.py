@@ -39,10 +39,9 @@ from parkingd.cli.demo.show import (
 from parkingd.core.time.zones import offset_at
 from tests import ROOT
 from tests.support.emulator import Emulator
-from tests.support.polling import until
+from tests.support.polling import TIMEOUT_S, until
 
 EXAMPLES = ROOT / "examples"
-TIMEOUT_S = 60.0
 INTERRUPTED = 130
 
 
@@ -57,6 +56,9 @@ class Window:
         )
         os.close(follower)
         os.set_blocking(self._leader, False)
+
+    def type(self, keys: bytes) -> None:
+        os.write(self._leader, keys)
 
     def until(self, holds: Callable[[], object], what: str) -> None:
         deadline_s = time.monotonic() + TIMEOUT_S
@@ -110,7 +112,7 @@ def folder_of(process: subprocess.Popen[str]) -> Path | None:
 
 
 def test_the_demo_shows_daemons_being_killed_and_cleans_up_after_ctrl_c() -> None:
-    window = Window("--kill-every", "3")
+    window = Window("--kill-every", "10", "--speed", "100")
     try:
         window.until(lambda: "1 dead" in window.screen.text, "shown with a dead member")
         assert "/404 inside" in window.screen.text
@@ -138,7 +140,9 @@ def test_barriers_open_while_a_node_is_dead() -> None:
         with lanes.relay, closing(lanes):
             lanes.start(*NAMES)
             lanes.apply_devices()
-            assert lanes.call("larry", "wait", {"conditions": [["balanced", 1, True]]}, 30)["met"]
+            assert lanes.call("larry", "wait", {"conditions": [["balanced", 1, True]]}, TIMEOUT_S)[
+                "met"
+            ]
             gates = lanes.call("larry", "gates", {})["items"]
             lanes.kill(gates[0]["owner"])
             for request, enters in enumerate((True, False)):
@@ -149,19 +153,30 @@ def test_barriers_open_while_a_node_is_dead() -> None:
             assert any(each["state"] == "ok" for each in cameras)
 
 
-def test_the_dashboard_goes_on_when_its_own_node_is_killed() -> None:
-    window = Window("--kill-every", "1000")
+def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own() -> None:
+    window = Window("--kill-every", "1000", "--speed", "30")
+
+    def until_shown(pattern: str) -> None:
+        window.until(lambda: re.search(pattern, window.screen.text), f"shown: {pattern}")
+
     try:
-        window.until(lambda: "seen by larry" in window.screen.text, "shown")
-        window.until(lambda: re.search(r"kill -9 \d+", window.screen.text), "shown with the task")
-        pid = int(re.findall(r"kill -9 (\d+)", window.screen.text)[0])
-        assert pid in session_of(window.process)
-        os.kill(pid, signal.SIGKILL)
-        window.until(lambda: "seen by gary" in window.screen.text, "shown by gary")
-        window.until(lambda: re.search(r"dead +larry", window.screen.text), "shown without larry")
-        assert "DISCONNECTED" not in window.screen.text
-        window.process.terminate()
+        until_shown("seen by larry")
+        for key, shown in ((b"i", "harry is isolated"), (b"f", "harry is silent")):
+            until_shown("3 alive")
+            window.type(key)
+            until_shown(shown)
+            until_shown("1 dead")
+            window.type(key)
+            until_shown(r"n next *\n")
+        until_shown("3 alive")
+        window.type(b"nx")
+        until_shown("seen by (gary|harry) since larry stopped")
+        until_shown("dead +larry")
+        window.type(b"q")
         window.until(lambda: window.process.poll() is not None, "ended")
+        assert window.process.returncode == 0
+        until_shown("one root on all three")
+        assert session_of(window.process) == {}
     finally:
         window.close()
 
@@ -248,6 +263,9 @@ class FakeNodes(LaneComputers):
     def start_unsynced(self, *names: str) -> None:
         self.incidents += [("started", name) for name in names]
 
+    def are_all_alive(self) -> bool:
+        return True
+
     def root(self) -> str:
         return "the root"
 
@@ -283,6 +301,14 @@ def test_the_demo_ends_with_the_day_and_kills_the_daemons_in_turn() -> None:
     assert nodes.inside == set()
     assert show.turned_away > 100
     assert f"{show.turned_away:,} were turned away; daemons killed: " in show.summary()
+
+
+def test_the_demo_kills_no_more_daemons_once_the_visitor_causes_faults() -> None:
+    nodes = FakeNodes(404)
+    show = Show(nodes, FakeDashboard(100_000), 20.0, may_kill=lambda: not nodes.incidents)
+    park = DAYS["ulm"]
+    show.run(arrivals_of(list(steps_of(read_day(DATA / park.file, park.spaces), 1))), 300.0, None)
+    assert nodes.incidents == [("killed", "gary"), ("started", "gary")]
 
 
 def test_the_demo_ends_at_its_time_limit_or_when_the_user_quits() -> None:

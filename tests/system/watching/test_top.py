@@ -21,6 +21,7 @@ import pytest
 
 from tests.support.emulator import Emulator
 from tests.support.harness import TIMEOUT_S, Answer, Cluster, Daemon, frozen
+from tests.support.polling import until
 
 SHELL = """
 import fcntl, os, signal, sys, termios
@@ -141,9 +142,11 @@ class Window:
 
 @contextmanager
 def dashboard(
-    cluster: Cluster, daemon: Daemon, *flags: str, **environment: str
+    cluster: Cluster, daemon: Daemon | None, *flags: str, **environment: str
 ) -> Iterator[Window]:
-    arguments = ["top", "--control", f"ipc://{daemon.control}", *flags]
+    """``daemon``: None lets the dashboard choose."""
+    target = () if daemon is None else ("--control", f"ipc://{daemon.control}")
+    arguments = ["top", *target, *flags]
     settings = {"TERM": "xterm-256color", "PYTHONPATH": os.getcwd(), "LANG": "C.UTF-8"}
     window = Window(arguments, cluster.environment(**settings | environment))
     try:
@@ -171,10 +174,10 @@ def test_a_new_car_is_shown_and_the_frame_follows_the_window_size(cluster: Clust
         gary.read("track", "ABC123", 1)
         window.until_shown("1/100", "in 1/min")
         window.resize(120, 36)
-        window.until_shown("q quit", "1/100", "entered", "gate_claimed")
+        window.until_shown("q quit", "1/100", "entered", "local")
         assert len(window.screen.lines[-1]) <= 120
         window.until(lambda: window.screen.lines[-1].startswith("q quit"), "the last line is used")
-        window.until_shown("99 of 100 spaces free", "last hour", "1 car in, 0 out")
+        window.until_shown("99 of 100 spaces free", "1 car in, 0 out")
         window.resize(40, 10)
         window.until_shown("40x10 is too small")
         window.resize(80, 24)
@@ -200,6 +203,39 @@ def test_a_killed_daemon_leaves_its_last_frame_and_a_new_one_is_found(cluster: C
         cluster.start("gary")
         window.until(lambda: "DISCONNECTED" not in window.screen.text, "it is found again")
         window.until_shown("1/100", "4 served")
+        window.leave()
+
+
+def test_without_a_name_the_dashboard_goes_on_with_a_node_of_the_same_car_park(
+    cluster: Cluster,
+) -> None:
+    gary, harry = cluster.start_all("gary", "harry")
+    here = ("--runtime-dir", str(gary.control.parent.parent))
+    with dashboard(cluster, None, *here) as free:
+        free.until_shown("all 2 equal", "seen by")
+        first, second = (gary, harry) if "seen by gary" in free.screen.text else (harry, gary)
+        with dashboard(cluster, None, *here, "--name", first.name) as named:
+            named.until_shown(f"seen by {first.name}")
+            first.end(signal.SIGKILL)
+            named.until_shown("DISCONNECTED", f"seen by {first.name}")
+        switch = f"seen by {second.name} since {first.name} stopped"
+        free.until_shown(switch, f"{first.name} is silent", "4 served")
+        free.leave()
+
+
+def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> None:
+    gary, larry = cluster.start_all("gary", "larry")
+    with dashboard(cluster, gary) as window:
+        window.until_shown("all 2 equal")
+        larry.read("isolate", "10m")
+        gary.read("track", "HERE1", 1)
+        larry.read("track", "THERE1", 2)
+        window.until_shown("larry is isolated", "and lacks", "for larry", "1/100")
+        larry.read("isolate", "off")
+        window.until_shown("all 2 equal", "2/100")
+        window.type(b"/THERE1\r")
+        path = r"THERE1 +2 +(anti-entropy|gap repair)"
+        window.until(lambda: re.search(path, window.screen.text), "the car has its path")
         window.leave()
 
 
@@ -325,10 +361,14 @@ def test_output_that_is_not_a_terminal_gets_a_hint_to_use_once(
 
 def test_once_prints_one_plain_frame_and_exits(shared_cluster: Cluster, trio: Trio) -> None:
     trio[0].wait_for("gates=4")
-    for _ in range(10):  # In their first seconds the nodes record levels and move gates.
+
+    def settled_frame() -> list[Answer]:
+        """In their first seconds the nodes record levels and move gates."""
         answer = ctl(shared_cluster, trio[0], "top", "--once", COLUMNS="120")
-        if answer.status or ("4 served" in answer.out and "all 3 equal" in answer.out):
-            break
+        is_settled = "4 served" in answer.out and "all 3 equal" in answer.out
+        return [answer] if answer.status or is_settled else []
+
+    (answer,) = until(settled_frame, "a frame shows equal replicas")
     assert (answer.status, answer.err) == (0, "")
     assert "\x1b" not in answer.out
     for words in ("gary", "/100 inside", "4 served", "all 3 equal"):

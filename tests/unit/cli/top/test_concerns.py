@@ -9,7 +9,7 @@ import pytest
 from parkingd.cli.top.concerns import GRACE_S, ROOTS_GRACE_S
 from parkingd.cli.top.header import header
 from parkingd.cli.top.model import Compared, Message, Model, after
-from parkingd.cli.top.panels import replicas
+from parkingd.cli.top.replicas import replicas
 from parkingd.cli.top.ui import Ui
 from tests.unit.cli.top.polls import moment, polled
 

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from parkingd.cli.top.feed import WATCH_S, Feed
+from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.model import (
     Compared,
     Counted,
@@ -21,6 +22,7 @@ from parkingd.cli.top.model import (
     Model,
     NoEventStream,
     Polled,
+    Replicated,
     after,
 )
 from parkingd.formats.control.control_wire import Reply, Request
@@ -46,6 +48,8 @@ class ScriptedDaemon(StandIn):
         self.has_stream = True
         self.stays: list[list[object]] | None = None
         """The stays to list; None: the daemon cannot list the longest stays."""
+        self.replicas: dict[str, Any] | None = None
+        """The answer of `replicas`; None: the daemon lacks that verb."""
         self.refused: set[str] = set()
         self.silent: set[str] = set()
         self.asked: list[tuple[str, Any]] = []
@@ -99,6 +103,8 @@ class ScriptedDaemon(StandIn):
             "gates": ("GateList", {"items": [{"gate": 1, "state": "served", "owner": "gary"}]}),
             "digest": ("Digest", {"items": [{"root": "ab", "nodes": ["gary"]}], "unreachable": []}),
         }
+        if self.replicas is not None:
+            bodies["replicas"] = ("ReplicaList", self.replicas)
         if request.verb == "vehicles" and self.stays is not None:
             assert request.args["longest"] > 0
             return self._reply(request.id, "VehicleList", {"rows": self.stays})
@@ -118,7 +124,7 @@ class Listener:
     def __init__(self, path: Path, interval_s: float, timeout_s: float) -> None:
         self.messages: list[Message] = []
         self.woken = threading.Event()
-        self.feed = Feed(lambda: path, interval_s, timeout_s, self.woken.set)
+        self.feed = Feed(LocalNodes(path), interval_s, timeout_s, self.woken.set)
 
     def heard(self, kind: type[Message], count: int = 1) -> Callable[[], bool]:
         def has() -> bool:
@@ -185,6 +191,30 @@ def test_status_and_roots_are_polled_repeatedly(path: Path) -> None:
         assert listener.woken.is_set()
         assert listener.model.node == "gary"
         assert [gate.owner for gate in listener.model.gates] == ["gary"]
+
+
+def test_a_daemon_without_the_verb_replicas_is_asked_for_it_once(path: Path) -> None:
+    with scripted(path) as daemon, listening(path) as listener:
+        until(listener.heard(Compared, 2))
+        assert [verb for verb, _ in daemon.asked].count("replicas") == 1
+
+
+def test_an_event_triggers_a_request_for_the_replicas(path: Path) -> None:
+    with scripted(path) as daemon:
+        daemon.replicas = {"items": [{"name": "gary", "state": "current"}]}
+        with listening(path, interval_s=3_600) as listener:
+            until(listener.heard(Replicated))
+            until(listener.heard(EventPage))
+            delivery = {"replica": "0b", "first": 1, "last": 7, "path": "gap_repair"}
+            daemon.replicas = daemon.replicas | {"deliveries": [delivery]}
+            daemon.add_events(event(1) | {"dot": ["0b", 7]})
+
+            def paths() -> list[str]:
+                listener.heard(Replicated)()
+                return [listener.model.path_of(each) for each in listener.model.events]
+
+            until(lambda: paths() == ["gap_repair"])
+            assert "digest" not in [verb for verb, _ in daemon.asked]
 
 
 def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None:
@@ -327,7 +357,7 @@ def test_a_slow_digest_does_not_delay_polls(path: Path) -> None:
 
 def test_an_exception_in_a_thread_is_raised_by_take(path: Path) -> None:
     with scripted(path):
-        feed = Feed(lambda: path, 0.05, 1.0, lambda: None)
+        feed = Feed(LocalNodes(path), 0.05, 1.0, lambda: None)
         hook = threading.excepthook
         raised = threading.Event()
 

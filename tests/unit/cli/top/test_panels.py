@@ -23,7 +23,7 @@ from parkingd.cli.top.layout import (
 )
 from parkingd.cli.top.model import Compared, EventPage, Lost, Model, Moment, NoEventStream, after
 from parkingd.cli.top.panels import clock
-from parkingd.cli.top.reading import read
+from parkingd.cli.top.reading import Traffic, read
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import (
     Gate,
@@ -94,16 +94,17 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
     assert ("last hour" in shown) == (size.height >= 30)
-    assert "syncing" in shown
+    assert "harry is silent and lacks 2" in shown
     assert "q quit" in shown
 
 
-def test_80x24_shows_every_column_and_all_of_a_small_cluster() -> None:
+def test_80x24_shows_the_main_columns_and_all_of_a_small_cluster() -> None:
     shown = text(demo_model())
-    for word in ("STATE", "NAME", "HEARD", "TRIP", "GATES", "ROOT", "OWNER", "EPOCH", "LAST CAR"):
+    for word in ("STATE", "NAME", "HEARD", "GATES", "ROOT", "OWNER", "LAST CAR"):
         assert word in shown, word
     for word in (
         "out HDX2204 18s",
+        "2043 -1",
         "gary → larry",
         "8b7fdcc7",
         "5d31c20a",
@@ -132,7 +133,27 @@ def test_a_tall_window_of_80_columns_has_every_panel_and_the_day() -> None:
     assert "last hour" in shown
 
 
+@pytest.mark.parametrize(
+    ("grown", "inside", "is_shown"),
+    [
+        ((0,) * 1_440, 0, False),
+        ((None,) * 1_426 + (0,) * 14, 9, False),
+        ((9,) * 1_426 + (0,) * 14, 9, False),
+        ((None,) * 1_260 + (0,) * 180, 9, True),
+    ],
+    ids=["no car", "minutes old", "cars for minutes", "hours old"],
+)
+def test_a_nearly_empty_curve_gives_up_its_space(grown: tuple, inside: int, is_shown: bool) -> None:
+    traffic = Traffic(NOW.wall_ms, grown, ())
+    model = replace(quiet(), traffic=traffic, lot=replace(QUIET, inside=inside))
+    lines = drawn(model, Size(170, 48))
+    assert ("2 Members" not in lines[5]) == is_shown
+    assert "last hour" in text(model, ui=Ui(focus=Panel.LOT, maximised=True))
+
+
 def test_wider_windows_show_more() -> None:
+    for word in ("TRIP", "EPOCH"):
+        assert word in text(demo_model(), Size(170, 48)), word
     assert "10.0.0.3:7744" not in text(demo_model(), Size(80, 24))
     assert "10.0.0.3:7744" in text(demo_model(), Size(200, 60))
 
@@ -153,7 +174,7 @@ def test_a_printed_frame_has_every_line() -> None:
     model = replace(many_gates(40), events=demo_model().events[-5:])
     height = natural_height(model, Ui(), 80, NOW)
     shown = text(model, Size(80, height))
-    assert all(re.search(rf"^ *{number} served", shown, re.MULTILINE) for number in range(1, 41))
+    assert all(re.search(rf" {number} served", shown, re.MULTILINE) for number in range(1, 41))
 
 
 @pytest.mark.parametrize("room", range(9, 60))
@@ -177,13 +198,13 @@ def test_every_problem_is_shown_as_a_word() -> None:
     )
     concerns = tuple(of_status(read(Status, {}), members))
     shown = text(replace(quiet(), gates=gates, members=members, status_concerns=concerns))
-    for words in ("unowned   nobody", "contested gary, joe", "dead     joe", "12s ago", "DEGRADED"):
+    for words in ("unowned   nobody", "contested gary, joe", "dead    joe", "12s ago", "DEGRADED"):
         assert words in shown, words
 
 
 def test_suspect_and_dead_members_come_before_alive_ones() -> None:
     lines = drawn(demo_model())
-    rows = [row[:20].split() for row in lines if re.match(r"[* ]  (alive|suspect) ", row)]
+    rows = [row[:17].split() for row in lines if re.match(r"[* ] (alive|suspect) ", row)]
     assert rows == [["suspect", "harry"], ["*", "alive", "gary"], ["alive", "larry"]]
 
 
@@ -257,8 +278,8 @@ def test_a_filter_keeps_matching_rows_and_is_shown_in_the_title() -> None:
     ui = Ui(focus=Panel.EVENTS, maximised=True, filters={Panel.EVENTS: "overb"})
     lines = drawn(demo_model(), ui=ui)
     assert "/overb" in lines[2]
-    assert [row for row in lines[3:-1] if row] == [
-        "13:15:20  warning                           gary: overbooked by 3"
+    assert [" ".join(row.split()) for row in lines[3:-1] if row] == [
+        "13:15:20 warning gary: overbooked by 3"
     ]
 
 
@@ -270,7 +291,7 @@ def test_a_filter_applies_while_it_is_typed() -> None:
 
 @pytest.mark.parametrize(
     ("sort", "order"),
-    [(0, ["1", "2", "3", "4"]), (1, ["4", "1", "2", "3"]), (4, ["1", "3", "4", "2"])],
+    [(0, ["1", "2", "3", "4"]), (1, ["4", "1", "2", "3"]), (4, ["2", "3", "1", "4"])],
 )
 def test_gates_are_sorted(sort: int, order: list[str]) -> None:
     ui = Ui(focus=Panel.GATES, maximised=True, sorts={Panel.GATES: sort})
@@ -296,10 +317,10 @@ def test_events_follow_the_newest_unless_scrolled() -> None:
     size = Size(80, 24)
     assert "gate_released" in text(model, size)
     standing = Ui(tops={Panel.EVENTS: 2})
-    before = drawn(model, size, standing)[-6:-1]
+    before = drawn(model, size, standing)[-5:-1]
     item = {"seq": 999, "type": "entered", "plate": "NEW1", "gate": 1}
     later = after(model, EventPage(NOW, (item,)))
-    assert drawn(later, size, standing)[-6:-1] == before
+    assert drawn(later, size, standing)[-5:-1] == before
     assert "NEW1" in text(later, size)
 
 

@@ -1,0 +1,141 @@
+"""The panel of the replicas: their version vectors, how events arrive, and what is kept. Pure.
+
+The title and the rows come from one answer of the daemon, so they cannot disagree. A daemon before
+0.5.0 has no version vectors to show, and the panel then groups the nodes by their roots.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.cli.text import replica_words as words
+from parkingd.cli.text.event_words import ago
+from parkingd.cli.top.ink import Line, Part, line, width_of
+from parkingd.cli.top.model import UNKNOWN, Model, Moment
+from parkingd.cli.top.panels import Drawing, do_roots_differ, fixed, matches, path_style
+from parkingd.cli.top.ui import Panel, Ui
+from parkingd.cli.top.vectors import vectors
+from parkingd.client.answers import ReplicaList
+
+LABEL_WIDTH: Final = 10
+
+BRIEF_FROM_WIDTH: Final = 80
+"""From this width the log and the tombstones share a line, unless the panel has the focus."""
+
+RECENT_S: Final = 60.0
+"""For this long, the title and a colour show that events have needed more than a push."""
+
+NAMES_MAX: Final = 3
+"""The members that are named for the log and for the tombstones, if each has its own line."""
+
+DELIVERIES_MAX: Final = 50
+"""More than a window has lines."""
+
+
+def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
+    """A row for each node."""
+    if model.lost is not None or model.is_stale(now, ui.interval_s):
+        return Drawing(UNKNOWN, None, fixed([]))
+    answer = model.replicas
+    if answer is None or not answer.items:
+        return _groups_of_roots(model, ui)
+    table = vectors(answer, width, ui.glyphs)
+    wanted = ui.filter_of(Panel.REPLICAS)
+    chosen = [
+        (row, drawn)
+        for row, drawn in zip(answer, table.rows, strict=True)
+        if matches(wanted, (row.name, row.member_state, words.state_of(row), row.root))
+    ]
+    foot = [_received(answer), *_kept(answer, width, is_brief=ui.focus is not Panel.REPLICAS)]
+    if table.legend:
+        foot.append(line((table.legend, "dim")))
+    return Drawing(
+        _summary(answer, model),
+        table.head,
+        fixed([drawn for _, drawn in chosen]),
+        start=next((at for at, (row, _) in enumerate(chosen) if not words.is_well(row)), 0),
+        foot=foot,
+        extra=[*_traffic(model), *_deliveries(answer)] if ui.focus is Panel.REPLICAS else (),
+    )
+
+
+def _summary(answer: ReplicaList, model: Model) -> str:
+    headline = words.headline(answer, model.isolated_s)
+    repairs = [it for it in answer.deliveries if it.path not in ("push", "etcd")]
+    if not repairs or repairs[-1].age_s > RECENT_S or not all(map(words.is_well, answer)):
+        return headline
+    path, age = words.path_words(repairs[-1].path), ago(repairs[-1].age_s)
+    return f"{headline}; caught up by {path} {age} ago"
+
+
+def _labelled(label: str, *parts: Part) -> Line:
+    return line((label.ljust(LABEL_WIDTH), "dim"), *parts)
+
+
+def _received(answer: ReplicaList) -> Line:
+    recent = {delivery.path for delivery in answer.deliveries if delivery.age_s <= RECENT_S}
+    parts: list[Part] = []
+    for path, text in words.received(answer).items():
+        parts += [(text, path_style(path) if path in recent else "plain"), ", "]
+    return _labelled("received", *parts[:-1])
+
+
+def _kept(answer: ReplicaList, width: int, *, is_brief: bool) -> list[Line]:
+    if is_brief and width >= BRIEF_FROM_WIDTH:
+        together = ", ".join(words.kept(answer, names_max=1))
+        fits = LABEL_WIDTH + width_of(together) <= width
+        return [_labelled("kept", together if fits else words.kept_briefly(answer))]
+    log, tombstones = words.kept(answer, NAMES_MAX)
+    return [_labelled("kept", log), _labelled("", tombstones)]
+
+
+def _traffic(model: Model) -> list[Line]:
+    events, received, sent = map(model.rate, ("events_received", "bytes_in", "bytes_out"))
+    if events is None or received is None or sent is None:
+        return []
+    text = f"{events:.1f} events/s in, {received / 1_000:.1f} KB/s in, {sent / 1_000:.1f} KB/s out"
+    return [_labelled("traffic", text)]
+
+
+def _deliveries(answer: ReplicaList) -> list[Line]:
+    """The ranges of events that have arrived, the latest first."""
+    return [
+        _labelled(
+            "" if at else "latest",
+            (f"{words.age_words(delivery.age_s):<9}", "dim"),
+            (words.delivery_words(delivery), path_style(delivery.path)),
+        )
+        for at, delivery in enumerate(reversed(answer.deliveries[-DELIVERIES_MAX:]))
+    ]
+
+
+def _groups_of_roots(model: Model, ui: Ui) -> Drawing:
+    """The panel for a daemon that lacks the verb `replicas`."""
+    if model.groups is None:
+        return Drawing("not compared yet", None, fixed([]))
+    other, other_style = ("differs", "bad") if do_roots_differ(model) else ("syncing", "dim")
+    groups = [
+        (other, other_style, group.root, group.nodes)
+        if at
+        else ("equal", "good", group.root, group.nodes)
+        for at, group in enumerate(model.groups)
+    ]
+    if model.silent:
+        groups.append(("silent", "warn", "-" * 8, model.silent))
+    rows = [
+        line(
+            (f"{len(nodes)} {kind}".ljust(LABEL_WIDTH), style),
+            (f"{root[:8]} ", "dim"),
+            ", ".join(nodes),
+        )
+        for kind, style, root, nodes in groups
+        if matches(ui.filter_of(Panel.REPLICAS), (kind, root, *nodes))
+    ]
+    if len(model.groups) > 1:
+        summary = "not all equal" if do_roots_differ(model) else "syncing"
+    elif model.silent:
+        summary = f"{len(model.silent)} silent"
+    else:
+        summary = f"all {sum(len(group.nodes) for group in model.groups)} equal"
+    note = line(("this daemon is too old to show version vectors", "dim"))
+    return Drawing(summary, None, fixed(rows), foot=[*_traffic(model), note])

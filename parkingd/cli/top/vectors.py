@@ -1,0 +1,174 @@
+"""The version vectors as a table of nodes by origins, in the fullest form that fits. Pure.
+
+1. Each cell has the sequence number, and what is missing after a minus sign. The origins are named.
+2. The same, but the nodes are numbered, and the numbers stand for the origins.
+3. A cell has only what is missing, and the column OWN has the diagonal. If even that is too wide,
+   the origins of which nobody lacks anything are left out first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from parkingd.cli.text import replica_words as words
+from parkingd.cli.top.ink import Glyphs, Line, Part, line, width_of
+from parkingd.client.answers import Replica, ReplicaList
+from parkingd.protocol.api.replica_outcomes import OLD_IDS, ReplicaState
+
+CORNER: Final = "NODE \\ ORIGIN"
+
+NAME_WIDTH_MAX: Final = 12
+"""Where the nodes are numbered, a longer name loses its beginning: names differ at their ends."""
+
+LACK_WIDTH_MIN: Final = 3
+STATE_WIDTH_MIN: Final = 8
+AGE_WIDTH_MIN: Final = 8
+"""Room that is reserved, so that the columns stand still when a node falls behind."""
+
+
+class Vectors(NamedTuple):
+    """The heading, a line for each node, and an explanation if the form needs one."""
+
+    head: Line
+    rows: list[Line]
+    legend: str = ""
+
+
+class _Column(NamedTuple):
+    title: str
+    cells: Sequence[Sequence[Part]]
+    width_min: int = 0
+    right: bool = False
+
+    @property
+    def width(self) -> int:
+        return max(self.width_min, width_of(self.title), *map(_width, self.cells))
+
+
+def vectors(replicas: ReplicaList, width: int, glyphs: Glyphs) -> Vectors:
+    """The table for a panel of this width."""
+    state = _Column("STATE", [[_state(row)] for row in replicas], STATE_WIDTH_MIN)
+    age = _Column("AS OF", [[_age(row)] for row in replicas], AGE_WIDTH_MIN)
+    root = _Column("ROOT", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8)
+    names = _Column(CORNER, [[_mark(row, replicas), (row.name, "strong")] for row in replicas])
+    numbered = _numbered_names(replicas, glyphs)
+    by_name = [_seqs(it, words.origin_title(it, replicas), replicas) for it in replicas.origins]
+    by_number = [_seqs(it, _short_title(it, replicas), replicas) for it in replicas.origins]
+    forms = (
+        ([names, *by_name, state, age, root], 2, ""),
+        ([names, *by_name, state, age], 2, ""),
+        ([names, *by_name, state, age], 1, ""),
+        ([numbered, *by_number, state, age], 1, _legend("each column is an origin", replicas)),
+    )
+    for columns, gap, legend in forms:
+        if _total_width(columns, gap) <= width:
+            return _drawn(columns, gap, legend)
+    return _lacks_only(replicas, numbered, state, width, glyphs)
+
+
+def _lacks_only(
+    replicas: ReplicaList, names: _Column, state: _Column, width: int, glyphs: Glyphs
+) -> Vectors:
+    own = [
+        [_abbreviated(row.vector[row.name]) if row.name in row.vector else "?"] for row in replicas
+    ]
+    ages = [[(text.removesuffix(" ago"), style)] for text, style in map(_age, replicas)]
+    before = [names, _Column("OWN", own, right=True)]
+    after = [state, _Column("AGE", ages, right=True)]
+    lacks = {origin: _lacks(origin, replicas, glyphs) for origin in replicas.origins}
+    lacked = {origin for row in replicas for origin in row.missing}
+    most_needed_first = sorted(replicas.origins, key=lambda origin: origin not in lacked)
+    for origin in reversed(most_needed_first):
+        if _total_width([*before, *lacks.values(), *after], 1) > width:
+            del lacks[origin]
+    legend = _legend("cells: events lacking, by origin", replicas)
+    if hidden := len(replicas.origins) - len(lacks):
+        legend = f"{hidden} origins do not fit; {legend}"
+    return _drawn([*before, *lacks.values(), *after], 1, legend)
+
+
+def _legend(text: str, replicas: ReplicaList) -> str:
+    return f"{text}; old: {replicas.old_ids} former ids" if replicas.old_ids else text
+
+
+def _seqs(origin: str, title: str, replicas: ReplicaList) -> _Column:
+    """The column of one origin, with the sequence numbers aligned above each other."""
+    lacks = [f" -{row.missing[origin]}" if origin in row.missing else "" for row in replicas]
+    lack_width = max(LACK_WIDTH_MIN, *map(len, lacks))
+    cells: list[list[Part]] = []
+    for row, lack in zip(replicas, lacks, strict=True):
+        style = "strong" if row.name == origin else "plain"
+        seq = str(row.vector.get(origin, "?"))
+        is_old = row.member_state != "alive"
+        cells.append([(seq, "dim" if is_old else style), (lack.ljust(lack_width), "warn")])
+    seq_width = max(_width(cell) for cell in cells) - lack_width
+    title = title.rjust(seq_width).ljust(seq_width + lack_width)
+    return _Column(title, cells, right=True)
+
+
+def _lacks(origin: str, replicas: ReplicaList, glyphs: Glyphs) -> _Column:
+    def cell(row: Replica) -> Part:
+        if origin in row.missing:
+            return _abbreviated(row.missing[origin]), "warn"
+        return glyphs.dot if origin in row.vector else "?", "dim"
+
+    return _Column(_short_title(origin, replicas), [[cell(row)] for row in replicas], 2, right=True)
+
+
+def _abbreviated(count: int) -> str:
+    for unit, size in (("M", 1_000_000), ("k", 1_000)):
+        if count >= size:
+            return f"{count // size}{unit}"
+    return str(count)
+
+
+def _short_title(origin: str, replicas: ReplicaList) -> str:
+    numbers = {row.name: str(number) for number, row in enumerate(replicas, 1)}
+    return numbers.get(origin, "old" if origin == OLD_IDS else "etcd")
+
+
+def _numbered_names(replicas: ReplicaList, glyphs: Glyphs) -> _Column:
+    digits = len(str(len(replicas)))
+    cells: list[list[Part]] = []
+    for number, row in enumerate(replicas, 1):
+        name = row.name
+        if len(name) > NAME_WIDTH_MAX:
+            name = glyphs.ellipsis + name[1 - NAME_WIDTH_MAX :]
+        cells.append([_mark(row, replicas), (f"{number:>{digits}} ", "dim"), (name, "strong")])
+    return _Column("NODE", cells)
+
+
+def _mark(row: Replica, replicas: ReplicaList) -> str:
+    return "* " if row.name == replicas.node else "  "
+
+
+def _state(row: Replica) -> tuple[str, str]:
+    style = "good" if words.is_well(row) else "warn"
+    return words.state_of(row), "bad" if row.state == ReplicaState.DIFFERS else style
+
+
+def _age(row: Replica) -> tuple[str, str]:
+    return words.age_words(row.age_s), "dim" if row.member_state == "alive" else "warn"
+
+
+def _width(cell: Sequence[Part]) -> int:
+    return sum(width_of(part if isinstance(part, str) else part[0]) for part in cell)
+
+
+def _total_width(columns: Sequence[_Column], gap: int) -> int:
+    return sum(column.width for column in columns) + gap * (len(columns) - 1)
+
+
+def _drawn(columns: Sequence[_Column], gap: int, legend: str) -> Vectors:
+    head: list[Part] = []
+    rows: list[list[Part]] = [[] for _ in columns[0].cells]
+    for column in columns:
+        width = column.width
+        title = column.title.rjust(width) if column.right else column.title.ljust(width)
+        head += [(title, "head"), " " * gap]
+        for row, cell in zip(rows, column.cells, strict=True):
+            padding = " " * (width - _width(cell))
+            row += [padding, *cell] if column.right else [*cell, padding]
+            row.append(" " * gap)
+    return Vectors(line(*head[:-1]), [line(*row[:-1]) for row in rows], legend)

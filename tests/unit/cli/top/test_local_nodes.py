@@ -1,0 +1,69 @@
+"""Which daemon the dashboard goes on with, among stand-ins on real control sockets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from parkingd.cli.top.local_nodes import LocalNodes
+from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.system.rundir import control_socket_path
+from tests.support.control_fake import NOON_MS
+from tests.support.stand_in import StandIn
+
+
+class StatusDaemon(StandIn):
+    def __init__(self, path: Path, status: dict[str, Any]) -> None:
+        self._status = status
+        super().__init__(path)
+
+    def asked_for(self, link: bytes, request: Request) -> None:
+        self.send(link, Reply(request.id, True, "Status", "any", NOON_MS, self._status))
+
+
+@pytest.fixture
+def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[..., Path]]:
+    for limit in ("STATUS_WAIT_S", "ISOLATION_WAIT_S"):
+        monkeypatch.setattr(f"parkingd.cli.top.local_nodes.{limit}", 60.0)
+    daemons = []
+
+    def start_(name: str, lot: str = "aa", cluster: str = "default", **status: Any) -> Path:
+        path = control_socket_path(tmp_path, cluster, name)
+        daemons.append(StatusDaemon(path, {"ready": True, "lot": {"lot": lot}, **status}))
+        return path
+
+    yield start_
+    for daemon in daemons:
+        daemon.stop()
+
+
+def test_the_successor_is_a_ready_node_of_the_same_car_park_and_stays(
+    tmp_path: Path, start
+) -> None:
+    gary = control_socket_path(tmp_path, "default", "gary")
+    nodes = LocalNodes(gary, [tmp_path])
+    nodes.lot = "aa"
+    start("another-lot", lot="bb")
+    start("another-cluster", cluster="other")
+    assert nodes.socket() == gary
+    start("beginner", ready=False)
+    harry = start("harry")
+    assert nodes.socket() == harry
+    start("gary")
+    assert nodes.socket() == harry
+
+
+def test_a_named_node_has_no_successor(tmp_path: Path, start) -> None:
+    gary = control_socket_path(tmp_path, "default", "gary")
+    start("harry")
+    assert LocalNodes(gary).socket() == gary
+
+
+def test_only_the_given_members_are_asked_for_their_isolation(start) -> None:
+    nodes = LocalNodes(start("gary", isolated_s=5.0))
+    start("harry")
+    start("larry", isolated_s=20.0)
+    assert nodes.isolated_s(["harry", "larry", "remote"]) == {"larry": 20.0}

@@ -1,0 +1,194 @@
+"""The panel of the replicas and the table of `replicas`, from three nodes to ten."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from itertools import product
+from typing import Any
+
+import pytest
+
+from parkingd.cli.text.render import as_table, as_tsv
+from parkingd.cli.top.demo import NOW, demo_model
+from parkingd.cli.top.layout import Size
+from parkingd.cli.top.model import Compared, Model, Replicated, after
+from parkingd.cli.top.reading import read
+from parkingd.cli.top.ui import Panel, Ui
+from parkingd.client.answers import ReplicaList
+from parkingd.formats.documents.document_values import envelope
+from tests.unit.cli.top.polls import moment, polled
+from tests.unit.cli.top.test_panels import drawn, text
+
+CHOSEN = Ui(focus=Panel.REPLICAS)
+TEN = [f"parkingd-{number}" for number in range(10)]
+
+
+def answer(names: list[str], old_ids: int = 0, seq: int = 20, **changes: Any) -> dict[str, Any]:
+    """An answer of the first node. ``changes``: by name, the fields in which a row differs."""
+    origins = [*names, "(old)"] if old_ids else names
+    items = []
+    for name in names:
+        row = {"name": name, "replica": name, "member_state": "alive", "state": "current"}
+        row |= {"age_s": 0.0, "root": "ab" * 16, "missing": {}} | changes.get(name, {})
+        vector = {origin: seq - row["missing"].get(origin, 0) for origin in origins}
+        items.append({"vector": vector, "lacks": sum(row["missing"].values())} | row)
+    body = {"items": items, "origins": origins, "old_ids": old_ids, "deliveries": []}
+    body["received"] = {"anti_entropy": 3, "gap_repair": 2, "push": 40, "snapshot": 0}
+    waits_for = {row["name"]: row["lacks"] for row in items if row["lacks"]}
+    body["log"] = {"kept": max(waits_for.values(), default=0), "waits_for": waits_for}
+    body["tombstones"] = {"kept": 45_000, "waits_for": dict.fromkeys(waits_for, 1_000)}
+    return envelope("ReplicaList", names[0], NOW.wall_ms, body)
+
+
+def cut_off(missing: dict[str, int]) -> dict[str, Any]:
+    return {"member_state": "dead", "state": "behind", "age_s": 14.2, "missing": missing}
+
+
+def showing(document: dict[str, Any], **isolated_s: float) -> Model:
+    return after(demo_model(), Replicated(NOW, read(ReplicaList, document), isolated_s))
+
+
+def words(model: Model, size: Size = Size(80, 24), ui: Ui | None = None) -> list[str]:  # noqa: B008
+    return [" ".join(each.split()) for each in drawn(model, size, ui)]
+
+
+PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry": 1}))
+
+
+def test_the_default_view_at_80x24_shows_a_partition() -> None:
+    lines = words(showing(PARTITION))
+    first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
+    assert "larry is silent and lacks 3" in lines[first]
+    assert lines[first + 1 : first + 7] == [
+        "NODE \\ ORIGIN gary harry larry STATE AS OF ROOT",
+        "* gary 20 20 20 current now abababab",
+        "harry 20 20 20 current now abababab",
+        "larry 18 -2 19 -1 20 lacks 3 14s ago abababab",
+        "received push 40, gap repair 2, anti-entropy 3, snapshot 0",
+        "kept 3 log events, 45000 tombstones; waiting for larry",
+    ]
+    assert "45000 tombstones (1000+ wait for larry)" in words(showing(PARTITION), ui=CHOSEN)
+
+
+def test_the_title_names_a_recent_healing() -> None:
+    healed = {"origin": "larry", "replica": "larry", "first": 8, "last": 9, "path": "anti_entropy"}
+    for age_s, title in ((4.0, "all 2 equal; caught up by anti-entropy 4s ago"), (99.0, "equal ─")):
+        model = showing(answer(["gary", "larry"]) | {"deliveries": [healed | {"age_s": age_s}]})
+        assert title in text(model)
+        assert "larry 8-9 by anti-entropy" in text(model, ui=replace(CHOSEN, maximised=True))
+
+
+ROWS = [
+    {},
+    {"root": None},
+    {"state": "behind", "missing": {"gary": 2}},
+    {"state": "differs", "root": "cd" * 16},
+    {"state": "unknown", "vector": {}, "lacks": None, "age_s": None, "root": None},
+    {"member_state": "suspect"},
+    {"member_state": "left"},
+    cut_off({"gary": 1}),
+]
+
+
+def test_the_title_says_equal_only_if_every_row_does() -> None:
+    for harry, larry in product(ROWS, repeat=2):
+        document = answer(["gary", "harry", "larry"], harry=harry, larry=larry)
+        is_equal = not harry and not larry
+        assert ("equal" in text(showing(document))) == is_equal, (harry, larry)
+        assert ("equal" in "\n".join(as_table(document, False))) == is_equal, (harry, larry)
+
+
+def test_each_event_has_its_path_and_can_be_found_by_it() -> None:
+    ui = Ui(maximised=True)
+    lines = "\n".join(words(demo_model(), ui=ui))
+    for line in (
+        "ABC123 1 local",
+        "ABC123 3 anti-entropy",
+        "SWR1860 2 gap repair",
+        "ERB404 2 push",
+    ):
+        assert line in lines
+    found = words(demo_model(), ui=replace(ui, filters={Panel.EVENTS: "gap"}))[3:-1]
+    assert [each.split()[2] for each in found if each] == ["SWR1860"]
+
+
+@pytest.mark.parametrize("size", [Size(80, 24), Size(120, 30), Size(170, 48)], ids=str)
+def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: Size) -> None:
+    missing = dict.fromkeys(TEN[:7] + TEN[8:], 345) | {"(old)": 7}
+    model = showing(answer(TEN, 312, 1_234_567, **{TEN[7]: cut_off(missing)}))
+    lines = words(model, size, CHOSEN)
+    shown = "\n".join(lines)
+    for name in TEN:
+        assert re.search(rf"{name} .*(current|lacks 3112)", shown), name
+    (behind,) = (each for each in lines if re.search("lacks 3112 14s", each))
+    assert len(re.findall(r"[ -]345 ", behind.replace(" ", "  "))) == 9
+    for phrase in ("old: 312 former ids", "push 40", "1000+ wait for parkingd-7"):
+        assert phrase in shown
+    assert "do not fit" not in shown
+
+
+def test_the_default_view_of_ten_nodes_shows_the_one_that_is_behind() -> None:
+    model = showing(answer(TEN, **{TEN[7]: cut_off({TEN[0]: 5})}))
+    assert re.search(r"8 parkingd-7 .* lacks 5", text(model))
+
+
+def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
+    names = [f"node-{number:02}" for number in range(30)]
+    model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
+    shown = text(model, ui=CHOSEN)
+    assert re.search(r"node-01 .* 77 lacks 77", shown)
+    assert re.search(r"\d+ origins do not fit", shown)
+
+
+def test_many_nodes_in_trouble_are_counted() -> None:
+    changes = {name: cut_off({TEN[0]: 1}) for name in TEN[1:4]} | {TEN[5]: ROWS[3]}
+    assert "of 10 nodes, 3 silent, 1 different" in text(showing(answer(TEN, **changes)))
+
+
+def test_an_older_daemon_gets_groups_of_roots_and_a_note() -> None:
+    digest = {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary", "harry", "larry"]}]}
+    lines = words(after(demo_model(), Compared(NOW, digest)))
+    assert "3 equal abababab gary, harry, larry" in lines
+    assert "this daemon is too old to show version vectors" in lines
+
+
+def test_the_isolation_of_a_local_member_is_named() -> None:
+    lines = words(showing(PARTITION, larry=27.5))
+    assert "larry cut off" in lines[0]
+    assert lines[1].startswith("larry is isolated for another 27s")
+    assert any("larry is isolated (27s left) and lacks 3" in each for each in lines)
+
+
+def test_the_isolation_of_the_watched_node_has_a_badge_until_it_ends() -> None:
+    model = replace(after(Model(), polled(1, isolated_s=12.0)), polled=NOW)
+    assert "ISOLATED" in drawn(model)[0]
+    assert drawn(model)[1].startswith("gary is isolated for another 12s")
+    assert "isolated" not in text(replace(after(model, polled(2)), polled=NOW)).lower()
+
+
+def test_another_node_is_announced_and_does_not_inherit_the_vectors() -> None:
+    poll = replace(polled(0), at=NOW)
+    poll.status["node"] = "harry"
+    model = after(demo_model(), poll)
+    assert model.replicas is None
+    assert drawn(model)[1] == "gary has stopped; the dashboard now watches harry"
+    later = replace(model, predecessor=model.predecessor._replace(at=moment(0)))
+    assert "has stopped" not in text(later)
+    assert "seen by harry since gary stopped" in text(later)
+
+
+def test_the_command_prints_the_same_figures() -> None:
+    assert list(as_table(PARTITION, False)) == [
+        "larry is silent and lacks 3",
+        "",
+        "NODE \\ ORIGIN  gary   harry  larry  STATE    AS OF    ROOT",
+        "gary           20     20     20     current  now      abababab",
+        "harry          20     20     20     current  now      abababab",
+        "larry          18 -2  19 -1  20     lacks 3  14s ago  abababab",
+        "",
+        "received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
+        "kept      3 log events (3 wait for larry)",
+        "          45000 tombstones (1000+ wait for larry)",
+    ]
+    assert list(as_tsv(PARTITION))[-1].endswith("\tgary:18,harry:19,larry:20\tgary:2,harry:1")
