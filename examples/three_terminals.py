@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A walkthrough of parkingd in fifteen seconds: three daemons, a few cars and one crash.
+"""A walkthrough of parkingd in twenty seconds: three daemons, a few cars, a crash and a partition.
 
 Starts three daemons, `parkingd --name larry`, `gary` and `harry`, with no other flag, and runs the
 `parkingd-ctl` commands that a new user would try. Prints each command and its real output, checks
@@ -26,7 +26,7 @@ from parkingd.testing import LocalCluster, Unexpected, run_script
 NAMES: Final = ("larry", "gary", "harry")
 
 WALK_S_MAX: Final = 120
-"""The timeout of the whole walkthrough, which normally takes about 15 s."""
+"""The timeout of the whole walkthrough, which normally takes about 20 s."""
 
 AGREE_S_MAX: Final = 15.0
 """The timeout for replication, which takes milliseconds, or seconds after a crash."""
@@ -139,6 +139,17 @@ def walk(terminal: Terminal) -> None:
     ctl("--name larry wait --for members=3 --for synced", r"^members=3 +yes +3$")
     ctl("--name larry vehicles", r"\A.*\nKAPI314 .* gary .*\n\Z", settles=True)
 
+    terminal.say("Cut larry off. A car enters on each side of the partition.")
+    ctl("--name larry isolate 2m", r"^larry is cut off")
+    ctl("--name larry track WEST1 1", r"^plate +WEST1$")
+    ctl("--name gary track EAST2 2", r"^plate +EAST2$")
+    ctl("--name gary replicas", r"^larry .* lacks \d+ ", settles=True)
+
+    terminal.say("The partition heals, and the records meet.")
+    ctl("--name larry isolate off", r"^larry is not isolated")
+    ctl("--name larry replicas", r"\Aall 3 equal$", settles=True)
+    ctl("--name larry vehicles", r"^WEST1 .* larry ", r"^EAST2 .* gary ", settles=True)
+
     terminal.say("One root for all three: the replicas are identical.")
     ctl("--name larry digest", r"\A.*\n[0-9a-f]{32} +gary,harry,larry\n\Z", settles=True)
 
@@ -146,7 +157,7 @@ def walk(terminal: Terminal) -> None:
     terminal.stop()
     terminal.start(*NAMES)
     ctl("--name harry wait --for members=3 --for synced", r"^members=3 +yes +3$")
-    ctl("--name harry lot", r"^spaces +100$", r"^inside +1$", r"^free +99$", settles=True)
+    ctl("--name harry lot", r"^spaces +100$", r"^inside +3$", r"^free +97$", settles=True)
     ctl('--name larry where "KA-PI 314"', r"^KAPI314 .* gary ", settles=True)
     ctl('--name larry where "ABC 123"', r"^\(none\)$", status=EXIT_NOT_FOUND, settles=True)
 

@@ -70,7 +70,7 @@ def test_the_walkthrough_matches_the_readme_and_keeps_its_daemons_until_ctrl_c()
         process.send_signal(signal.SIGINT)
         status, rest, err = finish(process)
     assert (status, err) == (0, "")
-    assert json.loads(asked.stdout)["inside"] == 1
+    assert json.loads(asked.stdout)["inside"] == 3
     assert len(pids) == 3
     leaves_nothing_behind(pids, runtime)
     out = "".join(said) + rest

@@ -16,6 +16,8 @@ CHANGES = (
     ("forget", "GONE1"),
     ("list", "add", "KA2", "--permit", "P17"),
     ("token", "add", "north", "lane"),
+    ("list", "add", "KA3", "--holder", "Example Ltd"),
+    ("isolate", "1m"),
 )
 
 
@@ -30,5 +32,7 @@ def test_the_previous_release_opens_a_database_that_this_version_created(
     new.stop()
     old = cluster.start("gary", command=release.daemon)
     assert old.plates() == plates
-    assert [item["plate"] for item in old.read("list")["items"]] == ["KA1", "KA2"]
+    listed = {item["plate"]: item["holder"] or None for item in old.read("list")["items"]}
+    assert listed == {"KA1": None, "KA2": None, "KA3": "Example Ltd"}
+    assert "isolation_started" in old.ctl("log", "--local", "-o", "jsonl").out
     assert [item["name"] for item in old.read("tokens")["items"]] == ["north"]
