@@ -42,6 +42,13 @@ HELP: Final = (
     ("Ctrl-Z", "suspend; fg resumes"),
 )
 
+BADGES_HELP: Final = (
+    ("DISCONNECTED", "no daemon"),
+    ("STALE", "no response"),
+    ("DEGRADED", "needs attention: see line 2"),
+    ("ISOLATED", "`isolate` cuts this node off from its peers"),
+)
+
 REPLICAS_HELP: Final = (
     "Each row is the version vector of a node: how many events of each origin it has.",
     "7 -2 means that it has the first 7, and lacks 2 that another node has.",
@@ -287,15 +294,9 @@ def help_lines(width: int, glyphs: Glyphs) -> list[Line]:
     """The page that the question mark opens."""
     keys = max(len(key) for key, _ in HELP)
     rows = [line((f"{key:<{keys}}", "strong"), "  ", does) for key, does in HELP]
-    words = line(
-        ("DISCONNECTED", "strong"),
-        " no daemon   ",
-        ("STALE", "strong"),
-        " no response   ",
-        ("DEGRADED", "strong"),
-        " needs attention: see line 2",
-    )
-    isolated = line(("ISOLATED", "strong"), " `isolate` cuts this node off from its peers")
+    meanings = [
+        line((f"{badge:<{keys + 1}}", "strong"), " ", means) for badge, means in BADGES_HELP
+    ]
     legend = [line(text) for text in REPLICAS_HELP]
-    keys_page = [line(("Keys", "title")), *rows, line(""), words, isolated]
+    keys_page = [line(("Keys", "title")), *rows, *meanings]
     return [*keys_page, line(""), line(("Replicas", "title")), *legend]

@@ -8,7 +8,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.text import replica_words as words
@@ -70,13 +70,12 @@ def vectors(replicas: ReplicaList, width: int, glyphs: Glyphs) -> Vectors:
 def _lacks_only(
     replicas: ReplicaList, names: _Column, state: _Column, width: int, glyphs: Glyphs
 ) -> Vectors:
-    own = [
-        [_abbreviated(row.vector[row.name]) if row.name in row.vector else "?"] for row in replicas
-    ]
     ages = [[(text.removesuffix(" ago"), style)] for text, style in map(_age, replicas)]
-    before = [names, _Column("OWN", own, right=True)]
     after = [state, _Column("AGE", ages, right=True)]
     lacks = {origin: _lacks(origin, replicas, glyphs) for origin in replicas.origins}
+    before = [names, _own(replicas, str)]
+    if _total_width([*before, *lacks.values(), *after], 1) > width:
+        before = [names, _own(replicas, _abbreviated)]
     lacked = {origin for row in replicas for origin in row.missing}
     most_needed_first = sorted(replicas.origins, key=lambda origin: origin not in lacked)
     for origin in reversed(most_needed_first):
@@ -86,6 +85,11 @@ def _lacks_only(
     if hidden := len(replicas.origins) - len(lacks):
         legend = f"{hidden} origins do not fit; {legend}"
     return _drawn([*before, *lacks.values(), *after], 1, legend)
+
+
+def _own(replicas: ReplicaList, shown: Callable[[int], str]) -> _Column:
+    cells = [[shown(row.vector[row.name]) if row.name in row.vector else "?"] for row in replicas]
+    return _Column("OWN", cells, right=True)
 
 
 def _legend(text: str, replicas: ReplicaList) -> str:

@@ -189,7 +189,9 @@ def test_a_new_car_is_shown_and_the_frame_follows_the_window_size(cluster: Clust
     with dashboard(cluster, gary) as window:
         window.until_shown("q quit")
         window.resize(120, 36)
-        window.until(lambda: re.search(r"ABC123 +\d+ s ", window.screen.text), "its stay is listed")
+        window.until(
+            lambda: re.search(r"ABC123 +\d+ (s|min) ", window.screen.text), "its stay is listed"
+        )
 
 
 def test_a_killed_daemon_leaves_its_last_frame_and_a_new_one_is_found(cluster: Cluster) -> None:

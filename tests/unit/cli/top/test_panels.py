@@ -338,6 +338,8 @@ def test_help_names_every_key_of_the_footer() -> None:
     shown = text(demo_model(), ui=Ui(help=True))
     for key in ("q,", "?", "tab", "1-6", "j k", "s  ", "/", "space", "+ -", "m  ", "Ctrl-Z"):
         assert key in shown, key
+    assert "until the disk of every member has them" in shown
+    assert UNICODE.ellipsis not in shown
 
 
 # --- pieces --------------------------------------------------------------------------------------
