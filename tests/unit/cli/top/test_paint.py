@@ -54,7 +54,7 @@ def test_a_frame_is_one_update_and_never_more_than_the_window() -> None:
 def test_only_what_changed_is_written() -> None:
     painter = Painter(Ink(colour=True))
     painter.paint(rows_of(demo_model()))
-    gates = tuple(replace(gate, epoch=gate.epoch + 1) for gate in demo_model().gates[:1])
+    gates = tuple(replace(gate, owner="mary") for gate in demo_model().gates[:1])
     changed = replace(demo_model(), gates=(*gates, *demo_model().gates[1:]))
     data = painter.paint(rows_of(changed))
     assert data.count(b"H") == 1
