@@ -74,7 +74,7 @@ etcd:
   enabled: false
   # etcd.image is the image, 3.4 or newer.
   image: quay.io/coreos/etcd:v3.6.7
-  # etcd.state is new, or existing for a member that has lost its volume: see k8s/README.md.
+  # etcd.state is new, or existing for a member that has lost its volume: see k8s/strong.md.
   state: new
   # etcd.size of each member's volume: the record itself is small, but etcd keeps up to 2 GB.
   size: 4Gi

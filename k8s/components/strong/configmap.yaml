@@ -1,4 +1,4 @@
-# The state applies only to a member without data: see k8s/README.md. It is not in the pod template,
+# The state applies only to a member without data: see k8s/strong.md. It is not in the pod template,
 # because a rolling restart while one member is down would lose the quorum.
 apiVersion: v1
 kind: ConfigMap

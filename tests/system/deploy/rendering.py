@@ -40,7 +40,10 @@ def kustomize(path: str, *components: str) -> list[Manifest]:
         for component in components:
             overlay = copy / path / "kustomization.yaml"
             asked = yaml.safe_load(overlay.read_text())
-            asked.setdefault("components", []).append(f"../../components/{component}")
+            asked["components"] = [
+                *(asked.get("components") or ()),
+                f"../../components/{component}",
+            ]
             overlay.write_text(yaml.safe_dump(asked))
         made = _run([*command, str(copy / path)])
     return [found for found in yaml.safe_load_all(made) if found]

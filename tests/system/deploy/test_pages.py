@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -12,13 +13,15 @@ import yaml
 from parkingd.cli.grammar import commands, parsing
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from tests import ROOT
-from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
+from tests.support.markdown import blocks, shell_lines, text_of, words
 from tests.system.deploy.engine import tool
-from tests.system.deploy.rendering import CHART, OVERLAYS
+from tests.system.deploy.kubernetes import manual
+from tests.system.deploy.kubernetes.__main__ import RUNS
+from tests.system.deploy.rendering import CHART, K8S, kustomize, named
 
-README = ROOT / "k8s/README.md"
+README = K8S / "README.md"
 SYSTEMD = ROOT / "docs/operate/service.md"
-PAGES = [README, SYSTEMD]
+PAGES = [*manual.PAGES, SYSTEMD]
 
 
 def typed() -> list[str]:
@@ -59,18 +62,43 @@ def test_the_documented_shell_commands_parse(page: Path) -> None:
     assert found.returncode == 0, found.stdout
 
 
-def test_minikube_takes_six_commands() -> None:
-    section = README.read_text().split("\n## minikube in six commands\n")[1]
-    first = FENCE.findall(section)[0][1].splitlines()
-    assert len(first) == 6
-    assert first[0] == "minikube start"
-    assert f"kubectl apply -k k8s/overlays/{OVERLAYS[0]}" in first
-    assert first[-1] == "kubectl -n parking rollout status statefulset/parkingd"
+def test_the_trial_needs_no_helm_and_ends_with_the_reset() -> None:
+    lines = list(shell_lines(README))
+    assert (lines[0], lines[-2]) == ("minikube start", "minikube delete")
+    assert [line for line in lines if "helm" in line] == []
+
+
+def test_every_build_in_minikube_is_checked() -> None:
+    lines = typed()
+    builds = [at for at, line in enumerate(lines) if line.startswith("minikube image build")]
+    assert builds
+    for at in builds:
+        assert lines[at + 1] == f"minikube image ls | grep {lines[at].split()[4]}"
+
+
+def test_a_run_on_kubernetes_follows_every_section() -> None:
+    followed = {section for run, _ in RUNS.values() for section in run.SECTIONS}
+    assert set(manual.sections()) ^ followed == {("operations.md", "The image")}
+
+
+def test_the_edits_of_all_pages_add_up_and_may_be_repeated(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shutil.copytree(K8S, tmp_path / "k8s")
+    edits = [line for line in typed() if line.endswith("minikube/kustomization.yaml")]
+    subprocess.run(["sh", "-ec", "\n".join(edits * 2)], cwd=tmp_path, check=True)
+    monkeypatch.setattr("tests.system.deploy.rendering.K8S", tmp_path / "k8s")
+    manifests = kustomize("overlays/minikube")
+    (node,) = named(manifests, "StatefulSet", "parkingd")["spec"]["template"]["spec"]["containers"]
+    (relay,) = named(manifests, "Deployment", "relay")["spec"]["template"]["spec"]["containers"]
+    variables = {it["name"] for it in node["env"]}
+    assert {"PARKINGD_API", "PARKINGD_OFFICE", "PARKINGD_ETCD"} <= variables
+    assert node["image"] == relay["image"] == "parkingd:dev2"
 
 
 def test_every_value_of_the_chart_is_in_the_table() -> None:
     values = yaml.safe_load((CHART / "values.yaml").read_text())
-    rows = " ".join(re.findall(r"^\| (`.*?) \|", README.read_text(), re.MULTILINE))
+    rows = " ".join(re.findall(r"^\| (`.*?) \|", (K8S / "helm.md").read_text(), re.MULTILINE))
     for key, value in values.items():
         if isinstance(value, dict) and key not in ("resources", "nodeSelector", "affinity"):
             whole = f"`{key}.*`" in rows
@@ -86,6 +114,11 @@ def test_every_variable_and_file_that_a_page_names_exists(page: Path) -> None:
     assert set(re.findall(r"PARKINGD_[A-Z_]+", text)) <= variables
     linked = [link for link in re.findall(r"\]\(([^)#]+)", text) if "://" not in link]
     assert [link for link in linked if not (page.parent / link).exists()] == []
+    for target, anchor in re.findall(r"\]\(([^):#]*)#([^)]+)\)", text):
+        headings = re.findall(
+            r"^#+ (.*)", text_of(page.parent / (target or page.name)), re.MULTILINE
+        )
+        assert anchor in [re.sub(r"[^\w -]", "", it).lower().replace(" ", "-") for it in headings]
     folders = re.findall(r"`((?:base|overlays|components|chart)/[\w./-]+)`", text)
     assert [name for name in folders if not (ROOT / "k8s" / name).exists()] == []
     lines = text.splitlines()

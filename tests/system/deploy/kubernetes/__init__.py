@@ -1,4 +1,4 @@
-"""A real Kubernetes on this machine, and the procedures of k8s/README.md carried out on it.
+"""A real Kubernetes on this machine, and the procedures of the pages in k8s/ carried out on it.
 
 ``python -m tests.system.deploy.kubernetes`` runs everything; `programs` lists the requirements.
 """

@@ -17,17 +17,17 @@ from pathlib import Path
 from tests.system.deploy.kubernetes import image, programs
 from tests.system.deploy.kubernetes.cluster import CGROUPS, Cluster
 from tests.system.deploy.kubernetes.lane import LaneProcedures
-from tests.system.deploy.kubernetes.procedures import Procedures, every_object
+from tests.system.deploy.kubernetes.operations import Operations
+from tests.system.deploy.kubernetes.procedures import every_object
 from tests.system.deploy.kubernetes.strong import StrongProcedures
-from tests.system.deploy.kubernetes.volumes import Provisioner
 from tests.system.deploy.rendering import LANES, SOURCES, STRONG
 
 INSIDE = "--inside"
 NAMESPACES = ("unshare", "--mount", "--pid", "--net", "--fork", "--mount-proc", "--kill-child")
 RUNS = {
-    "lane": (LaneProcedures, "a lane and the office"),
+    "lane": (LaneProcedures, "a lane and the office with Helm"),
     "strong": (StrongProcedures, "the mode strong"),
-    "pods": (Procedures, "everything else"),
+    "pods": (Operations, "everything else"),
 }
 
 
@@ -42,7 +42,7 @@ def main() -> int | str:
     what.add_argument(
         "--strong", action="store_true", help="only the admission mode strong, with its etcd"
     )
-    what.add_argument("--lane", action="store_true", help="only a lane and the office")
+    what.add_argument("--lane", action="store_true", help="only a lane and the office with Helm")
     arguments = parser.parse_args()
     part = next((flag for flag, is_given in vars(arguments).items() if is_given), "pods")
     refused = programs.refusal()
@@ -90,7 +90,6 @@ def _follow(folder: Path, what: str) -> int:
     except (AssertionError, subprocess.CalledProcessError) as error:
         print(f"NOT FINISHED: only the API server was asked; no pod can run here: {error}")
         return 1
-    Provisioner(cluster.api, folder / "volumes")
     print(f"the cluster runs after {time.monotonic() - began_s:.0f} s", flush=True)
     procedures, about = RUNS[what]
     try:
@@ -99,7 +98,7 @@ def _follow(folder: Path, what: str) -> int:
         print(cluster.state(), flush=True)
         raise
     took = f"after {time.monotonic() - began_s:.0f} s"
-    print(f"what k8s/README.md says of {about} was carried out, {took}")
+    print(f"what the pages in k8s/ say of {about} was carried out, {took}")
     return 0
 
 

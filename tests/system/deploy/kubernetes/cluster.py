@@ -25,8 +25,10 @@ from tests.system.deploy.kubernetes.api import POLL_S, Api
 from tests.system.deploy.kubernetes.image import IMAGE, PAUSE
 
 HERE: Final = "10.250.0.1"
-NODES: Final = ("minikube", "minikube-m02")
-"""The machine names that minikube uses."""
+FIRST, SECOND = NODES = ("minikube", "worker-2")
+"""The first machine stands in for minikube. The second is cordoned until a test needs it."""
+LOCAL_VOLUMES: Final = "volumes"
+"""The folder of minikube's volumes. The second machine has an empty one of its own there."""
 ADDRESSES: Final = {node: f"{HERE}{number}" for number, node in enumerate(NODES, start=1)}
 DOMAIN: Final = "lanes.test"
 """The cluster domain. It is not cluster.local, so that nothing can rely on that default."""
@@ -65,6 +67,7 @@ mount --bind $D/run /run
 mount --bind $D/log /var/log
 mount --bind $D/kubelet /var/lib/kubelet
 mount --bind $D/cni /var/lib/cni
+if [ -n "$OWN_DISK" ]; then mkdir -p $D/disk $OWN_DISK; mount --bind $D/disk $OWN_DISK; fi
 # The kubelet wants to set these; they belong to the whole machine.
 echo 1 > $D/one; echo 10 > $D/ten
 mount --bind $D/one /proc/sys/vm/overcommit_memory
@@ -215,6 +218,7 @@ class Cluster:
             self._wait_for(node, partial(self._is_registered, node))
         for node in NODES:
             self.ctr(node, "images", "import", str(archive))
+        self.kubectl("cordon", SECOND)
 
     def _is_registered(self, node: str) -> bool:
         for found in self.api.items("/api/v1/nodes"):
@@ -250,6 +254,7 @@ class Cluster:
             "C": str(self.folder),
             "NODE": node,
             "ADDRESS": address,
+            "OWN_DISK": "" if node == FIRST else str(self.folder / LOCAL_VOLUMES),
         }
         with (self.folder / f"{node}.log").open("wb") as log:
             self._running[node] = subprocess.Popen(
@@ -269,7 +274,7 @@ class Cluster:
             )
 
     def power_off(self, node: str) -> None:
-        """Kill the machine with all its pods. Its volumes remain on the shared disk."""
+        """Kill the machine with all its pods. Its volumes remain."""
         _run(f"ip link set v{NODES.index(node) + 1} down")
         self._running[node].send_signal(signal.SIGSTOP)
         group = f"{self.group}-{node}"
@@ -284,17 +289,14 @@ class Cluster:
         self._running[node].send_signal(signal.SIGCONT)
         _run(f"ip link set v{NODES.index(node) + 1} up")
 
-    def ctr(self, node: str, *words: str) -> None:
-        """A command for the images and containers of one machine."""
+    def ctr(self, node: str, *words: str) -> str:
+        """Run a command for the images and containers of one machine, and return its output."""
         socket = self.folder / node / "run/containerd/containerd.sock"
-        subprocess.run(
-            ["ctr", "--address", str(socket), "--namespace", "k8s.io", *words],
-            check=True,
-            stdout=subprocess.DEVNULL,
-        )
+        ctr = ["ctr", "--address", str(socket), "--namespace", "k8s.io"]
+        return subprocess.check_output([*ctr, *words], text=True)
 
     def name_image(self, name: str) -> None:
-        """Tag the image with this name on every machine, as if it had been built or pulled."""
+        """Tag the image with this name on every machine, as if it had been pulled."""
         for node in NODES:
             self.ctr(node, "images", "tag", "--force", IMAGE, name)
 

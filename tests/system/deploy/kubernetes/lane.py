@@ -1,4 +1,4 @@
-"""A lane and the office by k8s/README.md: a plate that is posted to the Service opens a barrier.
+"""k8s/helm.md after the trial on minikube: a plate that is posted to the Service opens a barrier.
 
 The camera, the stand-in relay and the attendant have addresses outside the cluster's networks.
 """
@@ -13,30 +13,27 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import ClassVar, Final
 
-from parkingd import __version__
 from parkingd.testing import Received, StandInRelay
-from tests.support.http import NO_RESPONSE, Address, fetch, json_headers
+from tests.support.http import NO_RESPONSE, fetch, json_headers
 from tests.support.polling import until
 from tests.system.deploy.kubernetes.api import POLL_S
-from tests.system.deploy.kubernetes.balancer import LoadBalancer
+from tests.system.deploy.kubernetes.balancer import API_SERVICE, ATTENDANT, CAMERA, OFFICE_SERVICE
 from tests.system.deploy.kubernetes.cluster import Cluster
 from tests.system.deploy.kubernetes.load import SETTLE_S, ask, pods
 from tests.system.deploy.kubernetes.procedures import (
-    HELM,
-    LANE,
-    MINIKUBE,
-    OFFICE,
+    INSTALL,
     OVERLAY,
     PODS,
-    REGISTRY,
+    RESET,
+    ROLLOUT,
     Procedures,
     assert_shown,
 )
 
-CAMERA, RELAY, ATTENDANT = "192.168.10.20", "192.168.10.21", "192.168.20.20"
-API_SERVICE: Final = Address("192.168.10.100", 9745)
-OFFICE_SERVICE: Final = Address("192.168.20.100", 9746)
-ROLLOUT: Final = "kubectl -n parking rollout status statefulset/parkingd"
+MOVE, LANE, OFFICE = (
+    ("helm.md", heading) for heading in ("Move from kustomize", "A lane", "The office")
+)
+RELAY: Final = "192.168.10.21"
 CERTIFICATE: Final = (
     "openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt -subj /CN=parking "
     f"-days 365 -addext subjectAltName=IP:{API_SERVICE.host},IP:{OFFICE_SERVICE.host}"
@@ -59,39 +56,35 @@ class _Webhook(BaseHTTPRequestHandler):
 class LaneProcedures(Procedures):
     """A separate run without other traffic, so that each pulse belongs to a posted plate."""
 
+    SECTIONS = frozenset({MOVE, INSTALL, LANE, OFFICE})
+
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         super().__init__(cluster, folder)
         self._pulses: list[Received] = []
-        self._cars: set[str] = set()
+        self._opened_for: set[str] = set()
         self._token = ""
-        self.steps = (
-            self._first_car, self._delete_the_owner, self._lose_its_machine, self._office,
-            self._own_certificate, self._notify, self._misspell_a_key, self._kustomize,
+        self.steps += (
+            self._move_to_helm, self._real_lane, self._delete_the_owner, self._office,
+            self._own_certificate, self._notify, self._misspell_a_key, self._install_at_a_site,
+            self._lose_its_machine,
         )  # fmt: skip
 
-    def _is_ours(self, section: str) -> bool:
-        return section in (LANE, OFFICE)
-
     def run(self) -> None:
-        for address in (CAMERA, RELAY, ATTENDANT):
-            subprocess.run(["ip", "address", "add", address, "dev", "br0"], check=True)
-        routes = {
-            "parkingd-api": (API_SERVICE.host, CAMERA),
-            "parkingd-office": (OFFICE_SERVICE.host, ATTENDANT),
-        }
-        LoadBalancer(self._cluster.api, routes)
+        subprocess.run(["ip", "address", "add", RELAY, "dev", "br0"], check=True)
         with StandInRelay(RELAY, 80, self._pulses.append):
             super().run()
 
-    def _first_car(self) -> None:
-        self._cluster.name_image(f"{REGISTRY}:{__version__}")
-        # Both machines need a pod, because one of them loses its power.
-        spread = "helm install --set 'topologySpread={kubernetes.io/hostname}'"
-        self._manual.follow(HELM, 0, ("helm install", spread))
+    def _move_to_helm(self) -> None:
+        self._manual.follow(MOVE)
+        new = '--from-literal=cookie="$(openssl rand -hex 32)"'
+        self._manual.follow(INSTALL, 0, (new, f"--from-file=cookie={OVERLAY}/cookie"))
+        self._holds(3, self._cars)
+
+    def _real_lane(self) -> None:
         self._manual.follow(LANE)
         assert self._exec("date", "+%Z") in ("CET", "CEST")
         assert_shown(self._manual.follow(LANE, 1), "admitted")
-        self._has_opened_for("KAPI314")
+        self._has_opened_for("MTX42")
         # A network policy can admit the camera only if its address survives the Service.
         until(lambda: CAMERA in json.dumps(ask("parkingd-0", "cameras")), "the camera is listed")
         self._token = self._exec("parkingd-ctl", "token", "add", "second-camera", "lane")
@@ -114,7 +107,7 @@ class LaneProcedures(Procedures):
 
     def _office(self) -> None:
         assert_shown(self._manual.follow(OFFICE), OFFICE_SERVICE.host, "#link=")
-        self._has_office(ssl._create_unverified_context())
+        self._has_office()
         assert len({ssl.get_server_certificate(OFFICE_SERVICE) for _ in range(20)}) == 1
 
     def _own_certificate(self) -> None:
@@ -158,18 +151,15 @@ class LaneProcedures(Procedures):
         self._manual.type(f"kubectl -n parking delete pod parkingd-2\n{ROLLOUT}")
         self._holds(3, self._cars)
 
-    def _kustomize(self) -> None:
-        """A new car park, because the overlay has another cookie."""
-        self._manual.type("kubectl delete namespace parking")
-        self._wait_for_no_volumes()
-        self._pulses.clear()
-        self._cars.clear()
-        with (self._manual.clone / OVERLAY / "kustomization.yaml").open("a") as overlay:
-            overlay.write("components: [../../components/lanes, ../../components/office]\n")
-        self._manual.follow(MINIKUBE)
-        self._manual.follow(LANE, 1)
-        self._has_opened_for("KAPI314")
-        self._has_office(ssl._create_unverified_context())
+    def _install_at_a_site(self) -> None:
+        self._manual.follow(RESET, 1)
+        self._move_to_a_site()
+        for emptied in (self._pulses, self._cars, self._opened_for):
+            emptied.clear()
+        # Both machines need a pod, because one of them loses its power.
+        spread = "helm install --set 'topologySpread={kubernetes.io/hostname}'"
+        self._manual.follow(INSTALL, 0, ("helm install", spread))
+        self._real_lane()
 
     def _drive_in(self, plate: str, tls: ssl.SSLContext | None = None) -> None:
         """Post a plate, and repeat it as a camera does until a node takes it."""
@@ -192,13 +182,10 @@ class LaneProcedures(Procedures):
 
     def _has_opened_for(self, plate: str) -> None:
         self._cars.add(plate)
-        until(lambda: len(self._pulses) >= len(self._cars), f"the barrier opens for {plate}")
-        assert len(self._pulses) == len(self._cars), self._pulses
+        self._opened_for.add(plate)
+        until(lambda: len(self._pulses) >= len(self._opened_for), f"the barrier opens for {plate}")
+        assert len(self._pulses) == len(self._opened_for), self._pulses
         print(f"   the barrier opened for {plate}, from {self._pulses[-1].sender}", flush=True)
-
-    def _has_office(self, tls: ssl.SSLContext) -> None:
-        response = fetch(OFFICE_SERVICE, "/v1/session", None, {"Parkingd-Page": "1"}, tls=tls)
-        assert response.checked().body["kind"] == "Session"
 
     def _has_no_warnings(self) -> None:
         def warnings() -> set[str]:
@@ -214,6 +201,3 @@ class LaneProcedures(Procedures):
         """The pod that serves gate 1."""
         self._exec("parkingd-ctl", "wait", "--for", "balanced")
         return str(ask("parkingd-0", "gates")["items"][0]["owner"])
-
-    def _exec(self, *words: str) -> str:
-        return self._cluster.kubectl("-n", "parking", "exec", "parkingd-0", "--", *words).strip()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import random
+import string
 import threading
 import time
 from pathlib import Path
@@ -81,13 +82,13 @@ class PodLanes:
 
     def _lane(self, gate: int) -> None:
         client: ControlClient | None = None
-        numbers = itertools.count(1)
         mine = self._inside[gate]
         while True:
             if not self._drives.is_set():
                 self._resting.wait()
                 self._drives.wait()
-            plate = f"L{gate}N{next(numbers):05}"
+            # At a gate with a camera, similar plates in quick succession count as one car.
+            plate = "".join(random.choices(string.ascii_uppercase, k=12))
             client = self._ask(client, "enter", plate, gate)
             mine.append(plate)
             self.let_in += 1

@@ -1,4 +1,4 @@
-"""Runs the commands of k8s/README.md verbatim, in a clone of this tree."""
+"""Runs the commands of the pages in k8s/ verbatim, in a clone of this tree."""
 
 from __future__ import annotations
 
@@ -10,26 +10,18 @@ import shutil
 import subprocess
 import time
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from tests import ROOT
 from tests.support.markdown import FENCE, text_of
 
-PAGE: Final = ROOT / "k8s/README.md"
+PAGES: Final = sorted((ROOT / "k8s").glob("*.md"))
 BLOCK_S: Final = 600.0
 LOOK_S: Final = 6.0
 """How long the dashboard runs before `q` is sent."""
 
-MINIKUBE: Final = """#!/bin/sh
-# Stands in for minikube: the machines run already, and the image of this tree was built by its
-# Dockerfile. `image build -t NAME FOLDER` gives it that name on every machine.
-case "$*" in
-start) ;;
-"image build -t "*" .") echo "$4" > "$IMAGE_NAMES.draft" && mv "$IMAGE_NAMES.draft" "$IMAGE_NAMES"
-    while [ -e "$IMAGE_NAMES" ]; do sleep 0.1; done ;;
-*) echo "minikube: not a command of the manual: $*" >&2; exit 2 ;;
-esac
-"""
+Section: TypeAlias = tuple[str, str]
+"""A page, and a heading in it."""
 
 
 class Manual:
@@ -38,23 +30,19 @@ class Manual:
     def __init__(self, folder: Path, environ: dict[str, str]) -> None:
         """``folder``: for the clone and the stand-in."""
         self.clone = folder / "clone"
-        self.names = folder / "image-name"
-        """The file in which the minikube stand-in records the name of a built image."""
-        self.done: set[tuple[str, int]] = set()
-        self._blocks = _sections()
+        self.tools = folder / "tools"
+        """The first folder of the PATH."""
+        self.done: set[tuple[Section, int]] = set()
+        self._blocks = sections()
         _copy(self.clone)
-        tools = folder / "tools"
-        tools.mkdir()
-        (tools / "minikube").write_text(MINIKUBE)
-        (tools / "minikube").chmod(0o755)
-        path = f"{tools}:{environ['PATH']}"
-        self._environ = environ | {"PATH": path, "IMAGE_NAMES": str(self.names), "TERM": "xterm"}
+        self.tools.mkdir()
+        self._environ = environ | {"PATH": f"{self.tools}:{environ['PATH']}", "TERM": "xterm"}
 
     def use(self, tool: Path) -> None:
         """Put this folder first in the PATH."""
         self._environ["PATH"] = f"{tool}:{self._environ['PATH']}"
 
-    def follow(self, section: str, number: int = 0, *changed: tuple[str, str]) -> str:
+    def follow(self, section: Section, number: int = 0, *changed: tuple[str, str]) -> str:
         """Run a block of a section, and return its output. ``changed``: the reader's edits."""
         block = self._blocks[section][number]
         self.done.add((section, number))
@@ -63,7 +51,7 @@ class Manual:
             block = block.replace(there, here)
         return self.type(block)
 
-    def left_out(self) -> list[tuple[str, int]]:
+    def left_out(self) -> list[tuple[Section, int]]:
         """The blocks that have not been run."""
         every = [
             (name, number) for name, found in self._blocks.items() for number in range(len(found))
@@ -103,14 +91,14 @@ class Manual:
         return text
 
 
-def _sections() -> dict[str, list[str]]:
-    parts = text_of(PAGE).split("\n## ")[1:]
-    found = {part.partition("\n")[0]: FENCE.findall(part) for part in parts}
-    return {
-        name: [body for language, body in blocks if language == "sh"]
-        for name, blocks in found.items()
-        if any(language == "sh" for language, _ in blocks)
-    }
+def sections() -> dict[Section, list[str]]:
+    """The blocks of commands in each section that has any."""
+    found = {}
+    for page in PAGES:
+        for part in text_of(page).split("\n## ")[1:]:
+            if blocks := [body for language, body in FENCE.findall(part) if language == "sh"]:
+                found[page.name, part.partition("\n")[0]] = blocks
+    return found
 
 
 def _copy(clone: Path) -> None:
@@ -125,3 +113,5 @@ def _copy(clone: Path) -> None:
         if (ROOT / name).is_file():
             (clone / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, clone / name)
+    for words in (["init", "--quiet"], ["add", "k8s"]):
+        subprocess.run(["git", *words], cwd=clone, check=True)

@@ -1,4 +1,4 @@
-"""The procedures of k8s/README.md for the admission mode `strong`, with a lost etcd member."""
+"""k8s/strong.md after the trial on minikube: the change of mode, and a lost etcd member."""
 
 from __future__ import annotations
 
@@ -10,37 +10,50 @@ from tests.system.deploy.kubernetes.api import POLL_S
 from tests.system.deploy.kubernetes.cluster import Cluster
 from tests.system.deploy.kubernetes.load import ask
 from tests.system.deploy.kubernetes.procedures import (
-    MAJORITY,
-    MINIKUBE,
-    OVERLAY,
+    LANE,
     PODS,
+    PULSE,
     READY_S,
     Procedures,
     assert_shown,
 )
 
-APPLY = (f"kubectl apply -k {OVERLAY}", "kubectl -n parking rollout status statefulset/parkingd")
+SAVE, START, LOSE_VOLUME = (
+    ("strong.md", heading)
+    for heading in ("Save a running car park", "Start", "If a member of etcd loses its volume")
+)
 MEMBER = "parkingd-etcd-1"
 
 
 class StrongProcedures(Procedures):
     """A separate run, because a car park has one admission mode."""
 
+    SECTIONS = frozenset({SAVE, START, LOSE_VOLUME})
+
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         super().__init__(cluster, folder)
-        self._volumes = folder / "volumes"
-        self.steps = (self._first_start, self._lose_a_member, self._lose_its_volume)
+        self._volumes = self._minikube.provisioner.local_folder
+        self.steps += (
+            self._change_the_mode, self._use_the_lane, self._lose_a_member, self._lose_its_volume,
+        )  # fmt: skip
 
-    def _is_ours(self, section: str) -> bool:
-        return section == MAJORITY
-
-    def _first_start(self) -> None:
-        """Run the six commands except the last two, which are run with the component."""
-        self._manual.follow(MINIKUBE, 0, *((command, "true") for command in APPLY))
-        shown = self._manual.follow(MAJORITY)
-        assert_shown(shown, "majority")
-        self._holds(3, set())
+    def _change_the_mode(self) -> None:
+        self._manual.follow(SAVE)
+        self._manual.follow(START)
+        self._start()
+        assert_shown(self._manual.follow(START, 1), "majority")
         assert ask("parkingd-0", "status")["majority"]["heard"]
+        self._manual.follow(START, 2)
+        self._holds(3, self._cars)
+        assert "relay:8081" in self._exec("parkingd-ctl", "devices", "export")
+
+    def _use_the_lane(self) -> None:
+        """The component has not displaced the lane and the office."""
+        self._keeps_the_lane()
+        self._manual.follow(LANE, 1)
+        assert_shown(self._manual.follow(LANE, 2, ("KA PI 314", "M TX 42")), "admitted", PULSE)
+        self._cars.add("MTX42")
+        self._has_office()
 
     def _lose_a_member(self) -> None:
         self._under_load(lambda: self._manual.type(f"kubectl -n parking delete pod {MEMBER}"))
@@ -53,7 +66,7 @@ class StrongProcedures(Procedures):
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
         until(self._is_refused, f"{MEMBER} is refused", READY_S, pause_s_max=POLL_S)
         others = self._other_members()
-        self._manual.follow(MAJORITY, 1)
+        self._manual.follow(LOSE_VOLUME)
         self._is_whole()
         assert self._other_members() == others
 

@@ -1,7 +1,10 @@
 """Volumes as minikube's provisioner makes them: one folder of the machine for each claim.
 
 The folder is named after the claim, not the volume. So a claim that is recreated while its old
-volume still exists gets the old folder, which is then deleted under it.
+volume still exists gets the old folder, which is then deleted under it. The folder exists
+on the first machine only, and after a restart the provisioner no longer deletes its older volumes.
+
+For the procedures of a site with several machines, the provisioner can use a shared disk instead.
 """
 
 from __future__ import annotations
@@ -9,10 +12,13 @@ from __future__ import annotations
 import contextlib
 import shutil
 import threading
+import time
+import uuid
 from pathlib import Path
 from typing import Final
 
 from tests.system.deploy.kubernetes.api import Api, Object
+from tests.system.deploy.kubernetes.cluster import LOCAL_VOLUMES
 
 LOOK_S: Final = 0.5
 CLASS: Final[Object] = {
@@ -25,26 +31,32 @@ CLASS: Final[Object] = {
     "provisioner": "k8s.io/minikube-hostpath",
 }
 VOLUMES: Final = "/api/v1/persistentvolumes"
+MADE_BY: Final = "hostPathProvisionerIdentity"
 
 
 class Provisioner:
     """Gives each claim a volume, and deletes released volumes."""
 
     def __init__(self, api: Api, folder: Path) -> None:
+        """``folder``: that of the cluster."""
         self._api = api
-        self._folder = folder
-        self._ended = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._folder = self.local_folder = folder / LOCAL_VOLUMES
+        self._shared_folder = folder / "shared-volumes"
+        self._identity = str(uuid.uuid4())
         api.ask("POST", "/apis/storage.k8s.io/v1/storageclasses", CLASS)
-        self._thread.start()
+        threading.Thread(target=self._run, daemon=True).start()
 
-    def stop(self) -> None:
-        """Stop provisioning, and keep the existing volumes."""
-        self._ended.set()
-        self._thread.join()
+    def restart(self) -> None:
+        """Take a new identity, and so disown the existing volumes."""
+        self._identity = str(uuid.uuid4())
+
+    def use_shared_disk(self) -> None:
+        """Put new volumes on a disk that every machine has."""
+        self._folder = self._shared_folder
 
     def _run(self) -> None:
-        while not self._ended.wait(LOOK_S):
+        while True:
+            time.sleep(LOOK_S)
             # After a conflict or a busy server, the next poll retries.
             with contextlib.suppress(OSError):
                 self._look()
@@ -57,7 +69,8 @@ class Provisioner:
                 self._provide(name, claim["metadata"], claim["spec"])
         for name, volume in known.items():
             is_released = volume["status"].get("phase") == "Released"
-            if is_released and "deletionTimestamp" not in volume["metadata"]:
+            is_own = volume["metadata"]["annotations"][MADE_BY] == self._identity
+            if is_released and is_own and "deletionTimestamp" not in volume["metadata"]:
                 shutil.rmtree(volume["spec"]["hostPath"]["path"], ignore_errors=True)
                 self._api.ask("DELETE", f"{VOLUMES}/{name}")
 
@@ -82,7 +95,10 @@ class Provisioner:
                 "kind": "PersistentVolume",
                 "metadata": {
                     "name": name,
-                    "annotations": {"pv.kubernetes.io/provisioned-by": CLASS["provisioner"]},
+                    "annotations": {
+                        "pv.kubernetes.io/provisioned-by": CLASS["provisioner"],
+                        MADE_BY: self._identity,
+                    },
                 },
                 "spec": spec,
             },
