@@ -13,6 +13,8 @@ from tests.support.api import TOKENS, Api, tokens
 from tests.support.harness import Cluster, Daemon, agree, ctl_plain, findings
 from tests.support.office_client import PASSWORD, Page, link_for
 
+pytestmark = pytest.mark.slow
+
 STARTED, ENDED = "isolation_started", "isolation_ended"
 
 
@@ -54,7 +56,6 @@ def test_both_sides_record_and_their_records_merge_afterwards(cluster: Cluster) 
         assert not {it["state"] for it in node.read("discover")["items"]} & {"timeout", "refused"}
 
 
-@pytest.mark.slow
 def test_a_peer_that_restarts_meanwhile_is_met_afterwards(cluster: Cluster) -> None:
     gary, larry = cluster.start_all("gary", "larry")
     larry.read("isolate", "10m")
@@ -69,7 +70,6 @@ def test_a_peer_that_restarts_meanwhile_is_met_afterwards(cluster: Cluster) -> N
     agree([gary, larry])
 
 
-@pytest.mark.slow
 def test_an_isolated_node_stops_without_a_goodbye_and_starts_connected(cluster: Cluster) -> None:
     gary, larry = cluster.start_all("gary", "larry")
     larry.read("isolate", "10m")
