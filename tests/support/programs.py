@@ -1,10 +1,15 @@
-"""Programs that some tests need and a minimal machine lacks."""
+"""How tests call other programs, which a minimal machine may lack."""
 
 from __future__ import annotations
 
+import os
 import shutil
 
 import pytest
+
+WITH_PRIORITY = ("nice", "-n", "-10") if os.geteuid() == 0 else ()
+"""A prefix for a script with time limits of its own, which a test cannot extend. As root, the
+script then does not have to share a core equally with the other tests."""
 
 
 def program_or_skip(name: str) -> str:

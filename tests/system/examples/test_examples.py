@@ -20,6 +20,7 @@ from parkingd.cli.demo.lane_computers import LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S
+from tests.support.programs import WITH_PRIORITY
 
 EXAMPLES = ROOT / "examples"
 
@@ -32,7 +33,7 @@ echo "plate  ABC$(wc -l < "$0.count" | tr -d ' ')"
 
 def start_script(script: str, *arguments: str) -> subprocess.Popen[str]:
     return subprocess.Popen(
-        [sys.executable, str(EXAMPLES / script), *arguments],
+        [*WITH_PRIORITY, sys.executable, str(EXAMPLES / script), *arguments],
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,

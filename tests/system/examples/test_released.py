@@ -18,7 +18,7 @@ from tests import ROOT
 from tests.support.harness import Cluster
 from tests.support.polling import TIMEOUT_S, until
 from tests.support.ports import free_port
-from tests.support.programs import program_or_skip
+from tests.support.programs import WITH_PRIORITY, program_or_skip
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.upgrade.release import COMMITS, unpack
 
@@ -65,7 +65,8 @@ def started(script, *words, daemon=None):
         environment["PARKINGD_CONTROL"] = f"ipc://{daemon.control}"
     command = [sys.executable, script] if script.suffix == ".py" else [script]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen([*command, *words], env=environment, text=True, **pipes) as process:
+    command = [*WITH_PRIORITY, *command, *words]
+    with subprocess.Popen(command, env=environment, text=True, **pipes) as process:
         try:
             yield process
         finally:

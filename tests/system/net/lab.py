@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.support.harness import COMMAND, Cluster, Daemon, agree, ctl_plain
-from tests.support.polling import TIMEOUT_S, until
+from tests.support.polling import until
 from tests.system.net.network import Machine, Network
 
 COOKIE: Final = "one for all machines"
@@ -208,7 +208,7 @@ def whole(daemons: Sequence[Daemon]) -> str:
     """Wait until all see each other alive and have one root, and return it."""
     for daemon in daemons:
         daemon.wait_for(f"members={len(daemons)}", "synced")
-    return agree(daemons, TIMEOUT_S)
+    return agree(daemons)
 
 
 def invited(host: Daemon, *words: str) -> list[str]:

@@ -20,8 +20,6 @@ from tests.system.upgrade.answers import lost
 from tests.system.upgrade.commands import ASKED_OF, COMMAND_TABLES, answers
 from tests.system.upgrade.release import Release
 
-pytestmark = pytest.mark.timeout(600)
-
 
 def test_every_command_of_the_release_is_covered(release: Release) -> None:
     listed = subprocess.run(

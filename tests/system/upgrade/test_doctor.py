@@ -8,10 +8,7 @@ from tests.support.harness import Cluster, findings, with_clock_ahead
 from tests.support.polling import until
 from tests.system.upgrade.release import Release
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.parametrize("release", ["0.2.0"], indirect=True),
-]
+pytestmark = pytest.mark.parametrize("release", ["0.2.0"], indirect=True)
 
 
 def test_it_finds_the_faults_of_a_release_and_says_what_it_cannot_check(

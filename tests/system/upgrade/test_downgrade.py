@@ -7,8 +7,6 @@ import pytest
 from tests.support.harness import Cluster
 from tests.system.upgrade.release import PREVIOUS, Release
 
-pytestmark = pytest.mark.timeout(600)
-
 CHANGES = (
     ("track", "А123ВС 77", 1),
     ("track", "AB123", 1, "--region", "F"),

@@ -6,14 +6,11 @@ import pytest
 
 from tests.support.harness import COMMAND, Cluster
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, served_once, whole
+from tests.system.net.lab import served_once, whole
 from tests.system.trouble.cable import Cable
 from tests.system.upgrade.release import PREVIOUS, Release
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.parametrize("release", [PREVIOUS], indirect=True),
-]
+pytestmark = pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
 
 GATES = 4
 
@@ -40,7 +37,7 @@ def test_a_lot_of_the_release_merges_with_a_lot_of_this_version(
         cable.heal()
         whole(both)
         for daemon in both:
-            until(lambda daemon=daemon: daemon.plates() == inside, f"{daemon} has all", TIMEOUT_S)
+            until(lambda daemon=daemon: daemon.plates() == inside, f"{daemon} has all")
         for daemon in both:
             daemon.read("track", f"AFTER{daemon.name.upper()}", 1)
         served_once(both, GATES)

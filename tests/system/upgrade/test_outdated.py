@@ -9,7 +9,7 @@ from tests.support.polling import until
 from tests.system.net.lab import served_once
 from tests.system.upgrade.release import OUTDATED
 
-pytestmark = [pytest.mark.timeout(600), pytest.mark.parametrize("release", OUTDATED, indirect=True)]
+pytestmark = pytest.mark.parametrize("release", OUTDATED, indirect=True)
 
 GATES = 4
 

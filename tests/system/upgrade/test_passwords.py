@@ -9,7 +9,6 @@ from tests.support.polling import until
 from tests.system.upgrade.release import PREVIOUS
 
 
-@pytest.mark.timeout(600)
 @pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
 def test_the_old_password_and_its_sessions_end_at_the_older_node(cluster, release):
     old = cluster.start("old", "--office", 0, command=release.daemon)

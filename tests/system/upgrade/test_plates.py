@@ -7,10 +7,7 @@ import pytest
 from tests.support.harness import Cluster, Daemon
 from tests.system.upgrade.release import Release
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.parametrize("release", ["0.1.0"], indirect=True),
-]
+pytestmark = pytest.mark.parametrize("release", ["0.1.0"], indirect=True)
 
 TYPED_AND_READ = {
     "А 123 ВС 77": "A123BC77",

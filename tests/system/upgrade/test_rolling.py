@@ -9,14 +9,11 @@ import pytest
 
 from tests.support.harness import COMMAND, Cluster, Daemon
 from tests.support.polling import until
-from tests.system.net.lab import TIMEOUT_S, served_once, whole
+from tests.system.net.lab import served_once, whole
 from tests.system.net.meanwhile import Cars
 from tests.system.upgrade.release import PREVIOUS, Release
 
-pytestmark = [
-    pytest.mark.timeout(600),
-    pytest.mark.parametrize("release", [PREVIOUS], indirect=True),
-]
+pytestmark = pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
 
 NAMES = ("gary", "diane", "joe")
 GATES = 6
@@ -54,5 +51,5 @@ def holds(nodes: Sequence[Daemon], inside: list[str]) -> None:
     """Assert that all nodes have one root, exactly these cars, and one owner for each gate."""
     whole(nodes)
     for node in nodes:
-        until(lambda node=node: node.plates() == inside, f"{node} has all cars", TIMEOUT_S)
+        until(lambda node=node: node.plates() == inside, f"{node} has all cars")
     served_once(nodes, GATES)
