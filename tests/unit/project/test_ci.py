@@ -98,7 +98,7 @@ def test_a_named_file_is_run_whatever_its_markers() -> None:
 
 def test_the_manual_names_a_test_for_each_command_of_the_readme() -> None:
     commands = re.findall(r"parkingd-ctl (?:--name \w+ )?([a-z]+)\b", README.read_text())
-    rows = re.findall(r"(?m)^\| `parkingd-ctl ([a-z]+)` \| `tests/", MANUAL.read_text())
+    rows = re.findall(r"(?m)^\| the command `([a-z]+)` \| `tests/", MANUAL.read_text())
     assert {"track", "top"} <= set(commands) <= set(rows)
 
 
