@@ -49,7 +49,7 @@ class ForkedDaemon:
         with _statuses:
             return self._fork.exitcode
 
-    def wait(self, timeout: float) -> int:
+    def wait(self, timeout: float | None = None) -> int:
         multiprocessing.connection.wait([self._fork.sentinel], timeout)
         if (status := self.poll()) is None:
             raise subprocess.TimeoutExpired("parkingd", timeout)

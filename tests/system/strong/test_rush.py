@@ -10,7 +10,8 @@ from collections.abc import Callable
 import pytest
 
 from tests.support.harness import Cluster, Daemon
-from tests.system.strong.clients import GIVE_UP_S, Result, rush
+from tests.support.polling import TIMEOUT_S
+from tests.system.strong.clients import Result, rush
 from tests.system.strong.etcd import EtcdCluster
 from tests.system.strong.lot import SPACES, admitted, start, start_all
 
@@ -62,7 +63,7 @@ def test_exactly_as_many_cars_as_spaces_come_in_whatever_dies_meanwhile(
             fault(daemons, three)
             has_struck.set()
         elif plate >= CARS[SPACES - 10]:
-            assert has_struck.wait(GIVE_UP_S)
+            assert has_struck.wait(TIMEOUT_S)
 
     results = rush(daemons, CARS, before=before)
     if fault is daemon_killed:

@@ -49,7 +49,7 @@ def collect(*arguments: str) -> dict[str, list[str]]:
     """The markers of each test that pytest would run with these arguments."""
     words = [sys.executable, "-c", PRINT_MARKERS, *arguments]
     ended = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, check=False)
-    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert ended.returncode == 0, ended.stdout[-5_000:] + ended.stderr
     (line,) = (line for line in ended.stdout.splitlines() if line.startswith("{"))
     return json.loads(line)
 
