@@ -53,6 +53,7 @@ class EtcdMember:
             *("etcd", "--name", self.name, "--data-dir", str(self.root / self.name)),
             *("--listen-client-urls", self.url, "--advertise-client-urls", self.url),
             *("--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url),
+            *("--bcrypt-cost", "4"),  # On a busy machine, a slower login misses its deadline.
             *("--initial-cluster", cluster, "--pre-vote", *self.more),
         ]
         with (self.root / f"{self.name}.log").open("ab") as log:
