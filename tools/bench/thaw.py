@@ -1,7 +1,7 @@
 """Thaw: a node is frozen (SIGSTOP) while another imports 100,000 cars, and then catches up.
 
-Time runs from SIGCONT until all nodes show the same root. The node stays frozen until the others
-have counted their journals, so that only its own catching up needs the processor.
+Time runs from SIGCONT until all nodes show the same root. The node stays frozen for five minutes.
+By then the others have counted their journals, so only its own catching up needs the processor.
 """
 
 from __future__ import annotations
@@ -16,7 +16,8 @@ from tools.bench.processes import Lot, equal_roots, processor_s
 
 CARS: Final = 100_000
 CARS_QUICK: Final = 20_000
-FROZEN_S: Final = 30.0
+FROZEN_S: Final = 300.0
+FROZEN_QUICK_S: Final = 30.0
 """Long enough for the others to declare the node dead, and for TCP to give up its connections."""
 WAIT_S: Final = 300.0
 
@@ -31,7 +32,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             nodes = lot.start_all("ann", "bob", "cid")
             clients, sleeper = [node.connect() for node in nodes], nodes[-1]
             with frozen(sleeper):
-                thaw_s = time.monotonic() + FROZEN_S
+                thaw_s = time.monotonic() + (FROZEN_QUICK_S if quick else FROZEN_S)
                 record(clients[:1], batches(cars(run), count))
                 for client in clients[:-1]:
                     wait_until_counted(client)

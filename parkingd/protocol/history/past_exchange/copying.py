@@ -44,8 +44,12 @@ BUSY_LINES: Final = 100
 """More new lines than this between two ticks postpone the routine round. The digests of the current
 quarter then differ by the events in flight, and the round would fetch all its lines for nothing."""
 
+CATCHING_UP_EVENTS: Final = 2_000
+"""No round runs between two nodes whose version vectors differ by more events than this. Those
+events bring their own lines, so a round would copy them twice, and slow the catching up down."""
+
 POSTPONED_MS_MAX: Final = 60_000
-"""The longest delay of a routine round."""
+"""The longest delay of a round for either of these reasons."""
 
 STEP_MS_MAX: Final = 10_000
 """A round is abandoned if a response, or the events of a page, take longer than this."""
@@ -68,6 +72,8 @@ class _Progress:
     """When the last round began that has ended with nothing left to copy."""
     is_filling: bool = False
     """See `PastChanges.is_filling`."""
+    apart_since_ms: int | None = None
+    """Since when the version vectors differ by more than `CATCHING_UP_EVENTS`."""
 
 
 @dataclass(slots=True)
@@ -192,14 +198,29 @@ class Copying:
             self._round.until_ms += gap_ms
 
     def _is_hopeless(self, round_: _Round, now: Now) -> bool:
-        is_gone = all(it.name != round_.name for it in self._access.sources())
-        return round_.until_ms is not None and (is_gone or now.mono_ms >= round_.until_ms)
+        if round_.until_ms is None:
+            return False
+        member = next((it for it in self._access.sources() if it.name == round_.name), None)
+        return member is None or now.mono_ms >= round_.until_ms or self._is_catching_up(member, now)
+
+    def _is_catching_up(self, member: Member, now: Now) -> bool:
+        """Whether this node or the member lacks many events of the other, since a short time."""
+        own, theirs = self._shared.replica.state.context.vector, self._shared.durable_at(member)
+        apart = sum(abs(own.get(it, 0) - theirs.get(it, 0)) for it in own.keys() | theirs.keys())
+        progress = self._of(member)
+        if apart <= CATCHING_UP_EVENTS:
+            progress.apart_since_ms = None
+            return False
+        if progress.apart_since_ms is None:
+            progress.apart_since_ms = now.mono_ms
+        return now.mono_ms - progress.apart_since_ms < POSTPONED_MS_MAX
 
     def _begin(self, now: Now) -> None:
         """Begin a round with the member that has waited longest, if one is due."""
         delay_ms = POSTPONED_MS_MAX if now.mono_ms < self._busy_until_ms else 0
         is_routine = now.mono_ms >= self._next_round_ms + delay_ms
         due = self._access.sources() if is_routine else self._awaited()
+        due = [it for it in due if not self._is_catching_up(it, now)]
         if not (due and self._access.is_usable(now)):
             return
         member = min(due, key=lambda it: self._of(it).asked_ms)

@@ -170,6 +170,27 @@ def test_a_stream_of_events_postpones_the_routine_round_for_a_bounded_time(monke
     assert POSTPONED_MS_MAX < seconds * 1_000 <= POSTPONED_MS_MAX + ROUND_MS + 1_000
 
 
+@pytest.mark.slow
+def test_no_lines_are_copied_between_nodes_while_one_is_catching_up(monkeypatch) -> None:
+    monkeypatch.setattr("parkingd.protocol.history.past_exchange.copying.CATCHING_UP_EVENTS", 5)
+    stage = PastStage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.pass_ms(ROUND_MS + 1_000)
+    stage.partition("b")
+    for number in range(20):
+        a.track(f"KA{number}")
+    stage.pass_ms(5_000)
+    a.sent.clear()
+    stage.holds = (msg.Delta, msg.PullReply)
+    stage.heal()
+    stage.pass_ms(2 * ROUND_MS)
+    assert not a.has_sent(msg.PastAsk)
+    stage.release()
+    stage.pass_ms(ROUND_MS)
+    assert a.has_sent(msg.PastAsk)
+    assert [box.ask(ReadStatus(), Status).past.complete for box in (a, b)] == [True, True]
+
+
 def test_a_name_that_arrives_later_changes_the_shared_past_but_no_published_line() -> None:
     stage = PastStage()
     (a,) = stage.found("a", gates=1)
