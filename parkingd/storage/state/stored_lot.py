@@ -6,8 +6,10 @@ misses the WAL or may remove it. So the small tables are read with `pages`.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 
+from parkingd.core.lot.levels import LEVEL, level_of
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.state.lot_state import LotState
 from parkingd.errors import WireError
@@ -16,17 +18,25 @@ from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK, META_LOT_METADATA, load_meta
 from parkingd.protocol.wire.messages import Address
 from parkingd.storage.disk.data_dir import DATABASE_FILE, check_owner
+from parkingd.storage.state.checksums import Row
 from parkingd.storage.state.database_format import FORMAT, TABLE_OF_0_3_0, refuse_newer_format
 from parkingd.storage.state.pages import read_tables
 
 
 def is_of_this_version(data_dir: Path) -> bool:
-    """Whether a database exists, and no earlier release was the last to open it."""
+    """Whether a database exists, and is not one that an earlier release has left.
+
+    The previous release has the same format, so the stored lot must also have a member of this
+    version's level.
+    """
     try:
-        version, tables = read_tables(data_dir / DATABASE_FILE, (TABLE_OF_0_3_0,))
+        version, tables = read_tables(data_dir / DATABASE_FILE, (TABLE_OF_0_3_0, "meta"))
     except OSError:
         return False
-    return version >= FORMAT and not tables
+    if version < FORMAT or TABLE_OF_0_3_0 in tables:
+        return False
+    lot = _lot_in(tables.get("meta", ()))
+    return lot is None or any(level_of(lot, it) >= LEVEL for it in lot.names.keys() - lot.released)
 
 
 def stored_addresses(data_dir: Path) -> list[Address]:
@@ -51,10 +61,14 @@ def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None
     except OSError:
         return None
     refuse_newer_format(path, version)
-    own, meta = ({row[0]: row[1] for row in tables.get(table, ())} for table in ("store", "meta"))
+    own = {row[0]: row[1] for row in tables.get("store", ())}
     owner = str(own.get("cluster", cluster)), str(own.get("name", name))
     check_owner(data_dir, owner, (cluster, name))
-    packed, state = meta.get(META_LOT_METADATA), LotState()
+    return _lot_in(tables.get("meta", ()))
+
+
+def _lot_in(meta_rows: Iterable[Row]) -> LotMetadata | None:
+    packed, state = {row[0]: row[1] for row in meta_rows}.get(META_LOT_METADATA), LotState()
     if not isinstance(packed, bytes):
         return None
     try:

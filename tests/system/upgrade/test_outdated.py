@@ -57,6 +57,7 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
     joe = cluster.start("joe", command=release.daemon, lot=False)
     assert release.version in gary.wait_for_events("member_outdated")[0]["reason"]
     joe.read("track", "OLD1", 1)
+    diane.wait_for("members=2", "synced")
     diane.stop()
     if release.version != "0.3.0":  # It has the same format as 0.4.0, which must open the file.
         assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
