@@ -113,8 +113,10 @@ export function loadWanted() {
   for (const [key, entry] of entries) {
     const isWatched = !document.hidden || ["office", "session"].includes(key);
     const isDue = entry.dueMs === 0 || (isWatched && performance.now() >= entry.dueMs);
+    // A change of password ends the old session just before its answer brings the new one.
+    const mustWait = entry.isLoading || (key === "session" && state.pending.size > 0);
     if (!entry.isWanted) entries.delete(key);
-    else if (isDue && !entry.isLoading) load(entry);
+    else if (isDue && !mustWait) load(entry);
   }
 }
 
@@ -129,8 +131,7 @@ async function load(entry) {
     entry.result = { ...entry.result, error };
     if (error.status !== 400) entry.dueMs = Math.min(entry.dueMs, performance.now() + RETRY_MS);
     const who = entries.get("session");
-    // A change of password ends the old session just before its answer brings the new one.
-    if (error.status === 401 && who && who !== entry && state.pending.size === 0) who.dueMs = 0;
+    if (error.status === 401 && who && who !== entry) who.dueMs = 0;
   } finally {
     entry.isLoading = false;
   }
