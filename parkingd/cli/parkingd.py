@@ -189,6 +189,8 @@ def config_as_toml(config: Config) -> str:
         elif option.key in ("cookie", "join"):
             lines.append(f'# {option.key} = "{MASK}"  # masked; from {origin}')
         else:
+            if option.key == "srv":
+                value = str(value).removesuffix(".")  # Every release prints the name without it.
             lines.append(f"{option.key} = {toml_value(value)}  # {_comment(origin)}")
     if config.cameras:
         tables = {camera.name: camera.given for camera in config.cameras}
