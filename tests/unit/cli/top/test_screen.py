@@ -16,8 +16,7 @@ import pytest
 
 from parkingd.cli.top.layout import Size
 from parkingd.cli.top.screen import LEAVE_SCREEN, Screen, Wakeup
-
-TIMEOUT_S = 10.0
+from tests.support.polling import TIMEOUT_S
 
 
 class Terminal(NamedTuple):
@@ -47,7 +46,7 @@ def terminal() -> Iterator[Terminal]:
 def wakeup(screen: Screen) -> Wakeup:
     """The next wake-up that reports something."""
     for _ in range(100):
-        found = screen.wait(TIMEOUT_S / 100)
+        found = screen.wait(0.1)
         if found != Wakeup():
             return found
     raise AssertionError("nothing happened")

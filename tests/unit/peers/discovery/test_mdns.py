@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import logging
+import os
 import socket
 import tempfile
 import time
@@ -52,7 +53,7 @@ FREE_S_MAX = 30.0
 @pytest.fixture(autouse=True)
 def _port_5353() -> Iterator[None]:
     """Serialize these tests on this machine, because they share the fixed mDNS port."""
-    path = Path(tempfile.gettempdir()) / "parkingd-test-mdns.lock"
+    path = Path(tempfile.gettempdir()) / f"parkingd-test-mdns-{os.getuid()}.lock"
     with path.open("w") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield
