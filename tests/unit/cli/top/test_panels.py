@@ -34,22 +34,12 @@ from parkingd.client.answers import (
     Status,
     Thresholds,
 )
+from tests.unit.cli.top.frames import SMALL, drawn, text
 
 SIZES = [Size(80, 24), Size(100, 30), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
-SMALL = Size(80, 24)
 QUIET = read(
     LotCounts, {"spaces": 100, "inside": 42, "free": 58, "state": "open", "admission": "local"}
 )
-
-
-def drawn(model: Model, size: Size = SMALL, ui: Ui | None = None) -> list[str]:
-    ui = ui or Ui()
-    frame = compose(model, ui, size, NOW)
-    return [plain_text(cells(each, size.width, ui.glyphs is ASCII)) for each in frame.lines]
-
-
-def text(model: Model, size: Size = SMALL, ui: Ui | None = None) -> str:
-    return "\n".join(drawn(model, size, ui))
 
 
 def quiet() -> Model:

@@ -17,8 +17,8 @@ from parkingd.cli.top.reading import read
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import ReplicaList
 from parkingd.formats.documents.document_values import envelope
+from tests.unit.cli.top.frames import drawn, text
 from tests.unit.cli.top.polls import moment, polled
-from tests.unit.cli.top.test_panels import drawn, text
 
 CHOSEN = Ui(focus=Panel.REPLICAS)
 TEN = [f"parkingd-{number}" for number in range(10)]
