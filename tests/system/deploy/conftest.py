@@ -44,3 +44,10 @@ def pods(engine: Engine, image: str, tmp_path: Path) -> Iterator[Pods]:
         Path(folder).chmod(0o755)
         with Pods(engine, image, Path(folder)) as pods:
             yield pods
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """A test that uses the engine must not reach the gate because its marker was forgotten."""
+    for item in items:
+        if Path(__file__).parent in item.path.parents and "engine" in item.fixturenames:
+            assert item.get_closest_marker("needs_containers"), f"{item.nodeid} lacks its marker"

@@ -154,6 +154,7 @@ def test_a_running_daemon_is_healthy(engine: Engine, image: str) -> None:
         engine.run("rm", "--force", "--volumes", name)
 
 
+@pytest.mark.needs_containers
 @pytest.mark.parametrize(
     ("words", "said"),
     [

@@ -106,7 +106,7 @@ def test_the_gate_chooses_tests_only_by_marker_and_folder() -> None:
     calls = re.findall(r"run_tests (.*)", code_of(GATE))
     assert calls
     for call in calls:
-        assert re.fullmatch(r"-n \d+ -m '[a-z_ ]+' tests/[a-z{},]+", call)
+        assert re.fullmatch(r"-n \d+ -m '[a-z_ ]+' tests/[a-z{},/]+", call)
 
 
 def test_the_readme_runs_bare_pytest_and_the_gate_begins_with_that() -> None:
