@@ -20,6 +20,8 @@ REQUEST_S_MAX: Final = 15.0
 AGREE_S_MAX: Final = 60.0
 """Connected nodes converge within a second, or within 5 s after one was down. The rest is for a
 busy machine."""
+COUNT_S_MAX: Final = 15.0
+"""The default time for a node to reach an expected count."""
 AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
 """The limit while a node is dead: the others may lack events that only that node recorded."""
 CONNECT_S_MAX: Final = 60.0
@@ -172,7 +174,7 @@ class LaneComputers:
                 raise Unexpected(f"{name}: {reply.code}: {reply.reason}")
         return list(sent.values())
 
-    def lot(self, expected: int, timeout_s: float = AGREE_S_MAX) -> dict[str, Any]:
+    def lot(self, expected: int, timeout_s: float = COUNT_S_MAX) -> dict[str, Any]:
         """The lot, once all running nodes report the same count. Each node gets ``timeout_s`` to
         reach ``expected``. While a node is dead the count may differ from ``expected``, because
         that node may have saved events that it never replicated.
