@@ -136,7 +136,7 @@
  * @property {Report} report
  * @property {List<Camera>} cameras
  * @property {{file: string,
- *   tables?: {name: string, json: string, has_password: boolean}[]}} devices_export
+ *   tables: {name: string, json: string, has_password: boolean}[]}} devices_export
  * @property {List<{key: string, value: string | number}>} settings
  * @property {List<Member>} members
  * @property {List<Account>} users
