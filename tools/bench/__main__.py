@@ -7,15 +7,17 @@ status is 1 only if a run itself failed.
 from __future__ import annotations
 
 import argparse
+import atexit
 import json
+import shutil
 import signal
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
-from tests import ROOT
 from tests.system.upgrade.release import COMMITS, installed
 from tools.bench import (
     arrivals,
@@ -118,8 +120,8 @@ def main() -> int:
     if args.profile is not None:
         args.profile.mkdir(parents=True, exist_ok=True)
     if args.release is not None:
-        folder = ROOT / "build" / f"release-{args.release}"
-        folder.mkdir(parents=True, exist_ok=True)
+        folder = Path(tempfile.mkdtemp(prefix="pkb-release"))
+        atexit.register(shutil.rmtree, folder)
         Lot.python = (installed(args.release, folder).python, "-P")
         print(f"daemons        version {args.release}")
     here = machine.describe(args.directory)
