@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
+from itertools import groupby
 from string import Formatter
 from typing import Final
 
-from parkingd.protocol.api.node_warnings import NodeWarning, Severity, Value, WarningKind
+from parkingd.protocol.api.node_warnings import KINDS, NodeWarning, Severity, Value, WarningKind
 
 EXAMPLES: Final[dict[str, Value]] = {
     "change": "stay-hours 96",
@@ -21,7 +22,6 @@ EXAMPLES: Final[dict[str, Value]] = {
     "count": 2,
     "date": "2027-03-01 12:00 UTC",
     "days": 300,
-    "deaths": 3,
     "events": "events",
     "file": "/var/lib/parkingd/parkingd.db.corrupt-1",
     "folder": "/var/backups/parkingd",
@@ -30,6 +30,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "gates_word": "gate",
     "hint": "...",
     "key": "spaces",
+    "lane": "gate 2",
     "mode": "turns",
     "name": "lane-2",
     "names": "lane-2",
@@ -39,11 +40,12 @@ EXAMPLES: Final[dict[str, Value]] = {
     "old": 50,
     "own": 420,
     "path": "/etc/parkingd/lane-1.crt",
-    "penalty_s": 30,
+    "port": 9745,
     "python": "/usr/bin/python3.11",
     "plates_are": "plates are",
     "reason": "...",
     "replica": "00000000000000ab",
+    "sender": "10.0.0.31",
     "shared": "10.0.0.100",
     "size_mb": 50,
     "spaces_are": "spaces are",
@@ -51,12 +53,15 @@ EXAMPLES: Final[dict[str, Value]] = {
     "version": "X.Y.Z",
     "way": "slow",
     "duration_s": 30,
-    "window_s": 60,
 }
 """An example value for each placeholder of the templates."""
 
 _OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
     "camera_refused": {"name": "lane-2"},
+    "camera_port_": {},
+    "lane_": {"hint": "The remedy is that of the cause, which has a warning of its own."},
+    "barrier_": {"hint": "check its power, its cable and its address"},
+    "configuration_": {"note": ""},
     "camera_": {"name": "gate-1", "count": 90},
     "access_": {"names": "manager"},
     "device_": {"name": "signs.street"},
@@ -65,22 +70,13 @@ _OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
 }
 """The values that differ for the codes with a prefix. The first matching prefix applies."""
 
-_HEADINGS: Final = {
-    Severity.CRITICAL: "Critical warnings",
-    Severity.WARNING: "Other warnings",
-    Severity.INFO: "Notices",
-}
-
-_TAIL: Final = re.compile(r"(?<!\.\.\.)[:;] (?!\.\.\.)[^`]*$")
-"""The details or advice at the end of a text, which the page omits unless they name a command."""
-
 _TIMED: Final = re.compile(r"\b(a minute|an hour|a day|50 cars|30 days)\b")
 """Matches the end of a warning that does not simply end with its repair."""
 
 
 def placeholders(kind: WarningKind) -> set[str]:
-    """The names of the values that the template of this kind shows."""
-    return {name for _, name, _, _ in Formatter().parse(kind.template) if name}
+    """The names of the values that the texts of this kind show."""
+    return {name for _, name, _, _ in Formatter().parse(kind.template + kind.remedy) if name}
 
 
 def example(kind: WarningKind) -> NodeWarning:
@@ -91,18 +87,23 @@ def example(kind: WarningKind) -> NodeWarning:
 
 
 def _row(kind: WarningKind) -> str:
-    text = _TAIL.sub("", example(kind).text)
-    remedy = kind.remedy.format_map(EXAMPLES).replace("](", "](../")
+    text = example(kind).text
+    remedy = kind.remedy.format_map(example(kind).values).replace("](", "](../")
     if _TIMED.search(kind.end):
         remedy += f" It ends when {kind.end[0].lower()}{kind.end[1:]}"
     return f"| `{kind.code}`: {text} | {remedy} |"
 
 
+def _heading(kind: WarningKind) -> str:
+    if kind.severity is Severity.WARNING:
+        return "Warnings that notify" if kind.notifies else "Warnings that stay on the screens"
+    return "Critical warnings" if kind.severity is Severity.CRITICAL else "Notices"
+
+
 def table() -> str:
-    """One section for each severity, with a row for each kind in the order of the codes."""
-    kinds = sorted(WarningKind, key=lambda kind: kind.code)
+    """One section for each degree of urgency, with its rows in the order of the codes."""
     return "\n\n".join(
-        f"## {heading}\n\n| code and beginning of the text | what to do |\n|---|---|\n"
-        + "\n".join(_row(kind) for kind in kinds if kind.severity is severity)
-        for severity, heading in _HEADINGS.items()
+        f"## {heading}\n\n| code and text | what to do |\n|---|---|\n"
+        + "\n".join(sorted(map(_row, kinds)))
+        for heading, kinds in groupby(KINDS.values(), _heading)
     )

@@ -1,4 +1,4 @@
-"""Words the messages, and runs one `worker` process for each delivery and each check of a URL."""
+"""Runs one `worker` process for each delivery and each check of a URL."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from dataclasses import replace
 from subprocess import DEVNULL, PIPE
+from textwrap import shorten
 from typing import Final
 
 from parkingd.core.lot.device_tables import PASSWORDS
@@ -24,7 +25,6 @@ from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Fact, Notified
 from parkingd.protocol.api.notify_commands import AddRecipient
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.system.service import for_service
 
 TIMEOUT_S: Final = 25
 WORKERS_MAX: Final = 2
@@ -38,16 +38,14 @@ _EXAMPLES: Final = (
 
 
 def message_of(order: Notify, car_park: str, node: str) -> dict[str, str]:
-    """The title has the first headline, without the command that it may advise."""
+    """The texts for Apprise. Some services show no title, so the body names the car park too."""
     car_park = "parkingd" if car_park == "default" else car_park
-    first = re.sub(r": [^:]*`.*", "", order.paragraphs[0][0]) if order.paragraphs else ""
-    more = f" (and {len(order.paragraphs) - 1} more)" if order.paragraphs[1:] else ""
-    is_remedy = order.tone == "warning"
-    texts = ((what, for_service(how, what) if is_remedy else how) for what, how in order.paragraphs)
-    paragraphs = ("\n".join(map(_plain, filter(None, it))) for it in texts)
+    paragraphs = [*order.paragraphs, (f"Sent by {node} of {car_park}.",)]
     return {
-        "title": _plain(f"{car_park}: {first}")[:TITLE_LENGTH_MAX] + more,
-        "body": "\n\n".join([*paragraphs, f"Sent by {node}."]),
+        "title": shorten(
+            _plain(f"{car_park}: {order.title}"), TITLE_LENGTH_MAX, placeholder=" ..."
+        ),
+        "body": "\n\n".join("\n".join(map(_plain, lines)) for lines in paragraphs),
         "tone": order.tone,
     }
 

@@ -255,8 +255,10 @@ class Notify(NamedTuple):
     """That of the recipient."""
     tone: str
     """``warning``, ``success`` or ``info``."""
-    paragraphs: tuple[tuple[str, str], ...]
-    """A headline and its detail."""
+    title: str
+    """Without the name of the car park, which the daemon adds."""
+    paragraphs: tuple[tuple[str, ...], ...]
+    """The lines of each paragraph."""
 
 
 BarrierOrder: TypeAlias = Pulse | CheckBarrier

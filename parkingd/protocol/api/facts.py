@@ -305,6 +305,10 @@ class Notified(NamedTuple):
 
     number: int
     error: str = ""
+    is_permanent: bool = False
+    """The service has refused the message, and would refuse a retry."""
+    is_partial: bool = False
+    """The URL has several addresses, and the error concerns only some of them."""
 
 
 Fact: TypeAlias = (

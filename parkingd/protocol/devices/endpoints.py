@@ -96,19 +96,19 @@ class Endpoints:
 
     def warnings(self) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use."""
-        failed: dict[tuple[str, str], list[str]] = {}
+        failed: dict[tuple[str, str, str], list[str]] = {}
         for report in (held.report for held in self.current_reports()):
             fault = BARRIER_FAULTS.get(report.state.cause)
             if fault is not None and self._exchange.is_current(report):
                 name = report.state.name
                 hint = report.state.detail if name == MQTT else fault.hint  # That is about relays.
-                failed.setdefault((name, f"{fault.text}: {hint}"), []).append(report.node)
-        for (name, reason), nodes in failed.items():
+                failed.setdefault((name, fault.text, hint), []).append(report.node)
+        for (name, reason, hint), nodes in failed.items():
             at = ", ".join(nodes)
             if (gate := gate_of_barrier(name)) is None:
-                yield WarningKind.DEVICE_FAILED.of(name=name, nodes=at, reason=reason)
+                yield WarningKind.DEVICE_FAILED.of(name=name, nodes=at, reason=reason, hint=hint)
             else:
-                yield WarningKind.BARRIER_FAILED.of(gate=gate, nodes=at, reason=reason)
+                yield WarningKind.BARRIER_FAILED.of(gate=gate, nodes=at, reason=reason, hint=hint)
 
 
 def is_login_refused(fault: BarrierFault | None, detail: str) -> bool:

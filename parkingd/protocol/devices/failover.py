@@ -147,7 +147,14 @@ class Failover:
         reason = "; ".join(f"{it}: {nodes[it].detail}" for it in _with_role(nodes, UNABLE))
         if not holders:
             reason = reason or "keepalived runs, but does not take it"
-            yield _mistake(WarningKind.ADDRESS_UNHELD.of(shared=address, reason=reason))
+            yield _mistake(
+                WarningKind.ADDRESS_UNHELD.of(
+                    shared=address,
+                    reason=reason,
+                    cause="other",
+                    hint="On each machine, run `parkingd install`.",
+                )
+            )
         elif _machines(nodes, holders) > 1:
             yield _mistake(
                 WarningKind.ADDRESS_CONTESTED.of(shared=address, nodes=", ".join(holders))

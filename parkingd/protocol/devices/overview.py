@@ -140,7 +140,8 @@ class Overview:
             who = f"camera {name}" if is_named else "a camera"
             yield WarningKind.CAMERA_REFUSED.of(
                 name=report.node,
-                camera=f"{who} at {state.refused_sender}",
+                camera=who,
+                sender=state.refused_sender,
                 reason=cause.text,
                 hint=cause.hint,
             )

@@ -191,7 +191,9 @@ class Notifier:
         )
         paragraphs = tuple((it.headline, it.detail) for it in news)
         self._shared.outbox.notifications.append(
-            Notify(number, channel.recipient.secret, tone, paragraphs)
+            Notify(
+                number, channel.recipient.secret, tone, news[0].headline if news else "", paragraphs
+            )
         )
         return number
 

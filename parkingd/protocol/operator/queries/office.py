@@ -14,7 +14,7 @@ from parkingd.core.lot.registers import OFF, PICTURES, gate_key
 from parkingd.core.plates.normalization import is_unreadable, misread_key, without_region
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import NodeWarning, Severity
+from parkingd.protocol.api.node_warnings import NodeWarning, worst_first
 from parkingd.protocol.api.outcomes import DeviceList, GateList, Lot, MemberRow, PlateList
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import OFFICE_SLOT
@@ -125,7 +125,7 @@ class OfficeQueries:
             GateList(rows),
             [self._lane(row.gate) for row in rows],
             self._devices.devices(now),
-            [it for it in reports.warnings(rows, now) if it.kind.severity > Severity.INFO],
+            worst_first(reports.warnings(rows, now)),
             [(it, urls.get(it.name)) for it in reports.members(now).items],
         )
 

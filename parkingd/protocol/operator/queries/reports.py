@@ -33,7 +33,7 @@ from parkingd.protocol.api.commands import (
     Report,
     Where,
 )
-from parkingd.protocol.api.node_warnings import NodeWarning, Severity, Value, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind, worst_first
 from parkingd.protocol.api.outcomes import (
     DeviceFile,
     Failure,
@@ -146,7 +146,7 @@ class Reports:
         shared, state = self._shared, self._shared.replica.state
         settings = shared.settings
         rows = self._gates.rows(now)
-        warnings = [it for it in self.warnings(rows, now) if it.kind.severity > Severity.INFO]
+        warnings = worst_first(self.warnings(rows, now))
         states = self._attendance.states(now)
         counts = Counter([ALIVE, *states.values()])
         verdict = verdict_of(
@@ -441,7 +441,7 @@ class Reports:
             if _replaces_a_value(record.setting_event(key.replace("_", ""))):
                 yield WarningKind.CONFIGURATION_OVERRIDDEN.of(key=key, value=value, own=own)
             else:
-                change = f": `parkingd-ctl set {key} {own}` changes the lot"
+                change = f", and `parkingd-ctl set {key} {own}` changes it"
                 note = change if key in ("spaces", "gates") else ""
                 yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
 

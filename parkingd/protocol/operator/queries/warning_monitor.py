@@ -45,7 +45,7 @@ class WarningMonitor:
         self._gates = gates
         self._reports = reports
         self._warnings: dict[object, tuple[NodeWarning, int]] = {}
-        """(kind, subject) -> the warning, and when it was last seen."""
+        """Identity -> the warning, and when it was last seen."""
         self._unowned: dict[int, bool] = {}
         """Gate without an owner at the last poll -> whether the journal has a line about it."""
         self._next_expiry_ms = now.mono_ms
@@ -77,7 +77,7 @@ class WarningMonitor:
         warnings = list(self._reports.warnings(rows, now))
         logged = set(shared.outbox.warned)
         for warning in warnings:
-            key = (warning.kind, warning.subject)
+            key = warning.identity
             is_notice = warning.kind.severity is Severity.INFO
             if is_notice:
                 shared.clear_warnings(warning.kind)

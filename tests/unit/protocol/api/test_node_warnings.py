@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import ast
+import re
 from functools import cache
 from pathlib import Path
 
 import pytest
 
 import parkingd
-from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tools.docs.warning_table import placeholders
 
 PACKAGE = Path(parkingd.__file__).parent
@@ -65,23 +66,29 @@ def test_the_product_raises_every_kind() -> None:
 
 
 @pytest.mark.slow
-def test_every_call_gives_exactly_the_values_of_its_template() -> None:
+def test_every_call_gives_the_values_of_its_texts() -> None:
     """A missing value would raise an exception only when the fault occurs."""
     for kind, call in raised():
         given = {keyword.arg for keyword in call.keywords}
         if None not in given:  # None stands for `**values`.
-            assert given == placeholders(kind), kind
+            assert given >= placeholders(kind), kind
 
 
-def test_numbers_are_not_part_of_the_subject() -> None:
-    subject = WarningKind.CLOCK_SKEW.of(name="joe", offset_s=7).subject
-    assert WarningKind.CLOCK_SKEW.of(name="joe", offset_s=-8).subject == subject
-    assert WarningKind.CLOCK_SKEW.of(name="gary", offset_s=7).subject != subject
+def test_a_measurement_is_not_part_of_the_identity() -> None:
+    identity = WarningKind.CLOCK_SKEW.of(name="joe", offset_s=7).identity
+    assert WarningKind.CLOCK_SKEW.of(name="joe", offset_s=-8).identity == identity
+    assert WarningKind.CLOCK_SKEW.of(name="gary", offset_s=7).identity != identity
 
 
-def test_a_number_in_a_text_value_is_not_part_of_the_subject_but_one_in_a_name_is() -> None:
-    def subject(name: str, old: str) -> tuple[str, ...]:
-        values = {"key": "spaces", "value": "6", "command": f"set spaces {old}"}
-        return WarningKind.SETTING_DROPPED.of(name=name, old=old, **values).subject
+def test_a_refused_camera_is_one_warning_whichever_node_refuses_it() -> None:
+    def identity(node: str, camera: str) -> object:
+        return WarningKind.CAMERA_REFUSED.of(name=node, camera=camera).identity
 
-    assert subject("lane-1", "11") == subject("lane-1", "16") != subject("lane-2", "16")
+    assert identity("a", "gate-1") == identity("b", "gate-1") != identity("b", "gate-2")
+
+
+def test_no_sentence_has_a_command_and_no_remedy_begins_with_a_destructive_one() -> None:
+    for kind in (it for it in WarningKind if it.severity > Severity.INFO):
+        assert "`" not in kind.template, kind
+        first_step = kind.remedy.partition(". ")[0]
+        assert not re.search("forget|--purge|--clear|uninstall|^Delete|^Remove", first_step), kind
