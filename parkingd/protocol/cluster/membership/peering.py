@@ -37,6 +37,7 @@ from parkingd.protocol.wire.messages import (
     Refused,
     Route,
     Sender,
+    host_and_port,
 )
 
 GOSSIP_INTERVAL_MS: Final = 10_000
@@ -252,8 +253,15 @@ class Peering:
         if holder is not None and (holder.has_ended or _is_same_process(holder, sender, hello)):
             return
         last = self.book.entry_of(sender.name)
-        if last is not None and last.replica == sender.replica and last.host != address.host:
+        if last is None or last.replica != sender.replica:
+            return
+        if not self._is_one_machine(last.host, address.host):
             self._shared_ids.add(sender.replica)
+
+    def _is_one_machine(self, host: str, other: str) -> bool:
+        """Discovery finds a node of this machine both on loopback and at the machine's address."""
+        own, _ = host_and_port(self._shared.advertised or "")
+        return host == other or {host, other} <= {own, "127.0.0.1", "::1"}
 
     def _is_stale(
         self, sender: Sender, hello: Hello, address: Address, holder: Member, now: Now

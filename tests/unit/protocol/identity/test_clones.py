@@ -21,7 +21,7 @@ from parkingd.protocol.api.commands import (
     Track,
     UnlistPlate,
 )
-from parkingd.protocol.api.facts import Candidate
+from parkingd.protocol.api.facts import Candidate, OwnAddressChanged
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.identity.handover import ITEMS_MAX
@@ -534,6 +534,25 @@ def test_a_renamed_clone_of_a_forgotten_member_takes_a_new_id() -> None:
     assert clone.node.state.metadata.is_forgotten(b.replica)
     stage.pass_ms(5_000)
     assert clone.replica != b.replica
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "keeps_id"),
+    [("127.0.0.1", "10.9.0.1", True), ("10.9.0.1", "::1", True), ("127.0.0.1", "10.9.0.2", False)],
+)
+def test_loopback_and_the_own_address_are_one_machine(before, after, keeps_id) -> None:
+    stage = Stage()
+    a, b = stage.box("a", 1).start(), stage.box("b", 2)
+    a.observe(OwnAddressChanged("10.9.0.1:7746"))
+    ids = []
+    for host in (before, after):
+        b.address = replace(b.address, host=host)
+        b.start(knows=["a"])
+        stage.pass_ms(6_000)
+        ids.append(b.replica)
+        b.stop()
+        stage.pass_ms(10_000)
+    assert (ids[0] == ids[1]) == keeps_id
 
 
 def test_a_renamed_clone_takes_a_new_id_although_its_original_has_lost_its_disk() -> None:
