@@ -70,3 +70,14 @@ def test_a_bug_report_has_no_plate_and_no_secret_wherever_they_were_typed(cluste
     assert answers["members"]["items"][0]["name"] == answers["status"]["node"] == "name-1"
     assert node.ctl("doctor", "--report", str(path)).status == 2
     assert path.read_text().lower() == text
+
+
+@pytest.mark.slow
+def test_a_backup_from_before_the_devices_is_not_ok(cluster: Cluster) -> None:
+    node = cluster.start("gary", "--backup-dir", cluster.root / "copies")
+    until(lambda: "backup" in findings(node)[1], "the first backup is ok")
+    (file := cluster.root / "devices.toml").write_text('[gates.1]\ndirection = "in"\n')
+    node.read("devices", "apply", str(file))
+    _, found = findings(node)
+    assert "backup" not in found
+    assert found["backup_outdated"]["state"] == "note"

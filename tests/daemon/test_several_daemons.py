@@ -25,7 +25,8 @@ def test_only_a_command_about_one_node_needs_its_name(cluster: Cluster) -> None:
     for words in ("vehicles", "export", "log"):
         assert "ABC123" in ctl(cluster, words).out, words
     assert ctl(cluster, "top --once").status == 0
-    for words in ("status", "leave", "doctor", "log --local", "export --log", "watch --from 1"):
+    assert ctl(cluster, "doctor --json").document["node"] in ("gary", "harry", "larry")
+    for words in ("status", "leave", "log --local", "export --log", "watch --from 1"):
         assert asks_which(ctl(cluster, words)), words
     agree(daemons)
 

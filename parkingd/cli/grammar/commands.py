@@ -547,7 +547,7 @@ GROUPS: Final = {
 COMMANDS: Final = {name: it for group in GROUPS.values() for name, it in group.items()}
 
 _ABOUT_ONE_NODE: Final = frozenset(
-    "access backup discover doctor invite isolate join leave status version wait".split()  # noqa: SIM905
+    "access backup discover invite isolate join leave status version wait".split()  # noqa: SIM905
 )
 
 

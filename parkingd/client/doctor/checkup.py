@@ -17,7 +17,7 @@ from parkingd.client.control.client import Trouble
 from parkingd.client.doctor import findings
 from parkingd.client.doctor.findings import CRITICAL, NOTE, OK, UNKNOWN, UPGRADE, WARNING
 from parkingd.client.operations.asking import Ask
-from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, TITLE
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
@@ -227,8 +227,7 @@ def _is_camera(device: str) -> bool:
 
 
 def _address(readings: Readings) -> Results:
-    settings = {it["key"]: it["value"] for it in readings["settings"]["items"]}
-    host, port = settings.get(ADDRESS, NO_ADDRESS), readings["machine"]["api_port"]
+    host, port = _setting(readings, ADDRESS) or NO_ADDRESS, readings["machine"]["api_port"]
     if host == NO_ADDRESS:
         yield _ok("no shared address is set")
     elif port is None:
@@ -254,8 +253,9 @@ def _try_address(host: str, port: int) -> Result:
             f"the shared address {host} does not answer on port {port}: {error.strerror or error}"
         )
         remedy = (
-            "On each machine, install keepalived and curl, run `parkingd install`, and check "
-            "`systemctl status parkingd-address` (docs/lane/shared-address.md)."
+            f"In the firewall of each machine, allow TCP port {port} and VRRP (IP protocol 112). "
+            "Then check `systemctl status parkingd-address` there; it needs keepalived and curl "
+            "(docs/lane/shared-address.md)."
         )
         return CRITICAL, "address_unreachable", text, remedy
     return _ok(f"{host} answers, and {'this' if holds(host) else 'another'} machine holds it")
@@ -287,6 +287,10 @@ def _backup(readings: Readings) -> Results:
     elif not times:
         remedy = "The node makes one as soon as it is ready and can write there."
         yield NOTE, "no_backup", f"{folder} has no backup yet", remedy
+    elif (changed := readings["machine"].get("devices_changed")) and changed > times[-1]:
+        text = f"devices or recipients have changed since the daily backup of {_minute(times[-1])}"
+        remedy = "Keep a copy from `parkingd-ctl backup FILE`, or wait for the next daily backup."
+        yield NOTE, "backup_outdated", text, remedy
     else:
         yield _ok(f"the last of {len(times)} in {folder} is from {_minute(times[-1])}")
 
@@ -304,6 +308,9 @@ def _notify(readings: Readings) -> Results:
         yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy
         return
     yield _ok(f"warnings go to {', '.join(told)}")
+    if "settings" in readings and not _setting(readings, TITLE):
+        remedy = "Run `parkingd-ctl set title NAME`."
+        yield NOTE, "no_title", "notifications do not say which car park they are about", remedy
     if not any(it["service"] == "heartbeat" for it in rows):
         remedy = f"Give the URL of an outside monitor to `{add} --heartbeat`."
         yield NOTE, "no_heartbeat", "nobody would be told if all machines failed", remedy
@@ -316,6 +323,10 @@ def _past(readings: Readings) -> Results:
     else:
         remedy = "Replace no disk until `parkingd-ctl wait --for past` succeeds on every node."
         yield NOTE, "past_incomplete", f"incomplete: {past['text']}", remedy
+
+
+def _setting(readings: Readings, key: str) -> str:
+    return next((it["value"] for it in readings["settings"]["items"] if it["key"] == key), "")
 
 
 def _minute(time: str) -> str:

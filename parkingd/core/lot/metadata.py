@@ -64,7 +64,7 @@ from parkingd.core.lot.registers import (
     named_gate_of,
     pulsed_gate_of,
 )
-from parkingd.core.lot.texts import Texts, is_text_key
+from parkingd.core.lot.texts import Texts, head_key, is_text_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 from parkingd.core.time.zones import NO_ZONE, zone_name
@@ -331,6 +331,12 @@ class LotMetadata:
             recipients = tuple(recipients_in(texts))
             self._devices = (texts, replace(devices_in(texts), recipients=recipients))
         return self._devices[1]
+
+    @property
+    def devices_changed_ms(self) -> int | None:
+        """When the newest of the present devices, passwords and recipients was written."""
+        heads = (self.setting_event(head_key(name)) for name in self.texts.whole())
+        return max((physical_ms(it.time) for it in heads if it is not None), default=None)
 
     @property
     def recount(self) -> int:

@@ -151,6 +151,8 @@ class Machine:
     backup_dir: str | None
     backups: tuple[WallMs, ...]
     """The times of the daily backups, in the order in which they were made."""
+    devices_changed: WallMs | None = None
+    """When a device or a recipient was last added or changed. An earlier backup lacks that."""
 
 
 @dataclass(frozen=True, slots=True)

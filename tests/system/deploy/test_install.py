@@ -227,8 +227,8 @@ def traffic(site: Site, token: str, passed: dict[str, float]) -> Iterator[None]:
 
 
 def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site: Site) -> None:
-    first, devices, second, notify = blocks(PAGE, "bash")
-    assert sum(len(it.splitlines()) for it in blocks(PAGE, "bash")) == 11
+    first, devices, second, notify, backup = blocks(PAGE, "bash")
+    assert sum(len(it.splitlines()) for it in blocks(PAGE, "bash")) == 14
     one, two = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
     assert "#link=" in one.type(first)
     one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
@@ -245,6 +245,8 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
     inbox = site.start_inbox()
     one.type(f"sudo parkingd-ctl notify add hook json://{RELAY}:8080/hook")
     one.type(notify, stdin=f"mailto://{RELAY}?from=a@example.com&to=b@example.com\n")
+    one.type(backup)
+    saved = one.type("tar -C ~ -cz lane-1.db cookie | base64")
 
     def are_told(*titles: str) -> None:
         start_s = time.monotonic()
@@ -270,6 +272,14 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
 
     new.type("parkingd install --address none")
     until(lambda: not holds_address(new)(), "the address is released", START_S)
+
+    site.destroy(new)
+    blank = site.machine()
+    blank.type("base64 --decode | tar -C ~ -xz", stdin=saved)
+    blank.type("parkingd install --restore ~/lane-1.db --cookie-file ~/cookie")
+    site.opens_for(token, "WXY5150")
+    assert plates(blank) == {"KAPI314", "WXY5150"}
+    blank.type("sudo parkingd-ctl notify test")
 
 
 def test_an_address_that_would_not_move_is_refused_or_reported(site: Site) -> None:

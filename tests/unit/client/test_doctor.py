@@ -47,6 +47,21 @@ def test_only_a_yes_to_failover_is_ok(answer: str | None, state: str) -> None:
     assert [it for it, _ in found("failover", status=status)] == [state]
 
 
+@pytest.mark.parametrize(("changed", "state"), [("11:59", "ok"), ("12:01", "note")])
+def test_the_last_backup_must_be_newer_than_the_devices(changed: str, state: str) -> None:
+    machine = MACHINE | {"backup_dir": "/b", "backups": ["2027-02-28T12:00:00.000Z", STATUS["at"]]}
+    machine |= {"devices_changed": f"2027-03-01T{changed}:00.000Z"}
+    assert [it for it, _ in found("backup", machine=machine)] == [state]
+
+
+@pytest.mark.parametrize(("title", "is_noted"), [("", True), ("North", False)])
+def test_a_car_park_that_notifies_needs_a_title(title: str, is_noted: bool) -> None:
+    mail = {"name": "mail", "service": "E-Mail", "warnings": True, "state": "ok"}
+    settings = {"items": [{"key": "title", "value": title}]}
+    findings = found("notify", recipients={"items": [mail]}, settings=settings)
+    assert (("note", "no_title") in findings) == is_noted
+
+
 def test_a_check_without_its_answer_is_not_ok() -> None:
     assert found("backup") == [("warning", "unanswered")]
 
