@@ -198,7 +198,7 @@ class SqliteStore:
             if self._latency.waited_s >= HANG_S and not self._failing:
                 self._failing = True
                 self._on_fact(StorageFailed(f"the disk has not answered for {HANG_S:.0f} s"))
-            slow_ms = self._latency.slow_ms(now_s)
+            slow_ms = self._latency.slow_ms()
             if _latency_class(slow_ms) != _latency_class(self._reported_slow_ms):
                 self._reported_slow_ms = slow_ms
                 self._on_fact(StorageSlow(slow_ms))

@@ -19,12 +19,11 @@ clients. With half, a cheap SD card that stalls for 4 s would cost its node all 
 its lane would stay closed for 10 s."""
 
 SLOW_MS: Final = 50
-"""Every acknowledged entry waits for a commit: a longer mean is worth a warning."""
+"""Every acknowledged entry waits for a commit: a longer median is worth a warning."""
 
-WINDOW_S: Final = 60.0
-WINDOW_COMMITS_MAX: Final = 64
-"""The mean is taken over the commits of the last minute, and over the latest of them if there are
-more than this."""
+COMMITS_MIN: Final = 16
+COMMITS_MAX: Final = 64
+"""The median is taken over the latest commits. A healthy disk has a few slow ones in a row too."""
 
 POLL_GAP_S_MAX: Final = 1.0
 
@@ -33,11 +32,7 @@ class DiskLatency:
     """The latencies of one disk. The writer thread records them, and the event loop reads them."""
 
     def __init__(self) -> None:
-        self._commits: deque[tuple[float, float]] = deque(maxlen=WINDOW_COMMITS_MAX)
-        """For each commit: when it ended, and the seconds that it took."""
-        self._maybe_slow_until_s = 0.0
-        """Until this time the window contains a slow commit. Without one, the mean cannot be
-        slow."""
+        self._commits_s: deque[float] = deque(maxlen=COMMITS_MAX)
         self._operation = 0
         """The number of the latest operation."""
         self._is_busy = False
@@ -61,10 +56,7 @@ class DiskLatency:
 
     def committed(self, took_s: float) -> None:
         """Record the duration of a commit."""
-        now_s = time.monotonic()
-        self._commits.append((now_s, took_s))
-        if 1000 * took_s > SLOW_MS:
-            self._maybe_slow_until_s = now_s + WINDOW_S
+        self._commits_s.append(took_s)
 
     def poll(self, now_s: float) -> None:
         """Bring `waited_s` up to date."""
@@ -75,15 +67,13 @@ class DiskLatency:
             self.waited_s += min(now_s - self._polled_s, POLL_GAP_S_MAX)
         self._polled_s = now_s
 
-    def slow_ms(self, now_s: float) -> int:
-        """The mean commit latency, or the duration so far of a stalled commit; 0 if the disk is not
-        slow."""
-        present_ms = 1000 * self.waited_s
-        if now_s >= self._maybe_slow_until_s and present_ms <= STALL_MS:
+    def slow_ms(self) -> int:
+        """The duration so far of a stalled commit, or else the median commit latency; 0 if the disk
+        is not slow."""
+        if (present_ms := 1000 * self.waited_s) > STALL_MS:
+            return round(present_ms)
+        commits_s = sorted(self._commits_s.copy())  # The writer thread goes on adding to them.
+        if len(commits_s) < COMMITS_MIN:
             return 0
-        commits = self._commits.copy()  # In one step: the writer thread goes on adding to them.
-        recent = [took_s for ended_s, took_s in commits if now_s - ended_s < WINDOW_S]
-        mean_ms = 1000 * sum(recent) / len(recent) if recent else 0.0
-        if present_ms > STALL_MS:
-            return round(max(present_ms, mean_ms))
-        return round(mean_ms) if mean_ms > SLOW_MS else 0
+        median_ms = 1000 * commits_s[len(commits_s) // 2]
+        return round(median_ms) if median_ms > SLOW_MS else 0

@@ -754,8 +754,6 @@ def test_a_hung_disk_counts_as_failed_until_a_commit_completes_in_time(
 
 def test_disk_latency_can_be_read_while_commits_finish() -> None:
     measured, is_over = pace.DiskLatency(), threading.Event()
-    for took_s in (2 * pace.SLOW_MS / 1_000, 0.0, 0.0):  # Without a slow commit no mean is taken.
-        measured.committed(took_s)
 
     def write() -> None:
         while not is_over.is_set():
@@ -766,7 +764,7 @@ def test_disk_latency_can_be_read_while_commits_finish() -> None:
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        assert {measured.slow_ms(time.monotonic()) for _ in range(5_000)} == {0}
+        assert {measured.slow_ms() for _ in range(5_000)} == {0}
     finally:
         is_over.set()
         writer.join()
@@ -776,7 +774,7 @@ def test_disk_latency_can_be_read_while_commits_finish() -> None:
 def test_a_slow_disk_is_reported_while_it_is_slow(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(pace, "WINDOW_S", 0.5)
+    monkeypatch.setattr(pace, "COMMITS_MIN", 2)
     monkeypatch.setattr(pace, "SLOW_MS", 200)
     rest = DiskStall(monkeypatch)
     node = Node(tmp_path / "n")
@@ -791,6 +789,7 @@ def test_a_slow_disk_is_reported_while_it_is_slow(
     slow = watch(node)
     assert isinstance(slow, StorageSlow)
     assert slow.commit_ms >= 200
+    node.commit(record(3))
     assert watch(node) == StorageSlow(0)
     node.close()
 
