@@ -2,13 +2,25 @@
 
 from __future__ import annotations
 
-from parkingd.client.control.client import Trouble
+from typing import Final
+
+from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact
+from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.protocol.api.reading_warnings import WARNING_NOTHING_RECORDED
+
+_NO_REFUSALS: Final = (
+    ErrorCode.TIMED_OUT,
+    ErrorCode.NOT_READY,
+    ErrorCode.DRAINING,
+    CODE_DAEMON_STOPPED,
+)
+"""The camera has stopped waiting, or the node is restarting. A cause that lasts, such as a dead
+relay, has its own warning."""
 
 
 def contact_of(
@@ -19,6 +31,8 @@ def contact_of(
     offset_ms = None if offset_s is None else round(offset_s * 1_000)
     contact = DeviceContact(CAMERA, camera.name, sender, clock_offset_ms=offset_ms)
     if isinstance(answer, Trouble):
+        if answer.code in _NO_REFUSALS:
+            return contact._replace(content=Content.CAR, detail=answer.reason)
         cause = Cause.NOT_RECORDED if isinstance(reading, Car) else Cause.NOT_UNDERSTOOD
         return contact._replace(
             cause=Cause.WRONG_FORMAT if answer.reason.startswith(OTHER_FORMAT) else cause,
