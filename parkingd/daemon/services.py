@@ -154,6 +154,11 @@ class Services:
         if self._mqtt is not None:
             self._mqtt.update(devices.mqtt, self._cameras.values())
 
+    def retry_mqtt(self) -> None:
+        """See `MqttService.retry`."""
+        if self._mqtt is not None:
+            self._mqtt.retry()
+
     def urls(self, port: Port) -> Urls:
         """Where this port is reached now."""
         listener = {"ops": self.ops, "api": self.api, "office": self.office}[port]

@@ -36,8 +36,8 @@ LIVE_MS: Final = 2_500
 POLL_S: Final = 0.2
 
 _PROBE_TOPIC: Final = "parkingd-probe"
-_BAD_LOGIN: Final = (134, 135)
-"""The reason codes for a wrong password and for a missing permission."""
+_UNAVAILABLE: Final = 136
+"""The only reason code that asks a client to come back later. The others refuse its login."""
 
 
 class LinkError(Exception):
@@ -157,7 +157,7 @@ class Link:
 
     def _on_connect(self, code: ReasonCode) -> None:
         if code.is_failure:
-            fault = Fault.UNAUTHORIZED if code.value in _BAD_LOGIN else Fault.UNREACHABLE
+            fault = Fault.UNREACHABLE if code.value == _UNAVAILABLE else Fault.UNAUTHORIZED
             raise LinkError(fault, f"the broker refuses the connection: {code}")
         self.is_open = True
 

@@ -34,6 +34,8 @@ from parkingd.system.clock import wall_ms
 PAGE_LINES: Final = 500
 PAUSE_S: Final = 0.1
 """Between two rounds, so that a busy lot is published in batches."""
+ANNOUNCEMENTS_MAX: Final = 5
+"""A broker that drops this many messages in a row that the node is online has forbidden them."""
 TAKEOVER_MS: Final = 60_000
 """An able publisher is assumed to have published every event that is older."""
 
@@ -69,6 +71,7 @@ class Publisher:
         """Forget what the last link has learned."""
         self._connected_ms = wall_ms()
         self._publisher = ""
+        self._announcements = 0
         self._online: frozenset[str] = frozenset()
         self._declared_offline: set[str] = set()
         self._decisions = LastDecisions()
@@ -103,7 +106,10 @@ class Publisher:
             time.sleep(PAUSE_S)
 
     def _round(self, link: Link) -> None:
-        if not self.is_online:
+        if self.is_online:
+            self._announcements = 0
+        elif self._announcements < ANNOUNCEMENTS_MAX:
+            self._announcements += 1
             link.publish(self._topics.nodes + self._node, ONLINE, retain=True)
         self._read_journal()
         members = {it["name"]: it["state"] for it in self._ask("members")["items"]}

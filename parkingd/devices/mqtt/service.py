@@ -26,10 +26,15 @@ from parkingd.system.clock import boot_ms
 
 RETRY_S: Final = 1.0
 """Readings are lost while no node is connected, so the delay grows only for a refused login."""
-REFUSED_RETRY_S_MAX: Final = 60.0
-"""A broker may also refuse because its database of users is away, so the node never gives up."""
+REFUSED_RETRIES_S: Final = (15, 45, 120, 420)
+"""A broker that starts before its database of users refuses a valid login. A refusal that outlasts
+these delays is permanent."""
 ECHO_MS: Final = 10_000
 """A broker drops a forbidden message silently. After this time a missing one is reported."""
+
+_HOW_TO_RETRY: Final = (
+    "after a change in the broker, run `systemctl reload parkingd` on each machine"
+)
 
 
 class NodeAccess(NamedTuple):
@@ -62,10 +67,16 @@ class MqttService:
                 )
                 self._session.start()
 
+    def retry(self) -> None:
+        """Reconnect if the broker has refused the login, a subscription or a publication."""
+        if self._session is not None and self._session.is_refused:
+            self._session.interrupted.set()
+
     def close(self) -> None:
         """Disconnect, without waiting for it."""
         if self._session is not None:
             self._session.ending.set()
+            self._session.interrupted.set()
             self._session = None
 
     def _observe(self, fact: Fact) -> None:
@@ -88,6 +99,8 @@ class _Session(threading.Thread):
         super().__init__(name="mqtt", daemon=True)
         self.broker, self.readers = broker, readers
         self.ending = threading.Event()
+        self.interrupted = threading.Event()
+        """Ends the present connection, or the wait for the next one."""
         self._observe = observe
         self._reported: EndpointChecked | None = None
         self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
@@ -98,16 +111,20 @@ class _Session(threading.Thread):
             Publisher(broker, topics, node.calls, had_plates=had_plates) if broker.publish else None
         )
 
+    @property
+    def is_refused(self) -> bool:
+        return self._reported is not None and self._reported.fault is Fault.UNAUTHORIZED
+
     def run(self) -> None:
         if self.broker.password is None:
-            self._report(Fault.UNAUTHORIZED, STILL_SEALED)
+            self._observe(EndpointChecked(self.broker.name, Fault.UNAUTHORIZED, STILL_SEALED))
         else:
             self._stay_connected()
         for intake in self._intakes:
             intake.close()
 
     def _stay_connected(self) -> None:
-        refused_s = 0.0
+        delays_s = iter(REFUSED_RETRIES_S)
         while not self.ending.is_set():
             link = Link(self.broker, self._client_id, self._receive)
             with ExitStack() as cleanup:
@@ -115,13 +132,16 @@ class _Session(threading.Thread):
                     self._serve(link, cleanup)
                 except LinkError as error:
                     self._report(error.fault, str(error))
-                    doubled_s = min(2 * refused_s or RETRY_S, REFUSED_RETRY_S_MAX)
-                    refused_s = doubled_s if error.fault is Fault.UNAUTHORIZED else 0
                 link.close()
-                self.ending.wait(refused_s or RETRY_S)
+                if self.is_refused:
+                    self.interrupted.wait(next(delays_s, None))
+                else:
+                    delays_s = iter(REFUSED_RETRIES_S)
+                    self.interrupted.wait(RETRY_S)
+                self.interrupted.clear()
 
     def _serve(self, link: Link, cleanup: ExitStack) -> None:
-        """Connect, and serve until the session ends. Raises LinkError."""
+        """Connect, and serve until the session is interrupted. Raises LinkError."""
         publisher = self._publisher
         topics = ((it.camera.topic, it.camera.availability_topic) for it in self.readers)
         filters = sorted({it for both in topics for it in both if it})
@@ -134,7 +154,7 @@ class _Session(threading.Thread):
             thread.start()
             cleanup.callback(thread.join)
         online_ms = boot_ms()
-        while not self.ending.is_set():
+        while not self.interrupted.is_set():
             link.poll()
             if link.refused:
                 self._report(Fault.UNAUTHORIZED, f"it may not subscribe to {link.refused[0]}")
@@ -154,6 +174,8 @@ class _Session(threading.Thread):
                 intake.receive(message)
 
     def _report(self, fault: Fault | None, detail: str = "") -> None:
+        if fault is Fault.UNAUTHORIZED:
+            detail = f"{detail}; {_HOW_TO_RETRY}"
         fact = EndpointChecked(self.broker.name, fault, detail)
         if fact != self._reported and not self.ending.is_set():
             self._reported = fact

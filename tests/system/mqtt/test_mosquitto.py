@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.mqtt.publisher import ANNOUNCEMENTS_MAX
 from tests.support.certificates import make_certificate
 from tests.support.harness import Cluster, Daemon, agree, frozen
 from tests.support.polling import until
@@ -241,3 +242,20 @@ def test_tls_and_the_password_are_checked_and_each_refusal_is_named(
     broker.apply(node, trust + login)
     until_inside(broker, 0)
     assert "secret" not in node.stderr()
+
+
+def test_a_forbidden_publication_is_repeated_only_after_a_reload(
+    cluster: Cluster, broker: Mosquitto, tmp_path: Path
+) -> None:
+    rules, log = tmp_path / "acl", tmp_path / "broker.log"
+    rules.write_text("topic read #\n")
+    broker.start(f"allow_anonymous true\nacl_file {rules}\nlog_type all\nlog_dest file {log}")
+    node = cluster.start("ann", prefix=["nohup"])
+    broker.apply(node)
+    until_state(node, "run `systemctl reload parkingd` on each machine")
+    assert 0 < log.read_text().count("Denied PUBLISH") <= ANNOUNCEMENTS_MAX
+    rules.write_text("topic readwrite #\n")
+    broker.process.send_signal(signal.SIGHUP)
+    until(lambda: "Reloading config" in log.read_text(), "the broker has the new rules")
+    node.process.send_signal(signal.SIGHUP)
+    until_inside(broker, 0)
