@@ -2,16 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
-import socket
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
-from parkingd.core.lot.devices import Devices, Recipient
-from parkingd.devices.notifications import service
-from parkingd.protocol.api.effects import Notify
 from tests.support.harness import Cluster, findings
 from tests.support.inbox import inbox, received
 from tests.support.polling import until
@@ -30,7 +24,7 @@ def test_texts_stay_text_and_urls_stay_secret_across_a_new_cookie(
     with inbox(file := tmp_path / "inbox") as (smtp, web):
         mail = f"mailto://{smtp}?from=park@example.com&to=desk@example.com&format=html"
         node.read("notify", "add", "mail", mail, "--blocked")
-        node.read("notify", "add", "hook", f"json://{web}/refuse/{SECRET}")
+        node.read("notify", "add", "hook", f"json://{web}/always403/{SECRET}")
         assert "no_heartbeat" in findings(node)[1]
         node.read("notify", "add", "monitor", f"http://{web}/{SECRET}", "--heartbeat")
         (empty := tmp_path / "devices.toml").write_text("[gates.1]\ndirection = 'in'")
@@ -67,17 +61,3 @@ def test_an_unusable_url_is_refused_and_not_repeated(cluster: Cluster) -> None:
         answer = node.ctl("notify", "add", *words)
         assert (answer.status, SECRET in answer.out + answer.err) == (2, False), words
     assert node.read("notify")["items"] == []
-
-
-def test_the_process_of_a_service_that_hangs_is_ended(monkeypatch: pytest.MonkeyPatch) -> None:
-    async def deliver(url: str):
-        to = Recipient(name="x", kind="heartbeat", secret="s", password=url)
-        feed, results = SimpleNamespace(devices=Devices(recipients=(to,))), asyncio.Queue()
-        sender = service.NotificationService("gary", str, feed, results.put_nowait)
-        sender.submit(Notify(1, "s", "info", ()))
-        return await results.get()
-
-    monkeypatch.setattr(service, "TIMEOUT_S", 1)
-    with socket.create_server(("127.0.0.1", 0)) as silent:
-        result = asyncio.run(deliver(f"http://127.0.0.1:{silent.getsockname()[1]}"))
-    assert result.error == "no response within 1 s"

@@ -20,6 +20,7 @@ from parkingd.core.lot.device_tables import PASSWORDS
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.devices.feed import DeviceFeed
+from parkingd.devices.notifications.result import Result
 from parkingd.formats.documents.printable import printable
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Fact, Notified
@@ -75,10 +76,12 @@ class NotificationService:
         message = message_of(order, self._title(), self._node)
 
         async def deliver() -> None:
-            error = "this node cannot unseal the URL"
+            result = Result(error="this node cannot unseal the URL")
             if to is not None and to.password:
-                _, error = await self._run(to, message)
-            self._observe(Notified(order.number, error))
+                result = await self._run(to, message)
+            self._observe(
+                Notified(order.number, result.error, result.is_permanent, result.is_partial)
+            )
 
         self._start(deliver())
 
@@ -89,13 +92,13 @@ class NotificationService:
         given = command.recipient
 
         async def check() -> None:
-            service, error = await self._run(given, None)
-            if error:
+            result = await self._run(given, None)
+            if result.error:
                 hint = "it begins with https:// or http://" if given.kind else _EXAMPLES
-                done(Failure(ErrorCode.USAGE, f"the URL cannot be used: {error}", hint))
+                done(Failure(ErrorCode.USAGE, f"the URL cannot be used: {result.error}", hint))
                 return
             secret = f"{PASSWORDS}.{secrets.token_hex(8)}"
-            new = replace(given, kind=given.kind or service, secret=secret, password=None)
+            new = replace(given, kind=given.kind or result.service, secret=secret, password=None)
             sealed = self._feed.sealer.seal(given.password or "", new)
             done(replace(command, recipient=new, sealed=sealed))
 
@@ -111,8 +114,7 @@ class NotificationService:
         self._tasks.add(task := asyncio.create_task(work))
         task.add_done_callback(self._tasks.discard)
 
-    async def _run(self, to: Recipient, message: dict[str, str] | None) -> tuple[str, str]:
-        """Returns the name of the service, and the error if there is one."""
+    async def _run(self, to: Recipient, message: dict[str, str] | None) -> Result:
         job = {
             "url": to.password,
             "is_heartbeat": to.kind == HEARTBEAT,
@@ -127,16 +129,22 @@ class NotificationService:
                     *command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment
                 )
             except OSError as failure:
-                return "", f"cannot start {sys.executable}: {failure.strerror}"
+                return Result(error=f"cannot start {sys.executable}: {failure.strerror}")
             try:
                 output, _ = await process.communicate(json.dumps(job).encode())
             finally:
                 with suppress(ProcessLookupError):
                     process.kill()
                 await process.wait()
-        with suppress(ValueError):
-            service, error = json.loads(output)
-            return service, printable(error)
-        if process.returncode == -signal.SIGALRM:
-            return "", f"no response within {TIMEOUT_S} s"
-        return "", f"the sending process has ended with status {process.returncode}"
+        return _result_of(output, process.returncode)
+
+
+def _result_of(output: bytes, status: int | None) -> Result:
+    result = Result()
+    with suppress(ValueError, IndexError):
+        result = Result(*json.loads(output.splitlines()[-1]))
+        if status == 0:
+            return result._replace(error=printable(result.error))
+    if status == -signal.SIGALRM:
+        return result._replace(error=f"no response within {TIMEOUT_S} s")
+    return result._replace(error=f"the sending process has ended with status {status}")

@@ -1,39 +1,24 @@
-"""A process that makes one delivery: a job on standard input, and its result on standard output.
+"""A process that makes one delivery: a job on standard input, and its `Result` on standard output.
 
 A process returns the memory of Apprise, shares no interpreter lock with the lanes, and can be ended
-whatever a service does. Only this module imports Apprise.
+whatever a service does. It prints a provisional result after each piece that a target has got, and
+its time limit then starts again. The last line counts.
 """
 
 from __future__ import annotations
 
 import json
-import logging
 import re
 import signal
 import sys
+from collections.abc import Callable
 from contextlib import redirect_stdout
-from typing import Final
+from functools import partial
 from urllib.parse import unquote, urlsplit
 from urllib.request import Request, urlopen
 
-_FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|(key|sub)file|pgp(key|pub|prv))[\s+]*=")
-"""With these options, a user of the office could send away the files of the machine."""
-
-
-class _Errors(logging.Handler):
-    """Keeps the first complaint of Apprise, with the exception that it was handling."""
-
-    first = ""
-
-    def emit(self, record: logging.LogRecord) -> None:
-        cause = sys.exception()
-        self.first = self.first or record.getMessage() + (f" ({_root(cause)})" if cause else "")
-
-
-def _root(error: BaseException) -> str:
-    if error.__context__ is not None:
-        return _root(error.__context__)
-    return getattr(error, "strerror", None) or str(error) or type(error).__name__
+from parkingd.devices.notifications.failures import root_cause
+from parkingd.devices.notifications.result import Result
 
 
 def _call(url: str, *, is_check: bool) -> None:
@@ -46,22 +31,12 @@ def _call(url: str, *, is_check: bool) -> None:
         urlopen(Request(url, headers={"User-Agent": "parkingd"}), timeout=10).close()
 
 
-def _notify(url: str, message: dict[str, str] | None) -> str:
-    import apprise  # noqa: PLC0415 - a heartbeat does not need it
+def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], None]) -> Result:
+    # A heartbeat does not need Apprise.
+    from parkingd.devices.notifications.delivery import Delivery  # noqa: PLC0415
 
-    if _FILE_OPTION.search(unquote(url)):
-        raise ValueError("options that name a file are not allowed")
-    logging.getLogger("apprise").addHandler(errors := _Errors(logging.WARNING))
-    asset = apprise.AppriseAsset(
-        app_id="parkingd", app_desc="parkingd", image_url_mask="", image_url_logo=""
-    )
-    if (service := apprise.Apprise.instantiate(url, asset)) is None:
-        raise ValueError(errors.first or "Apprise has no such service")
-    if message and not apprise.Apprise(service).notify(
-        message["body"], message["title"], message["tone"], body_format="text"
-    ):
-        raise ValueError(errors.first or "the service has refused the message")
-    return str(service.service_name)
+    delivery = Delivery(url, on_progress)
+    return delivery.send(**message) if message else Result(delivery.service_name)
 
 
 def without_secrets(text: str, url: str) -> str:
@@ -75,18 +50,24 @@ def without_secrets(text: str, url: str) -> str:
 
 def main() -> None:
     """A job without a message only checks its URL."""
-    job = json.load(sys.stdin)
-    signal.alarm(job["timeout_s"])  # This also ends the process of a daemon that was killed.
-    service = error = ""
+    job, output = json.load(sys.stdin), sys.stdout
+
+    def report(result: Result) -> None:
+        signal.alarm(job["timeout_s"])  # This also ends the process of a daemon that was killed.
+        output.write(json.dumps(result) + "\n")
+        output.flush()
+
+    report(result := Result())
     try:
         with redirect_stdout(sys.stderr):
             if job["is_heartbeat"]:
                 _call(job["url"], is_check=job["message"] is None)
             else:
-                service = _notify(job["url"], job["message"])
+                on_progress = partial(report, Result(is_partial=True))
+                result = _notify(job["url"], job["message"], on_progress)
     except Exception as failure:  # noqa: BLE001 - the daemon reports it
-        error = without_secrets(_root(failure), job["url"])
-    json.dump([service, error], sys.stdout)
+        result = Result(error=root_cause(failure))
+    report(result._replace(error=without_secrets(result.error, job["url"])))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,133 @@
+"""Sends one message to all targets of a URL. Only this module imports Apprise.
+
+A *target* is a mailbox, a chat or a topic. The node knows only whole URLs, so its retry would
+repeat the message for every target. Once some target has the message, the retries for the others
+therefore happen here, where Apprise remembers who has which piece of it.
+"""
+
+from __future__ import annotations
+
+import re
+import ssl
+import time
+from collections.abc import Callable
+from smtplib import SMTP, SMTPRecipientsRefused, SMTPResponseException
+from types import MethodType
+from typing import Final, TypeAlias, cast
+from urllib.parse import unquote
+
+from apprise import Apprise, AppriseAsset, NotifyFormat, OverflowMode
+from apprise.plugins.discord import NotifyDiscord
+
+from parkingd.devices.notifications.failures import Failures, intercept
+from parkingd.devices.notifications.result import Result
+
+RETRIES: Final = 2
+RETRY_S: Final = 3
+RESPONSE_S: Final = 15
+"""A webhook that responds later has probably got the message, and gets it again."""
+
+_FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|(key|sub)file|pgp(key|pub|prv))[\s+]*=")
+"""With these options, a user of the office could send away the files of the machine."""
+_DISCORD_MARKUP: Final = re.compile(r"(?m)[\\*_~`|\[\]<>#]|^-")
+
+_Refused: TypeAlias = dict[str, tuple[int, bytes]]
+"""Address -> the response of the mail server."""
+
+
+class Delivery:
+    """It patches libraries, so a process has only one."""
+
+    def __init__(self, url: str, on_progress: Callable[[], None]) -> None:
+        """``on_progress`` is called whenever a target has got a piece. Raises ValueError."""
+        if _FILE_OPTION.search(unquote(url)):
+            raise ValueError("options that name a file are not allowed")
+        self._failures = Failures()
+        asset = AppriseAsset(
+            app_id="parkingd",
+            app_desc="parkingd",
+            image_url_mask="",
+            image_url_logo="",
+            service_timeout=0,
+        )
+        if (service := Apprise.instantiate(url, asset)) is None:
+            raise ValueError(self._failures.first or "Apprise has no such service")
+        self._service = service
+        self._on_progress = on_progress
+        self._has_arrived = False
+        self._last_failure: Result | None = None
+        self.service_name = str(service.service_name)
+
+    def send(self, title: str, body: str, tone: str) -> Result:
+        """Send plain text, in pieces if it is too long for the service."""
+        service = self._service
+        service.retry, service.wait = RETRIES, 0
+        service.socket_read_timeout = max(service.socket_read_timeout, RESPONSE_S)
+        if service.overflow_mode == OverflowMode.UPSTREAM:
+            service.overflow_mode = OverflowMode.SPLIT
+        if isinstance(service, NotifyDiscord):  # It renders Markdown in what Apprise calls text.
+            title = _DISCORD_MARKUP.sub(r"\\\g<0>", title)
+            if service.resolve_format(NotifyFormat.TEXT) == NotifyFormat.TEXT:
+                body = _DISCORD_MARKUP.sub(r"\\\g<0>", body)
+        intercept(type(service), "notify", self._attempt)
+        intercept(type(service), "mark_delivered", self._mark_delivered)
+        intercept(SMTP, "sendmail", self._send_mail)
+        intercept(ssl.SSLContext, "load_verify_locations", _load_authorities)
+        if Apprise(service).notify(body, title, tone, body_format=NotifyFormat.TEXT):
+            return Result(self.service_name)
+        return self._last_failure or self._failure()
+
+    def _attempt(self, notify: Callable[..., bool], **message: object) -> bool:
+        """Apprise would retry after any failure."""
+        if self._last_failure is not None:
+            if self._failures.is_permanent or not self._has_arrived:
+                return False
+            time.sleep(RETRY_S)
+        self._failures.clear()
+        try:
+            return notify(**message)
+        finally:
+            self._last_failure = self._failure()
+
+    def _failure(self) -> Result:
+        error = self._failures.first or "the service has refused the message"
+        if self._has_arrived:
+            return Result(self.service_name, error, is_partial=True)
+        return Result(self.service_name, error, is_permanent=self._failures.is_permanent)
+
+    def _mark_delivered(
+        self, mark: Callable[[object, bool], None], target: object, per_message: bool = False
+    ) -> None:
+        """``per_message``: it was only an accessory, such as an icon."""
+        mark(target, per_message)
+        if not per_message:
+            self._has_arrived = True
+            self._on_progress()
+
+    def _send_mail(
+        self, send: Callable[..., _Refused], sender: str, addresses: list[str], mail: str
+    ) -> _Refused:
+        """Apprise tracks only ``to``, and sends ``cc`` and ``bcc`` a copy of every attempt."""
+        waiting = [it for it in addresses if not self._service.is_delivered((SMTP, it))]
+        if not waiting:
+            return {}
+        try:
+            refused = send(sender, waiting, mail)
+        except SMTPRecipientsRefused as error:
+            refused = error.recipients
+        except OSError as error:
+            self._failures.add("the mail server has not accepted the message", error)
+            raise
+        else:
+            for address in set(waiting) - refused.keys():
+                self._service.mark_delivered((SMTP, address))
+        for address, response in refused.items():  # The whole address is part of the secret URL.
+            text = f"the mail server refuses the address {address[:2]}..."
+            self._failures.add(text, SMTPResponseException(*response))
+        return refused
+
+
+def _load_authorities(load: MethodType, *locations: object, **named: object) -> None:
+    """Add the machine's certificate authorities to the list that the library Requests brings."""
+    load(*locations, **named)
+    cast("ssl.SSLContext", load.__self__).load_default_certs()

@@ -1,0 +1,14 @@
+"""What a worker tells the daemon."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Result(NamedTuple):
+    """The name of the service, and the fields of `Notified`."""
+
+    service: str = ""
+    error: str = ""
+    is_permanent: bool = False
+    is_partial: bool = False
