@@ -22,7 +22,13 @@ from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
-from parkingd.protocol.api.facts import Fact, MachineChecked, MachineWarnings, OwnAddressChanged
+from parkingd.protocol.api.facts import (
+    ApiPort,
+    Fact,
+    MachineChecked,
+    MachineWarnings,
+    OwnAddressChanged,
+)
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
 from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
@@ -68,11 +74,11 @@ class MachineMonitor:
         """This node's address, for display."""
         return str(advertised_at(self._config, self.network, self._port)[0])
 
-    async def watch(self, node: Node, tokens: Tokens | None) -> None:
+    async def watch(self, node: Node, tokens: Tokens | None, api: Address | None) -> None:
         """Run the checks until the task is cancelled."""
         while True:
             self._check_cameras(node, tokens)
-            self._check_address(node)
+            self._check_address(node, tokens, api)
             self._check_disk()
             self._check_backups(node)
             await asyncio.sleep(CHECK_S)
@@ -105,13 +111,16 @@ class MachineMonitor:
         kind = WarningKind.CAMERA_MISCONFIGURED
         self._report((kind,), tuple(kind.of(reason=str(it), hint=it.hint) for it in faults))
 
-    def _check_address(self, node: Node) -> None:
+    def _check_address(self, node: Node, tokens: Tokens | None, api: Address | None) -> None:
+        port = ApiPort(api.port, has_tls=self._config.api_cert is not None) if api else None
+        lacks_token = tokens is not None and not tokens.may_cameras_post
         address = str(node.state.metadata.rule(ADDRESS))
         with contextlib.suppress(OSError):  # No descriptor is left.
             found = (
                 (False, False) if address == NO_ADDRESS else (holds(address), has_link_to(address))
             )
-            self._observe(MachineChecked(advertised_addresses(None), node.is_ready(), *found))
+            hosts = advertised_addresses(None)
+            self._observe(MachineChecked(hosts, node.is_ready(), *found, port, lacks_token))
 
     def _check_descriptors(self) -> None:
         kind = WarningKind.FEW_DESCRIPTORS
@@ -125,6 +134,9 @@ class MachineMonitor:
         kind, free = WarningKind.DISK_ALMOST_FULL, self._free_bytes()
         warning = kind.of(folder=str(self._config.data_dir), size_mb=SPARE_BYTES // 1_000_000)
         self._report((kind,), (warning,) if free is not None and free < SPARE_BYTES else ())
+        lost = WarningKind.DATA_DIR_LOST
+        folder = self._config.data_dir
+        self._report((lost,), (lost.of(folder=str(folder)),) if folder and free is None else ())
 
     def _free_bytes(self) -> int | None:
         """The free space of the data directory; None without one that can be read."""

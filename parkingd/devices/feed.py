@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from parkingd.core.lot.devices import NO_DEVICES, Devices, Endpoint, Recipient
+from parkingd.core.lot.devices import NO_DEVICES, CameraPlace, Devices, Endpoint, Recipient
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.devices.file import read_file
 from parkingd.errors import ConfigError, UsageError
@@ -76,7 +76,9 @@ class DeviceFeed:
         """Tell the node which cameras can reach it."""
         readers = self._cameras.readers.items()
         names = (name for name, it in readers if self._has_api or it.camera.topic)
-        self._observe(DevicesConfigured(CAMERA, tuple(names)))
+        own = (it for it in self._cameras.cameras if not it.is_replicated)
+        places = {it.name: CameraPlace.of(it.given) for it in own}
+        self._observe(DevicesConfigured(CAMERA, tuple(names), places))
 
     def prepare(self, command: ApplyDevices) -> ApplyDevices:
         """The command with its file checked, and its passwords sealed. Raises UsageError."""

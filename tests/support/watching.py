@@ -39,7 +39,7 @@ def status(box: Box) -> Status:
 def warnings(box: Box, kind: WarningKind) -> list[dict[str, Value]]:
     """The values of each warning of this kind that the status of the node shows."""
     shown, reports = status(box), box.node._reports
-    active = reports.warnings(reports._gates.rows(box.now), box.now)
+    active = reports.assess(reports._gates.rows(box.now), box.now).warnings
     found = [warning for warning in active if warning.kind is kind]
     pairs = zip(shown.warning_codes, shown.warnings, strict=True)
     assert [text for code, text in pairs if code == kind.code] == [each.text for each in found]

@@ -180,6 +180,27 @@ class Lane:
     barrier: Relay | None = None
 
 
+class CameraPlace(NamedTuple):
+    """Which cars depend on a camera, and how its messages travel."""
+
+    gate: int = 0
+    """0: each message names its gate."""
+    admits: bool = False
+    lets_out: bool = False
+    uses_broker: bool = False
+
+    @classmethod
+    def of(cls, table: Mapping[str, object]) -> CameraPlace:
+        """The place of the camera with this table."""
+        gate, direction = table.get("gate"), table.get("direction")
+        return cls(
+            gate=gate if isinstance(gate, int) else 0,
+            admits=direction != OUT and bool(table.get("ask")),
+            lets_out=direction != IN,
+            uses_broker=bool(table.get("topic")),
+        )
+
+
 _E = TypeVar("_E", bound=Endpoint)
 
 

@@ -14,7 +14,7 @@ from parkingd.core.lot.devices import Recipient
 
 NOTIFY: Final = "notify."
 NOTIFIED: Final = "N"
-"""The key prefix of the registers of `notifications.ledger`."""
+"""The key prefix of `context.alarm_registers`."""
 HEARTBEAT: Final = "heartbeat"
 """The kind of a recipient that gets a periodic HTTP request, and no messages."""
 RECIPIENTS_MAX: Final = 12

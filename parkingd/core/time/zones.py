@@ -61,6 +61,14 @@ def weekday(day: int) -> int:
     return (day + 3) % 7
 
 
+def month_and_day(day: int) -> tuple[int, int]:
+    """The month and its day, both from 1, for this number of days since 1970."""
+    months = day // 31
+    while _first_day(1970, months + 2) <= day:
+        months += 1
+    return months % 12 + 1, day - _first_day(1970, months + 1) + 1
+
+
 def offset_at(zone: str, at_ms: int) -> Offset:
     """The offset of a stored zone at these wall milliseconds. Raises ValueError."""
     offsets = _offsets(zone_rule(zone), 1970 + at_ms // _YEAR_MS)

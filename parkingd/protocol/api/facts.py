@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple, TypeAlias
 
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.protocol.api.device_refusals import BarrierFault, Cause
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.values.past import PastAnswer
@@ -154,6 +156,8 @@ class DevicesConfigured:
 
     kind: str
     names: tuple[str, ...]
+    places: Mapping[str, CameraPlace] = field(default_factory=dict)
+    """Those of the cameras in the node's own file, by name."""
 
 
 class Content(Enum):
@@ -208,6 +212,21 @@ class KeepalivedAsked(NamedTuple):
     """Why the node should not; empty if it should."""
 
 
+class ApiPort(NamedTuple):
+    """The port to which cameras post."""
+
+    port: int
+    has_tls: bool
+    host: str = ""
+    """The address at which it is probed."""
+
+
+class PortsProbed(NamedTuple):
+    """For each of `Machines.probe_targets`, whether it has answered a request."""
+
+    answers: Mapping[str, bool]
+
+
 class MachineChecked(NamedTuple):
     """The addresses of this machine, and its relation to the shared address."""
 
@@ -215,6 +234,9 @@ class MachineChecked(NamedTuple):
     is_ready: bool
     holds_address: bool
     has_link: bool
+    api: ApiPort | None = None
+    lacks_token: bool = False
+    """The API has no token with which a camera could post."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -330,6 +352,7 @@ Fact: TypeAlias = (
     | DeviceContact
     | KeepalivedAsked
     | MachineChecked
+    | PortsProbed
     | LocalBarriers
     | BarrierAnswered
     | EndpointChecked

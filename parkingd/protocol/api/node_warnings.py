@@ -36,7 +36,8 @@ class WarningKind(Enum):
     LANE_DOWN = (_CRITICAL, "barriers",
         "no car gets through {lane}: {reason}",
         "{hint}",
-        "Every part of the lane works.")
+        "Every part of the lane works.",
+        "{lane} works again")
     DEVICE_UNUSABLE = (_WARNING, "barriers",
         "this node cannot use a device, because {reason}",
         "{hint}.",
@@ -44,11 +45,13 @@ class WarningKind(Enum):
     BARRIER_FAILED = (_WARNING, "barriers",
         "the barrier of gate {gate} fails at {nodes}, because {reason}",
         "For the relay of gate {gate}, {hint}. `parkingd-ctl devices test {gate}` tries it again.",
-        "The relay confirms a pulse, or the check that each node makes every 30 s.")
+        "The relay confirms a pulse, or the check that each node makes every 30 s.",
+        "the relay of gate {gate} answers again")
     DEVICE_FAILED = (_WARNING, "barriers",
         "{name} fails at {nodes}, because {reason}",
         "{hint}. `parkingd-ctl devices` shows the details.",
-        "The node reaches the device again.")
+        "The node reaches the device again.",
+        "{name} works again")
     CAMERA_MISCONFIGURED = (_WARNING, "cameras",
         "{reason}",
         "{hint}. A change of the node's own file needs a restart.",
@@ -56,16 +59,19 @@ class WarningKind(Enum):
     CAMERA_REFUSED = (_WARNING, "cameras",
         "{name} refuses {camera}, because {reason}",
         "Check the camera at {sender}: {hint}. `parkingd-ctl cameras` shows the refusal.",
-        "The camera is accepted, or a stray message is an hour old.")
+        "The camera is accepted, or a stray message is an hour old.",
+        "{camera} is accepted again")
     CAMERA_OFFLINE = (_WARNING, "cameras",
         "camera {name} is offline",
         "Start Frigate, or check its computer and its connection to the broker.",
-        "Frigate reports that it is online, or reports a car.")
+        "Frigate reports that it is online, or reports a car.",
+        "camera {name} is online again")
     CAMERA_SILENT = (_WARNING, "cameras",
         "camera {name} has stopped sending heartbeats",
         "Check the power and the network cable of the camera, and that the machine in its URL "
         "runs.",
-        "A node hears the camera, or its table is removed.")
+        "A node hears the camera, or its table is removed.",
+        "camera {name} is heard again")
     CAMERA_CLOCK = (_QUIET, "cameras",
         "the clock of camera {name} is {count} s {way}",
         "Set the camera's clock, preferably by NTP, or give its time zone as `zone` in its table.",
@@ -73,7 +79,8 @@ class WarningKind(Enum):
     CAMERA_UNREADABLE = (_WARNING, "cameras",
         "camera {name} reads far fewer plates than before",
         "Clear its lens of snow and dirt, and check its aim and its light.",
-        "Fewer than 6 of its last 50 cars are unreadable.")
+        "Fewer than 6 of its last 50 cars are unreadable.",
+        "camera {name} reads well again")
     CAMERA_UNMATCHED = (_QUIET, "cameras",
         "far more exits than before at camera {name} match no car inside",
         "Check the lens and the aim of this camera, and of the cameras at the entrances.",
@@ -82,40 +89,48 @@ class WarningKind(Enum):
         "camera {name} depends on one machine, because {reason}",
         "Let it post to the [shared address](lane/shared-address.md) or to two machines, and give "
         "its table to all nodes with `parkingd-ctl devices apply FILE`.",
-        "Its latest message would also have reached another machine.")
+        "Its latest message would also have reached another machine.",
+        "camera {name} no longer depends on one machine")
     CAMERA_UNSERVED = (_WARNING, "cameras",
         "no running machine takes the messages of camera {name}",
         "Start the machine that serves it, or give `--api` to `parkingd` or `parkingd install`.",
-        "A node serves the camera, or its table is removed.")
+        "A node serves the camera, or its table is removed.",
+        "a machine serves camera {name}")
     CAMERA_UNREACHABLE = (_WARNING, "cameras",
         "camera {name} reaches only {nodes}, which is down",
         "Start that machine. Then let the camera post to the [shared "
         "address](lane/shared-address.md) or to two machines.",
-        "That machine is back, or another one hears the camera.")
+        "That machine is back, or another one hears the camera.",
+        "camera {name} reaches a running machine again")
     ADDRESS_UNHELD = (_CRITICAL, "address",
         "no machine holds the shared address {shared} ({reason})",
         "{hint}",
-        "A machine holds the address, or the setting is `none`.")
+        "A machine holds the address, or the setting is `none`.",
+        "a machine holds the shared address again")
     ADDRESS_NO_STANDBY = (_WARNING, "address",
         "no other machine can take over the shared address {shared} ({reason})",
         "On that machine, check the cable and `systemctl status parkingd-address`. `parkingd "
         "install` [sets up keepalived](lane/shared-address.md) for the current address.",
-        "A second machine could take the address.")
+        "A second machine could take the address.",
+        "another machine can take over the shared address")
     ADDRESS_CONTESTED = (_WARNING, "address",
         "several machines hold the shared address {shared}: {nodes}",
         "Let firewalls and switches pass VRRP (IP protocol 112, to 224.0.0.18) between them, and "
         "check that only keepalived assigns the address.",
-        "One machine holds the address.")
+        "One machine holds the address.",
+        "only one machine holds the shared address")
     CAMERA_PORT_BLOCKED = (_WARNING, "address",
         "the port for cameras on {name} does not answer from the network",
         "In the firewall of {name}, open TCP port {port} for the cameras and for the other "
         "machines. [The installation](start/install.md) lists all ports.",
-        "Another machine reaches the port.")
+        "Another machine reaches the port.",
+        "the port for cameras on {name} answers again")
     MEMBER_MISSING = (_WARNING, "members",
         "{name} is down or cut off",
         "Check the power and the network cable of {name}, and that parkingd runs there. If the "
         "machine is broken, [replace it](operate/machines.md).",
-        "The member is back, or is forgotten.")
+        "The member is back, or is forgotten.",
+        "{name} is back")
     ISOLATED = (_QUIET, "members",
         "this node is isolated: it cannot reach {names}",
         "If the others run, check the network of this machine. `parkingd-ctl discover` shows the "
@@ -145,7 +160,8 @@ class WarningKind(Enum):
         "In the firewall of {name}, open these and [the other ports](start/install.md), such as "
         "9745 for cameras, and VRRP. Behind NAT, give `--advertise HOST:PORT` to `parkingd` or "
         "`parkingd install` there, or `--advertise none` if it can only dial out.",
-        "The ports can be reached, or that node has `--advertise none`.")
+        "The ports can be reached, or that node has `--advertise none`.",
+        "the ports of {name} answer again")
     OWN_PORT_UNREACHABLE = (_QUIET, "members",
         "{names} cannot connect to this node at {addresses}",
         "In the firewall of this machine, open these and [the other ports](start/install.md), "
@@ -156,7 +172,8 @@ class WarningKind(Enum):
         "the connection to {name} keeps failing",
         "Look for a loose network cable or power plug, at the machine and at the switch. If "
         "parkingd itself has stopped, its log there shows why.",
-        "The member has stayed up for an hour, or for 30 s after a few quick restarts.")
+        "The member has stayed up for an hour, or for 30 s after a few quick restarts.",
+        "the connection to {name} is stable again")
     NAME_CONFLICT = (_WARNING, "members",
         "a second node uses the name {name} (replica {replica})",
         "Find out which machine should keep the name; the later one stops by itself. [Add the "
@@ -191,10 +208,11 @@ class WarningKind(Enum):
         "address, and confirm that with `parkingd-ctl set address none`.",
         "Another machine joins, or an operator sets `address`.")
     STORAGE_FAILED = (_CRITICAL, "disk",
-        "the disk cannot be written: {reason}",
+        "storage_failed: the disk cannot be written: {reason}",
         "Free space on that disk if it is full; otherwise check it. The node retries every "
         "second.",
-        "A commit succeeds.")
+        "A commit succeeds.",
+        "the disk can be written again")
     DISK_FAILING = (_CRITICAL_QUIET, "disk",
         "the disk is failing: the data shown may not be on disk yet",
         "Members record its cars until a commit succeeds. Send other changes to another node.",
@@ -212,7 +230,8 @@ class WarningKind(Enum):
         "the disk of {folder} has less than {size_mb} MB free",
         "Find out what fills that disk, and free some space. A node with a full disk serves no "
         "gate.",
-        "More space is free.")
+        "More space is free.",
+        "the disk has free space again")
     DATABASE_DAMAGED = (_INFO, "disk",
         "the database was damaged ({reason}) and has been rebuilt. The damaged file is {file}",
         "Missing records and repeated damage get their own warnings.")
@@ -232,7 +251,8 @@ class WarningKind(Enum):
     DATA_DIR_LOST = (_CRITICAL, "disk",
         "the data directory {folder} cannot be read",
         "Mount the disk again, and restart parkingd on that machine.",
-        "The directory can be read.")
+        "The directory can be read.",
+        "the data directory can be read again")
     FEW_DESCRIPTORS = (_WARNING, "node",
         "too few file descriptors are left, so new clients and members have to wait",
         "Close idle connections, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd).",
@@ -240,15 +260,18 @@ class WarningKind(Enum):
     NO_QUORUM = (_CRITICAL, "node",
         "no quorum ({reason}): requests about cars are refused, except exits",
         "[Restore the quorum of etcd](operate/strong.md#when-something-fails).",
-        "A quorum responds.")
+        "A quorum responds.",
+        "etcd has a quorum again")
     ENGINE_LOST = (_CRITICAL, "node",
-        "etcd has lost the log, so no car is admitted: {reason}",
-        "First read [how to restore the log](operate/strong.md#when-something-fails); {hint}.",
-        "A round with etcd succeeds.")
+        "engine_lost: no car is admitted, because {reason}",
+        "[Restore the log in etcd](operate/strong.md#when-something-fails).",
+        "A round with etcd succeeds.",
+        "etcd has the log again")
     ENGINE_FULL = (_CRITICAL, "node",
-        "etcd is full, so no car is admitted: {reason}",
+        "engine_full: no car is admitted, because {reason}",
         "[Free space in etcd](operate/strong.md#when-something-fails): {hint}.",
-        "A round with etcd succeeds.")
+        "A round with etcd succeeds.",
+        "etcd has space again")
     RELOAD_FAILED = (_WARNING, "certificates",
         "{reason}; this node keeps the credentials that it could read",
         "Correct the file. The node reads it again by itself.",
@@ -256,27 +279,32 @@ class WarningKind(Enum):
     CERTIFICATE_EXPIRING = (_WARNING, "certificates",
         "the certificate {path} expires on {date}",
         "Renew it, and replace the file. The node reads it again by itself.",
-        "The certificate is valid for 30 days or more.")
+        "The certificate is valid for 30 days or more.",
+        "the certificate {path} is renewed")
     CERTIFICATE_EXPIRED = (_CRITICAL, "certificates",
         "the certificate {path} expired on {date}",
         "Renew it, and replace the file. Until then, every client or server that verifies it "
         "refuses to connect.",
-        "The certificate is renewed.")
+        "The certificate is renewed.",
+        "the certificate {path} is renewed")
     BACKUP_FAILED = (_WARNING, "backup",
         "the daily backup into {folder} fails: {reason}",
         "Check that the folder is mounted, has free space, and [is writable for the "
         "daemon](operate/backup.md#daily-backups). The node retries by itself.",
-        "The folder can be used, and has a backup of the last 24 hours.")
+        "The folder can be used, and has a backup of the last 24 hours.",
+        "the daily backup works again")
     BACKUP_OVERDUE = (_WARNING, "backup",
         "the daily backup into {folder} is overdue",
         "Check that the folder responds. A node that is not ready, or lacks a part of its record, "
         "makes no backup.",
-        "The folder has a backup of the last 24 hours.")
+        "The folder has a backup of the last 24 hours.",
+        "the daily backup works again")
     NOTIFICATION_FAILED = (_WARNING, "notify",
         "notifications to {name} fail",
         "`parkingd-ctl notify` shows why. Check the internet connection and [the "
         "URL](operate/notifications.md), and then run `parkingd-ctl notify test`.",
-        "A retry or a test succeeds, or the recipient is replaced or removed.")
+        "A retry or a test succeeds, or the recipient is replaced or removed.",
+        "notifications to {name} no longer fail")
     NOTIFICATION_PARTIAL = (_QUIET, "notify",
         "the last notification to {name} did not reach all of its addresses",
         "`parkingd-ctl notify` shows why. Correct the URL with `parkingd-ctl notify add {name}`.",
@@ -342,7 +370,8 @@ class WarningKind(Enum):
         "{gates_word} {gates} {are} unowned, so no car is admitted there",
         "Start a machine that is down, or repair the other faults of those that run. "
         "`parkingd-ctl status` shows both.",
-        "A node serves the gate.")
+        "A node serves the gate.",
+        "every gate has an owner again")
     GATES_CONTESTED = (_QUIET, "lot",
         "{gates_word} {gates} {are} contested",
         "Two nodes serve the gate. Check the network between them.",
@@ -392,7 +421,8 @@ class WarningKind(Enum):
         "this node and {name} have applied the same events, but their replicas differ: one of "
         "them is being repaired",
         "The repair is automatic. Check the disk and the memory of both machines.",
-        "The replicas are equal, or the other node stops.")
+        "The replicas are equal, or the other node stops.",
+        "the replicas are equal again")
     RECORDS_RECOVERED = (_INFO, "lot",
         "records that only {name} had were recorded again: {count}",
         "A disk was cloned, rolled back or damaged. `parkingd-ctl log` shows the records.")
@@ -428,17 +458,26 @@ class WarningKind(Enum):
         "this node admits no car: its share of the spaces is with {names}",
         "Start one of those nodes, or check the network. `parkingd-ctl set apart admit` also ends "
         "the wait. Only for one that will never return, run `parkingd-ctl members forget NAME`.",
-        "This node reaches a member that has a share, or those members are forgotten.")
+        "This node reaches a member that has a share, or those members are forgotten.",
+        "cars are admitted again")
     # fmt: on
 
     def __init__(
-        self, level: tuple[Severity, bool], topic: str, template: str, remedy: str, end: str = ""
+        self,
+        level: tuple[Severity, bool],
+        topic: str,
+        template: str,
+        remedy: str,
+        end: str = "",
+        all_clear: str = "",
     ) -> None:
         """``topic``: the check of `doctor` that shows the row. ``template`` and ``remedy`` have
-        placeholders. ``end``: when the warning ends."""
+        placeholders. ``end``: when the warning ends. ``all_clear``: the sentence that tells a
+        recipient of the end; by default, the template follows the word "resolved"."""
         self.code, self.topic = self.name.lower(), topic
         self.severity, self.notifies = level
         self.template, self.remedy, self.end = template, remedy, end
+        self.all_clear = all_clear
 
     def of(self, **values: Value) -> NodeWarning:
         """A warning of this kind, with one value for each placeholder of its texts."""
@@ -455,6 +494,9 @@ RANKS: Final = {code: rank for rank, code in enumerate(KINDS)}
 SEVERITIES: Final = {kind.code: kind.severity for kind in WarningKind}
 
 BACKUP_WARNINGS: Final = (WarningKind.BACKUP_FAILED, WarningKind.BACKUP_OVERDUE)
+
+NOBODY: Final = ("",)
+"""The witnesses of a warning whose end no node can verify."""
 
 _IDENTIFIERS: Final = ("gate", "name", "key", "path")
 """The values that tell the warnings of one kind apart. Version 0.4.0 hashes the same ones."""
@@ -482,6 +524,8 @@ class NodeWarning(NamedTuple):
     """Nodes without which nobody can tell whether the fault is over."""
     is_minor: bool = False
     """This instance stays on the screens, although its kind notifies."""
+    age_ms: int = 0
+    """How long the fault has lasted, if that is known."""
 
     @property
     def identity(self) -> tuple[Value | None, ...]:

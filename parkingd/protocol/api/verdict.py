@@ -25,9 +25,11 @@ def verdict_of(
     silent: Sequence[str],
     are_gates_served: bool,
     stopped: Sequence[str] = (),
+    is_checking: bool = False,
 ) -> Verdict:
     """``warnings``: the severity and text of each. ``silent``: the members that do not respond.
-    ``stopped``: the members that have left, and for which the record waits."""
+    ``stopped``: the members that have left, and for which the record waits. ``is_checking``: it is
+    not known yet whether some lane works."""
     if warnings:
         severity, text = max(warnings, key=lambda warning: warning[0])
         more = f" (and {len(warnings) - 1} more)" if len(warnings) > 1 else ""
@@ -38,6 +40,8 @@ def verdict_of(
         return Verdict(WAITING, "this node is starting or stopping")
     if not are_gates_served:
         return Verdict(WAITING, "a gate is changing its owner")
+    if is_checking:
+        return Verdict(WAITING, "a lane is being checked")
     if not synced:
         return Verdict(WAITING, "this node is catching up")
     note = f"; stopped: {', '.join(stopped)}" if stopped else ""

@@ -228,7 +228,9 @@ class NodeContext:
                 self.outbox.notice(Level.INFO, f"{kind.code}_ended")
             for warning in current:
                 if warning not in before:
-                    self.outbox.notice(Level.WARNING, kind.code, reason=warning.text)
+                    self.outbox.notice(
+                        Level.WARNING, kind.code, reason=warning.text, hint=warning.remedy
+                    )
 
     def clear_warnings(self, *kinds: WarningKind) -> None:
         """End the warnings of these kinds, if there are any."""

@@ -20,6 +20,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final
 
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.api.effects import Level
@@ -35,7 +36,7 @@ from parkingd.protocol.wire.messages import DeviceState, Ignored
 STRANGERS_MAX: Final = 8
 
 RECURRING: Final = 3
-"""The number of an anonymous sender's refusals that is no accident."""
+"""The number of refusals in a row that is no accident."""
 
 FILTERED_MAX: Final = 10
 """If a table leaves out this many messages before the first car, and they are no heartbeats, it
@@ -88,7 +89,9 @@ class Contacts:
         for name in fact.names:
             if (fact.kind, name) not in self._configured and (slot := next(free, 0)):
                 self._configured[fact.kind, name] = _Device(slot)
-                self._exchange.put(slot, DeviceState(fact.kind, name[:NAME_LENGTH_MAX], True), now)
+                place = fact.places.get(name, CameraPlace())
+                state = DeviceState(fact.kind, name[:NAME_LENGTH_MAX], True, place=place)
+                self._exchange.put(slot, state, now)
 
     def on_contact(self, contact: DeviceContact, now: Now) -> None:
         """Update the report of the device."""
@@ -150,8 +153,13 @@ class Contacts:
         self, device: _Device, state: DeviceState, contact: DeviceContact, wall_ms: int
     ) -> DeviceState:
         state = state._replace(
-            accepted_ms=wall_ms, target=contact.target, is_direct=contact.is_direct
+            accepted_ms=wall_ms,
+            target=contact.target,
+            is_direct=contact.is_direct,
+            accepted_sender=contact.sender,
         )
+        if state.first_without_heartbeat_ms <= state.heartbeat_ms < wall_ms:
+            state = state._replace(first_without_heartbeat_ms=wall_ms)
         if cause := contact.ignored:
             readings = 1 + sum(it.readings for it in state.ignored if it.cause == cause)
             others = (it for it in state.ignored if it.cause != cause)
@@ -184,6 +192,7 @@ class Contacts:
             cause=cause.code,
             detail=detail,
             refused_sender=contact.sender,
+            refusals=device.refusals,
             is_open=True,
             needs_action=not device.is_anonymous
             or (device.refusals >= RECURRING and self._may_be_device(contact)),

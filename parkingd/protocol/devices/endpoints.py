@@ -2,6 +2,9 @@
 
 Each node reports the result of its last contact with each of them. A relay that is attached to one
 machine is not in the lot's settings, so the other nodes know it only from that machine's report.
+
+A relay may answer every check and still reject the pulse. So a rejected pulse is an open fault,
+which ends with a confirmed pulse or with a change of the gate's table.
 """
 
 from __future__ import annotations
@@ -16,7 +19,8 @@ from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.devices.exchange import Held, ReportExchange
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState
@@ -31,7 +35,7 @@ ENDPOINTS_MAX: Final = DEVICE_REPORTS_MAX // 2
 OFFICE_SLOT: Final = DEVICE_REPORTS_MAX - ENDPOINTS_MAX
 """The last of those slots has the address of the node's office."""
 MACHINE_SLOT: Final = OFFICE_SLOT + 1
-"""See `failover`."""
+"""See `machines`."""
 
 OK: Final = "ok"
 FAILED: Final = "failed"
@@ -41,7 +45,8 @@ UNKNOWN: Final = "unknown"
 class Endpoints:
     """The reports of all nodes about endpoints."""
 
-    def __init__(self, shared: NodeContext, exchange: ReportExchange) -> None:
+    def __init__(self, shared: NodeContext, exchange: ReportExchange, faults: OpenFaults) -> None:
+        self._faults = faults
         self._shared = shared
         self._exchange = exchange
         self._slots: dict[str, int] = {}
@@ -50,7 +55,10 @@ class Endpoints:
         self, name: str, fault: BarrierFault | None, detail: str, now: Now, kind: str = ENDPOINT
     ) -> None:
         """Report the result of this node's latest contact with an endpoint."""
-        if name not in self._slots:
+        pulsed_ms = 0
+        if name in self._slots:
+            pulsed_ms = self._exchange.own(self._slots[name]).accepted_ms
+        else:
             if len(self._slots) >= DEVICE_REPORTS_MAX - 1 - MACHINE_SLOT:
                 return
             taken = set(self._slots.values())
@@ -60,10 +68,23 @@ class Endpoints:
             name[:NAME_LENGTH_MAX],
             True,
             self._shared.clock.cluster_time_ms(now),
+            accepted_ms=pulsed_ms,
             cause="" if fault is None else fault.code,
             detail=shortened(detail),
         )
         self._exchange.put(self._slots[name], state, now)
+
+    def note_pulse(self, gate: int, fault: BarrierFault | None, now: Now) -> None:
+        """After `note`: the contact was a pulse. Another node may just have served the same car."""
+        time_ms, slot = self._shared.clock.cluster_time_ms(now), self._slots.get(barrier_name(gate))
+        if fault is BarrierFault.REJECTED:
+            self._faults.open(self._pulse_subject(gate), fault.code, time_ms - GRACE_MS)
+        elif fault is None and slot is not None:
+            self._exchange.put(slot, self._exchange.own(slot)._replace(accepted_ms=time_ms), now)
+
+    def _pulse_subject(self, gate: int) -> str:
+        table = self._shared.replica.state.metadata.texts.whole().get(f"gates.{gate}", "")
+        return f"pulse {gate} {table}"
 
     def keep_only(self, attached: Collection[str], now: Now) -> None:
         """Withdraw the reports about endpoints that are neither in the settings nor attached."""
@@ -94,21 +115,52 @@ class Endpoints:
         reason = ": ".join(filter(None, (fault.text if fault else state.cause, state.detail)))
         return EndpointRow(state.name, node, FAILED if state.cause else OK, reason, state.heard_ms)
 
-    def warnings(self) -> Iterator[NodeWarning]:
+    def reaches_none(self) -> bool:
+        """Whether this node has endpoints, and its last contact with each of them has failed."""
+        states = [self._exchange.own(it) for it in self._slots.values()]
+        return bool(states) and all(it.cause for it in states)
+
+    def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use."""
-        failed: dict[tuple[str, str, str], list[str]] = {}
-        for report in (held.report for held in self.current_reports()):
-            fault = BARRIER_FAULTS.get(report.state.cause)
-            if fault is not None and self._exchange.is_current(report):
-                name = report.state.name
-                hint = report.state.detail if name == MQTT else fault.hint  # That is about relays.
-                failed.setdefault((name, fault.text, hint), []).append(report.node)
-        for (name, reason, hint), nodes in failed.items():
-            at = ", ".join(nodes)
-            if (gate := gate_of_barrier(name)) is None:
-                yield WarningKind.DEVICE_FAILED.of(name=name, nodes=at, reason=reason, hint=hint)
-            else:
-                yield WarningKind.BARRIER_FAILED.of(gate=gate, nodes=at, reason=reason, hint=hint)
+        return (warning for _, warning, _ in self._failures(now))
+
+    def outages(self, now: Now) -> dict[str, NodeWarning]:
+        """The warnings about the endpoints that no running node can use, by name."""
+        return {name: warning for name, warning, is_total in self._failures(now) if is_total}
+
+    def _failures(self, now: Now) -> Iterator[tuple[str, NodeWarning, bool]]:
+        """Each failing endpoint, its warning, and whether it fails at every running node."""
+        for name, held in sorted(self._exchange.by_device(ENDPOINT, ATTACHED).items()):
+            states = {node: held[node].report.state for node in sorted(held)}
+            failed = {node: it for node, it in states.items() if it.cause in BARRIER_FAULTS}
+            is_total, gate = len(failed) == len(states), gate_of_barrier(name)
+            if (
+                gate is not None
+                and self._rejects_pulses(gate, states.values(), now)
+                and not is_total
+            ):
+                fault = BarrierFault.REJECTED
+                hint = f"{fault.hint}; only a pulse shows the repair, such as `gate pulse {gate}`"
+                yield name, _failure(name, states, fault, hint), True
+            elif failed:
+                first = next(iter(failed.values()))
+                fault = BARRIER_FAULTS[first.cause]
+                hint = (name == MQTT and first.detail) or fault.hint  # That one is about relays.
+                witnesses = () if is_total and first.kind == ENDPOINT else tuple(failed)
+                warning = _failure(name, failed, fault, hint)._replace(witnesses=witnesses)
+                yield name, warning, is_total
+
+    def _rejects_pulses(self, gate: int, states: Collection[DeviceState], now: Now) -> bool:
+        subject = self._pulse_subject(gate)
+        self._faults.close_if_older(subject, max(it.accepted_ms for it in states), now)
+        return bool(self._faults.get(subject))
+
+
+def _failure(name: str, nodes: Collection[str], fault: BarrierFault, hint: str) -> NodeWarning:
+    at = ", ".join(nodes)
+    if (gate := gate_of_barrier(name)) is None:
+        return WarningKind.DEVICE_FAILED.of(name=name, nodes=at, reason=fault.text, hint=hint)
+    return WarningKind.BARRIER_FAILED.of(gate=gate, nodes=at, reason=fault.text, hint=hint)
 
 
 def is_login_refused(fault: BarrierFault | None, detail: str) -> bool:

@@ -15,6 +15,7 @@ Invariant: a text is held only if its message arrived after every erasure that t
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -52,12 +53,33 @@ class ReportExchange:
         """By node and slot, then by incarnation: see `_prune`."""
         self._erasure_stamp: object = None
         self._erasures = 0
+        self._current: list[Held] = []
+        self._current_for: object = None
+        """The members and the metadata for which `_current` is valid; None after a new report."""
 
-    def current_reports(self) -> list[Held]:
+    def current_reports(self) -> Sequence[Held]:
         """The reports that are not obsolete, without the texts that a `forget` has cleared."""
         self._erase()
-        best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
-        return [it for it in best if not self._is_obsolete(it.report)]
+        metadata = self._shared.replica.state.metadata
+        members = [
+            (it.name, it.state, it.incarnation, it.replica) for it in self._shared.members.all()
+        ]
+        if (view := (members, metadata, metadata.version)) != self._current_for:
+            best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
+            self._current = [it for it in best if not self._is_obsolete(it.report)]
+            self._current_for = view
+        return self._current
+
+    def by_device(self, *kinds: str, only_running: bool = True) -> dict[str, dict[str, Held]]:
+        """The current reports of these kinds, by device and node."""
+        found: dict[str, dict[str, Held]] = {}
+        for held in self.current_reports():
+            report = held.report
+            if report.state.kind in kinds and (not only_running or self.is_current(report)):
+                nodes = found.setdefault(report.state.name, {})
+                if report.state.is_configured or report.node not in nodes:
+                    nodes[report.node] = held
+        return found
 
     def own(self, slot: int) -> DeviceState:
         """The state in one of this node's reports."""
@@ -73,6 +95,7 @@ class ReportExchange:
             heard_ms = old.heard_ms if old.report.state.heard_ms == state.heard_ms else heard_ms
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
         self._slots[name, slot] = {shared.incarnation: Held(report, heard_ms)}
+        self._current_for = None
 
     def replica_renewed(self, now: Now) -> None:
         """Send this node's reports again under its new replica id."""
@@ -88,6 +111,7 @@ class ReportExchange:
                 held.acknowledged.discard(member.name)
             if node == member.name and member.incarnation == before.incarnation:
                 slot.clear()
+                self._current_for = None
 
     def receive(self, member: Member, message: DeviceReport | DeviceAck, now: Now) -> None:
         """Keep and acknowledge a report, or note an acknowledgement."""
@@ -113,6 +137,7 @@ class ReportExchange:
         elif old is None or self._rank(new) > self._rank(old):
             self._slots.setdefault(key, {})[message.incarnation] = new
             self._prune(*key)
+            self._current_for = None
 
     def _prune(self, node: str, number: int) -> None:
         """Keep the report of the member's known process, and the best other one. While the member

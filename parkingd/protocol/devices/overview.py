@@ -1,8 +1,7 @@
-"""Combines the reports of all nodes into one row for each device, and derives its warnings.
+"""Combines the reports of all nodes into one row for each device, and collects their warnings.
 
 A device may post to several nodes, or move between them, so each value comes from the report that
-has the latest one. A report whose node cannot be heard may be out of date, and raises no warning.
-The exception is silence at a node that is known to have stopped.
+has the latest one.
 """
 
 from __future__ import annotations
@@ -10,28 +9,30 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAMERA, CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.camera_warnings import CameraWarnings, clock_offset_ms
 from parkingd.protocol.devices.endpoints import Endpoints
-from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
+from parkingd.protocol.devices.exchange import Held, ReportExchange
 from parkingd.protocol.devices.listing import device_list
-from parkingd.protocol.devices.quality import UNMATCHED, UNREADABLE
-from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
-from parkingd.protocol.wire.messages import DeviceReport, Quality
-
-MISSED_HEARTBEATS: Final = 3
-
-SAME_MESSAGE_MS: Final = 2_000
-"""Contacts with two nodes within this time may be one message that was posted to both."""
+from parkingd.protocol.wire.messages import DeviceReport
 
 
 class Overview:
     """The devices of the whole cluster, as this node knows them."""
 
-    def __init__(self, shared: NodeContext, exchange: ReportExchange, endpoints: Endpoints) -> None:
+    def __init__(
+        self,
+        shared: NodeContext,
+        exchange: ReportExchange,
+        endpoints: Endpoints,
+        cameras: CameraWarnings,
+    ) -> None:
+        self._cameras = cameras
         self._endpoints = endpoints
         self._shared = shared
         self.exchange = exchange
@@ -60,14 +61,21 @@ class Overview:
         return device_list(tables, cameras, self._endpoints.rows())
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
-        """The devices on which an operator has to act. An anonymous sender's name is left out,
-        because each new text of a warning is a line in the journal."""
-        found: dict[str, NodeWarning] = {}
-        for reports in self._devices(CAMERA):
-            for warning in self._warnings(reports, now):
-                found[warning.text] = warning
+        """The devices on which an operator has to act."""
+        warnings = [it for each in self._devices(CAMERA) for it in self._cameras.all(each, now)]
+        found: dict[object, NodeWarning] = {}
+        for warning in sorted(warnings, key=lambda it: it.is_minor):
+            found.setdefault(warning.identity, warning)
         yield from found.values()
-        yield from self._endpoints.warnings()
+        yield from self._endpoints.warnings(now)
+
+    def outages(self, now: Now) -> dict[str, NodeWarning]:
+        """The devices that work at no node, by their place in the file, each with its warning."""
+        found = self._endpoints.outages(now)
+        for reports in self._devices(CAMERA):
+            if warning := next(self._cameras.outages(reports, now), None):
+                found[place_of_camera(reports[0].report.state.name)] = warning
+        return found
 
     def _devices(self, kind: str) -> list[list[Held]]:
         """The reports of each device, the most recently heard first."""
@@ -91,9 +99,9 @@ class Overview:
         latest = all_reports[0]
         nodes = tuple(sorted(it.node for it in all_reports if it.state.is_configured))
         car = max((it.state for it in all_reports), key=lambda it: it.car_ms)
-        refused = next(self._refusals(reports), None)
+        refused = next(self._cameras.refusals(reports), None)
         shown = refused or max(all_reports, key=lambda it: it.state.refused_ms)
-        if (warning := next(self._warnings(reports, now), None)) is not None:
+        if (warning := next(self._cameras.all(reports, now), None)) is not None:
             state = _STATES[warning.kind]
         elif not nodes:
             state = "unknown"
@@ -101,7 +109,7 @@ class Overview:
             state = "unreachable"
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
-        offset_ms, day = _clock_offset_ms(reports), self._quality(reports)
+        offset_ms, day = clock_offset_ms(reports), self._cameras.quality(reports)
         return CameraRow(
             name=latest.state.name,
             state=state,
@@ -111,7 +119,7 @@ class Overview:
             sender=latest.state.sender or None,
             last_car=car.car_ms or None,
             plate=car.plate or None,
-            heartbeat_s=_interval_ms(reports) / 1000 or None,
+            heartbeat_s=self._cameras.interval_ms(reports) / 1000 or None,
             clock_offset_s=None if offset_ms is None else offset_ms / 1000,
             refusal=_refusal_row(shown, is_open=refused is not None or not nodes),
             message=(refused or latest).state.message or None,
@@ -122,80 +130,15 @@ class Overview:
             ignored=_ignored_rows(all_reports),
         )
 
-    def _quality(self, reports: list[Held]) -> Quality:
-        """Every node counts all cars, so the one that has missed fewest is right."""
-        current = (it.report for it in reports if self.exchange.is_current(it.report))
-        return max((it.state.quality for it in current), default=Quality())
 
-    def _warnings(self, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
-        """The warnings about one device, the most urgent first."""
-        latest = reports[0].report
-        name = latest.state.name
-        current = (it.report.state for it in reports if self.exchange.is_current(it.report))
-        if next((it.is_offline for it in current), False):
-            yield WarningKind.CAMERA_OFFLINE.of(name=name)
-        for report in self._refusals(reports):
-            state, cause = report.state, CAUSES[report.state.cause]
-            is_named = name and (state.is_configured or state.has_token)
-            who = f"camera {name}" if is_named else "a camera"
-            yield WarningKind.CAMERA_REFUSED.of(
-                name=report.node,
-                camera=who,
-                sender=state.refused_sender,
-                reason=cause.text,
-                hint=cause.hint,
-            )
-        interval_ms = _interval_ms(reports)
-        quiet_ms = now.mono_ms - max(held.heard_ms for held in reports)
-        if interval_ms and quiet_ms > _silence_ms(interval_ms):
-            member = self._shared.members.get(latest.node)
-            if self.exchange.is_current(latest, now) or (member is not None and member.has_ended):
-                yield WarningKind.CAMERA_SILENT.of(name=name)
-        if (kind := _WORSE.get(self._quality(reports).worse)) is not None:
-            yield kind.of(name=name)
-        offset_s = round((_clock_offset_ms(reports) or 0) / 1000)
-        if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self.exchange.is_current(latest):
-            way = "fast" if offset_s > 0 else "slow"
-            yield WarningKind.CAMERA_CLOCK.of(name=name, count=abs(offset_s), way=way)
-
-    def _refusals(self, reports: list[Held]) -> Iterator[DeviceReport]:
-        """The reports whose refusal needs action, unless the device has moved to another node."""
-        for report in (held.report for held in reports):
-            cause = CAUSES.get(report.state.cause)  # A later version may know more causes.
-            if not (cause and report.state.needs_action and self.exchange.is_current(report)):
-                continue
-            needs_car = cause.is_about_content
-            others = (held.report.state for held in reports if held.report is not report)
-            good_ms = max((it.car_ms if needs_car else it.accepted_ms for it in others), default=0)
-            if good_ms <= report.state.refused_ms + SAME_MESSAGE_MS:
-                yield report
-
-
-_WORSE: Final = {UNREADABLE: WarningKind.CAMERA_UNREADABLE, UNMATCHED: WarningKind.CAMERA_UNMATCHED}
 _STATES: Final = {
-    **dict.fromkeys(_WORSE.values(), "reads_badly"),
+    WarningKind.CAMERA_UNREADABLE: "reads_badly",
+    WarningKind.CAMERA_UNMATCHED: "reads_badly",
     WarningKind.CAMERA_REFUSED: "refused",
     WarningKind.CAMERA_OFFLINE: "offline",
     WarningKind.CAMERA_SILENT: "silent",
     WarningKind.CAMERA_CLOCK: "wrong_clock",
 }
-
-
-def _silence_ms(interval_ms: int) -> int:
-    return MISSED_HEARTBEATS * interval_ms + GRACE_MS
-
-
-def _interval_ms(reports: list[Held]) -> int:
-    """The interval of the heartbeats; 0 if it is unknown, or the device goes on without them."""
-    states = sorted((held.report.state for held in reports), key=lambda it: -it.heartbeat_ms)
-    interval_ms = next((it.interval_ms for it in states if it.interval_ms), 0)
-    without_ms = max(it.accepted_ms for it in states) - states[0].heartbeat_ms
-    return interval_ms if without_ms <= _silence_ms(interval_ms) else 0
-
-
-def _clock_offset_ms(reports: list[Held]) -> int | None:
-    offsets = (held.report.state.clock_offset_ms for held in reports)
-    return next((it for it in offsets if it is not None), None)
 
 
 def _ignored_rows(reports: list[DeviceReport]) -> tuple[IgnoredRow, ...]:

@@ -76,4 +76,5 @@ class ReadingQuality:
             sum(it[name] for it in day) for name in ("cars", UNREADABLE, "exits", UNMATCHED)
         )
         worse = next((it for it in LIMITS if camera.is_worse.get(it)), "")
-        return Quality(cars, unreadable, exits, unmatched, worse)
+        reads_well = camera.is_worse.get(UNREADABLE) is False
+        return Quality(cars, unreadable, exits, unmatched, worse, reads_well)

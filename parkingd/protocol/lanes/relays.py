@@ -61,6 +61,7 @@ class Relays:
         """Gate -> when this node reads its relay next; 0 after a change of the settings."""
         self._refused: dict[int, Relay | None] = {}
         """Gate -> the settings with which the last order was refused."""
+        self._is_alone = False
         self._sent: dict[int, _Sent] = {}
         self.pulses: Counter[tuple[int, str]] = Counter()
         """(gate, result) -> this node's commands since the start."""
@@ -165,6 +166,8 @@ class Relays:
                 self._refused[gate] = sent.relay
             kind = ATTACHED if gate in self._attached else ENDPOINT
             self._endpoints.note(barrier_name(gate), fault, answer.detail, now, kind)
+            if isinstance(order, Pulse):
+                self._endpoints.note_pulse(gate, fault, now)
         if fault is not None:
             reason = answer.detail or fault.text
             self._shared.outbox.notice(
@@ -200,6 +203,9 @@ class Relays:
             for gate in devices.gates:
                 if devices.barrier(gate) != before.barrier(gate):
                     self._check_ms[gate] = 0
+        was_alone, self._is_alone = self._is_alone, not self._shared.peers_in_lot()
+        if was_alone and not self._is_alone and self._endpoints.reaches_none():
+            self._check_ms = dict.fromkeys(self._check_ms, 0)  # The fault may have been its cable.
         for gate, due_ms in list(self._check_ms.items()):
             if not self.is_own(gate):
                 del self._check_ms[gate]

@@ -80,6 +80,7 @@ from parkingd.protocol.api.facts import (
     OwnAddressChanged,
     PastDone,
     Persisted,
+    PortsProbed,
     StorageDamaged,
     StorageFailed,
     StorageRebuilt,
@@ -204,6 +205,7 @@ class Node:
         self._endpoints, self._lanes = parts.endpoints, parts.lanes
         self._past, self._notifier = parts.past, parts.notifier
         self._access, self._replica_queries = parts.access, parts.replica_queries
+        self.machines, self._open_faults = parts.machines, parts.open_faults
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
         self._late_requests = LateRequests()
@@ -650,8 +652,8 @@ class Node:
                 self._device_contacts.configure(fact, now)
             case DeviceContact():
                 self._device_contacts.on_contact(fact, now)
-            case KeepalivedAsked() | MachineChecked():
-                self._reports.failover.observe(fact, now)
+            case KeepalivedAsked() | MachineChecked() | PortsProbed():
+                self.machines.observe(fact, now)
             case LocalBarriers() | BarrierAnswered():
                 self._lanes.observe(fact, now)
             case OfficeOpened(url=url):
@@ -840,6 +842,7 @@ class Node:
             self._shared.journal.summarize_denials(now)
             self._past.tick(now)
             self._notifier.tick(self._warning_monitor.poll(now), now)
+            self._open_faults.registers.record(now)
 
     # --- pauses --------------------------------------------------------------------------
 

@@ -20,9 +20,11 @@ from parkingd.protocol.cluster.membership.failure_detector import FailureDetecto
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.devices.contacts import Contacts
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.devices.signs import Signs
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
@@ -93,6 +95,8 @@ class Parts:
     device_exchange: ReportExchange
     device_contacts: Contacts
     device_overview: Overview
+    open_faults: OpenFaults
+    machines: Machines
     endpoints: Endpoints
     lanes: Lanes
     signs: Signs

@@ -24,12 +24,18 @@ from parkingd.protocol.cluster.membership.attendance import Attendance
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.alarm_registers import AlarmRegisters
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.devices.camera_warnings import CameraWarnings
 from parkingd.protocol.devices.contacts import Contacts
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.devices.signs import Signs
+from parkingd.protocol.health.member_warnings import MemberWarnings
+from parkingd.protocol.health.site import SiteHealth
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
@@ -157,7 +163,9 @@ def _wire_recording(parts: Parts, readiness: Readiness) -> None:
 def _wire_devices(parts: Parts, readiness: Readiness) -> None:
     shared = parts.shared
     parts.device_exchange = ReportExchange(shared)
-    parts.endpoints = Endpoints(shared, parts.device_exchange)
+    parts.open_faults = OpenFaults(shared, AlarmRegisters(shared, readiness.may_mint_unprompted))
+    parts.machines = Machines(shared, parts.device_exchange, parts.open_faults)
+    parts.endpoints = Endpoints(shared, parts.device_exchange, parts.open_faults)
     parts.device_contacts = Contacts(shared, parts.device_exchange)
     parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
 
@@ -182,11 +190,17 @@ def _wire_admission(parts: Parts, readiness: Readiness) -> None:
 def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
     parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
-    parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints)
+    machines, faults = parts.machines, parts.open_faults
+    cameras = CameraWarnings(shared, parts.device_exchange, machines, faults)
+    parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints, cameras)
     attendance = Attendance(shared, parts.peering.book, now)
+    members = MemberWarnings(
+        shared, attendance, parts.failure_detector, machines, parts.endpoints, faults
+    )
     parts.reports = Reports(
         shared,
-        parts.failure_detector,
+        members,
+        SiteHealth(shared, attendance, parts.device_overview, machines, faults),
         attendance,
         parts.gate_rows,
         parts.fair_shares,
@@ -215,7 +229,7 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
     )
     parts.notifier = Notifier(
-        shared, parts.device_exchange, readiness.is_ready, readiness.may_mint_unprompted, now
+        shared, parts.device_exchange, faults, readiness.is_ready, members.is_cut_off, now
     )
     parts.roots = Roots(shared, attendance.states)
     parts.divergence = Divergence(shared, parts.roots, parts.snapshots)

@@ -16,7 +16,6 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.event_types import DENIED
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.notifications.board import ARRIVAL, Board
-from parkingd.protocol.notifications.incidents import News
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire.messages import DeviceState
 
@@ -56,7 +55,9 @@ class Arrivals:
                 if not any(_is_repeat(new, it) for it in self._reports()):
                     self._board.append(new, now)
 
-    def between(self, recipient: Recipient, after_ms: int, until_ms: int) -> Iterator[News]:
+    def between(
+        self, recipient: Recipient, after_ms: int, until_ms: int
+    ) -> Iterator[tuple[str, str]]:
         """The arrivals for this recipient that were first reported within these cluster times."""
         reports = self._reports()
         for index, it in enumerate(reports):
@@ -67,9 +68,7 @@ class Arrivals:
             ):
                 minutes = (until_ms - it.car_ms) // 60_000
                 ago = f", {minutes} minutes ago" if minutes > 1 else ""
-                yield News(
-                    f"{listing[0]} plate {it.plate} {it.name} at {it.sender}{ago}", listing[1]
-                )
+                yield (f"{listing[0]} plate {it.plate} {it.name} at {it.sender}{ago}", listing[1])
 
     def _reports(self) -> list[DeviceState]:
         states = (it for _, it in self._board.read(ARRIVAL, only_live=False) if it.plate)

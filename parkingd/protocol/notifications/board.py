@@ -3,6 +3,7 @@ disk."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from itertools import zip_longest
 from typing import Final
@@ -48,6 +49,10 @@ class Board:
         slots = _SLOTS[state.kind]
         self._exchange.put(slots[self._appended % len(slots)], state, now)
         self._appended += 1
+
+    def is_any_full(self, kind: str) -> bool:
+        """Whether a live node uses all slots of the kind, and may have left out a report."""
+        return len(_SLOTS[kind]) in Counter(node for node, _ in self.read(kind)).values()
 
     def read(self, kind: str, *, only_live: bool = True) -> list[tuple[str, DeviceState]]:
         """Each report with its node, ordered by node."""

@@ -1,23 +1,24 @@
-"""Follows the warnings of all nodes, and says which of them have lasted and which are over.
+"""Follows the warnings of all nodes, and says what a recipient has not been told yet.
 
 Every node does this, so that it can take over from the sender without waiting again.
+
+A warning that disappears is not always repaired. It gets its all-clear only if its witnesses run
+and have finished their checks. If a witness is no longer a member, the warning ends in silence.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
+from parkingd.core.time.zones import DAY_MS
+from parkingd.protocol.api.node_warnings import RANKS, NodeWarning, WarningKind, worst_first
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.notifications.board import WARNING, Board
-from parkingd.protocol.notifications.ledger import tag
-from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
-from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import DeviceState
+from parkingd.protocol.notifications.ledger import Told
+from parkingd.protocol.notifications.warning_reports import WarningReport, witness_tag
 
 LASTED_MS: Final = 60_000
 QUIET_MS: Final = 20_000
@@ -25,105 +26,181 @@ QUIET_MS: Final = 20_000
 FLAPS: Final = 3
 FLAPPING_MS: Final = 3_600_000
 """A warning that has lasted `FLAPS` times, with shorter gaps, ends only after this gap."""
+REMINDER_MS: Final = DAY_MS
+"""A critical warning is repeated after this time."""
 
-_SUBJECTS: Final = ("gate", "name", "key", "path")
-"""The values that tell warnings of one kind apart. Each has few forms, which bounds the ledger."""
-_WITNESSES_MAX: Final = 10
+_DERIVED_FOR_ONE_NODE: Final = (WarningKind.AWAITING_SHARE, WarningKind.UNKNOWN_ADMISSION_MODE)
 
-_ABOUT_FAILOVER: Final = (
-    WarningKind.CAMERA_NO_STANDBY,
-    WarningKind.ADDRESS_NO_STANDBY,
-    WarningKind.ADDRESS_CONTESTED,
-)
-_NEEDS_ALL: Final = "a"
-"""Begins the key of a warning `_ABOUT_FAILOVER`, which is hidden unless all members run."""
+_REPLACED_BY: Final = {
+    "address_contested": ("address_unheld",),
+    "address_no_standby": ("address_unheld", "address_contested"),
+    "backup_failed": ("backup_overdue",),
+    "backup_overdue": ("backup_failed",),
+    "camera_unreachable": ("camera_unserved",),
+    "certificate_expiring": ("certificate_expired",),
+    "disk_almost_full": ("data_dir_lost",),
+}
+"""Code -> the warnings that take its place although its fault is not repaired."""
 
 
-class News(NamedTuple):
-    """One paragraph of a message."""
+class Alarm(NamedTuple):
+    """A warning that has to be sent."""
 
-    headline: str
-    detail: str = ""
-    key: str = ""
-    entry: str = ""
-    """What the ledger gets under ``key``: the nodes that saw the warning, and its text."""
+    report: WarningReport
+    told: Told
+    """Its entry in the ledger after the delivery."""
+    is_reminder: bool
+    keeps_returning: bool
+
+
+@dataclass(slots=True)
+class News:
+    """The difference between the warnings and the ledger of one recipient."""
+
+    alarms: list[Alarm] = field(default_factory=list)
+    """The worst first."""
+    repaired: dict[str, Told] = field(default_factory=dict)
+    corrections: dict[str, Told | None] = field(default_factory=dict)
+    """The changes of the ledger that need no message."""
+
+    @property
+    def entries(self) -> dict[str, Told | None]:
+        """The changes of the ledger after the delivery."""
+        return dict.fromkeys(self.repaired) | {it.report.key: it.told for it in self.alarms}
 
 
 @dataclass(slots=True)
 class _Incident:
+    """The times of one warning, in monotonic milliseconds."""
+
     since_ms: int
     seen_ms: int
     """When the warning was last reported, or its end could not be verified."""
-    message: str = ""
-    nodes: list[str] = field(default_factory=list)
-    """Those that report it now."""
+    began_ms: int
+    """When its fault began, which may be long before the warning."""
+    began_alone: bool = False
     has_lasted: bool = False
     episodes: int = 0
 
 
 class Incidents:
-    """The warnings of the last `FLAPPING_MS`, by key."""
+    """The warnings of the last day, by key."""
 
     def __init__(self, shared: NodeContext, board: Board) -> None:
         self._shared = shared
         self._board = board
         self._known: dict[str, _Incident] = {}
+        self._quiet: set[str] = set()
+        """The keys of this node's warnings that stay on the screens."""
+        self.active: dict[str, WarningReport] = {}
+        """The warnings that notify and that a running node reports, the worst first."""
 
     def update(self, warnings: Sequence[NodeWarning], now: Now) -> None:
         """Publish this node's warnings, and read those of all nodes."""
-        if any(it.kind is WarningKind.MEMBER_MISSING for it in warnings):
-            warnings = [it for it in warnings if it.kind is not WarningKind.ISOLATED]
-        shown = (it for it in warnings if it.kind.severity > Severity.INFO)
-        states = map(self._state, sorted(shown, key=lambda it: -it.kind.severity))
-        self._board.replace(WARNING, list({it.name: it for it in states}.values()), now)
-        now_ms = now.mono_ms
-        for key, it in list(self._known.items()):
-            it.nodes.clear()
-            it.episodes *= now_ms - it.seen_ms < FLAPPING_MS
-            if now_ms - it.seen_ms > 24 * FLAPPING_MS:
+        ages_ms = self._publish(warnings, now)
+        reports = [WarningReport.from_wire(state) for _, state in self._board.read(WARNING)]
+        self.active = {}
+        for report in sorted(reports, key=lambda it: RANKS.get(it.code, len(RANKS))):
+            if report.sentence and (report.code or report.key not in self._quiet):
+                self.active.setdefault(report.key, report)
+        for key, incident in list(self._known.items()):
+            if now.mono_ms - incident.seen_ms >= FLAPPING_MS:
+                incident.episodes = 0
+            if now.mono_ms - incident.seen_ms > DAY_MS:
                 del self._known[key]
-        for node, state in self._board.read(WARNING):
-            it = self._known.setdefault(state.name, _Incident(now_ms, now_ms))
-            if now_ms - it.seen_ms >= QUIET_MS:
-                it.since_ms, it.has_lasted = now_ms, False
-            if not it.has_lasted and now_ms - it.since_ms >= LASTED_MS:
-                it.has_lasted, it.episodes = True, it.episodes + 1
-            it.seen_ms, it.message = now_ms, state.message or it.message
-            it.nodes.append(node)
+        for key in self.active:
+            self._time(key, ages_ms.get(key, 0), now.mono_ms)
 
-    def _state(self, warning: NodeWarning) -> DeviceState:
-        """A warning that is not derived from the shared state is about this machine alone."""
-        is_own = warning.kind in self._shared.warnings.keys() - {WarningKind.NOTIFICATION_FAILED}
-        machine = self._shared.settings.name if is_own else ""
-        key = tag(repr((warning.kind.code, machine, *map(warning.values.get, _SUBJECTS))), 9)
-        key = _NEEDS_ALL + key[1:] if warning.kind in _ABOUT_FAILOVER else key
-        text = " ".join(f"{machine and machine + ':'} {warning.text}".split())
-        message = f"{text}\n{warning.remedy}".encode(errors="replace")[:DEVICE_MESSAGE_BYTES_MAX]
-        return DeviceState(WARNING, key, False, message=message.decode(errors="ignore"))
+    def _publish(self, warnings: Sequence[NodeWarning], now: Now) -> dict[str, int]:
+        """Returns the `NodeWarning.age_ms` by key."""
+        shared, states, ages_ms = self._shared, [], {}
+        self._quiet.clear()
+        # A warning that is not derived from the shared state is about this machine alone.
+        own_kinds = {*shared.warnings, *_DERIVED_FOR_ONE_NODE} - {WarningKind.NOTIFICATION_FAILED}
+        for warning in worst_first(warnings):
+            machine = shared.settings.name if warning.kind in own_kinds else ""
+            report = WarningReport.of(warning, machine)
+            if warning.is_minor or not warning.kind.notifies:
+                self._quiet.add(report.key)
+            elif report.key not in ages_ms:
+                states.append(report.to_wire())
+                ages_ms[report.key] = warning.age_ms
+        self._board.replace(WARNING, states, now)
+        return ages_ms
 
-    def begun(self, told: Collection[str]) -> Iterator[News]:
-        """The warnings that have lasted, and are not in the ledger."""
-        for key, it in self._known.items():
-            if it.has_lasted and it.nodes and key not in told:
-                text, _, remedy = it.message.partition("\n")
-                if it.episodes >= FLAPS:
-                    remedy += " This keeps returning, so its end is reported after a quiet hour."
-                witnesses = ",".join(tag(node, 4) for node in it.nodes[:_WITNESSES_MAX])
-                yield News(text, remedy, key, shortened(f"{witnesses} {text}"))
+    def _time(self, key: str, age_ms: int, now_ms: int) -> None:
+        """To a node that is cut off, every device seems dead. So a warning that began while this
+        node was alone has to last again when a member is back."""
+        is_alone, incident = not self._shared.peers_in_lot(), self._known.get(key)
+        if incident is None or now_ms - incident.seen_ms >= QUIET_MS:
+            episodes = incident.episodes if incident else 0
+            incident = _Incident(now_ms, now_ms, now_ms, is_alone, episodes=episodes)
+            self._known[key] = incident
+        if incident.began_alone and not is_alone:
+            incident.since_ms, incident.began_alone = now_ms, False
+        if not incident.has_lasted and now_ms - incident.since_ms >= LASTED_MS:
+            incident.has_lasted = True
+            incident.episodes += 1
+        incident.seen_ms = now_ms
+        incident.began_ms = min(incident.began_ms, now_ms - age_ms)
 
-    def ended(self, told: Mapping[str, str], settled: Collection[str], now: Now) -> Iterator[News]:
-        """The entries of the ledger that are over. The death of a machine does not end the warnings
-        that name it, or that only it saw. ``settled``: the nodes that have run all their checks."""
-        shared = self._shared
-        absent = set(shared.absent_nodes().values()) - shared.heard_by_others if told else set()
-        members = {shared.settings.name, *absent, *(it.name for it in shared.peers_in_lot())}
-        for key, entry in told.items():
-            it = self._known.setdefault(key, _Incident(now.mono_ms, now.mono_ms))
-            tags, _, text = entry.partition(" ")
-            witnesses = {name for name in members if tag(name, 4) in tags}
-            is_unseen = bool(witnesses) and witnesses.isdisjoint(settled)
-            is_unseen |= key[0] == _NEEDS_ALL and not members.issubset(settled)
-            if is_unseen or not absent.isdisjoint(re.split("[ ,:;]", text)):
-                it.seen_ms = now.mono_ms
-            if now.mono_ms - it.seen_ms >= (FLAPPING_MS if it.episodes >= FLAPS else QUIET_MS):
-                yield News(f"resolved: {text}", "", key)
+    def has_lasted(self, key: str, now: Now) -> bool:
+        """Whether this warning is active, and old enough for a message."""
+        return key in self.active and now.mono_ms - self._known[key].since_ms >= LASTED_MS
+
+    def news(
+        self, ledger: Mapping[str, Told], omitted: str, settled: Collection[str], now: Now
+    ) -> News:
+        """``omitted``: the key of a warning that this recipient does not get. ``settled``: the
+        nodes that have finished their checks."""
+        news, time_ms = News(), self._shared.clock.cluster_time_ms(now)
+        is_any_due = False
+        for key, report in self.active.items():
+            incident, before = self._known[key], ledger.get(key)
+            began_ms = max(0, time_ms - (now.mono_ms - incident.began_ms))
+            told = Told(report.code, report.witnesses, began_ms, time_ms, report.all_clear)
+            lasted_ms, keeps_returning = now.mono_ms - incident.since_ms, incident.episodes >= FLAPS
+            if before is None:
+                is_due = self.has_lasted(key, now) and key != omitted
+                is_any_due |= is_due
+                # A younger critical warning joins the message, which would mislead without it.
+                if is_due or (report.is_critical and lasted_ms >= QUIET_MS):
+                    news.alarms.append(Alarm(report, told, False, keeps_returning))
+            elif report.code and not before.code:
+                news.corrections[key] = told
+            elif report.is_critical and abs(time_ms - before.told_ms) >= REMINDER_MS:
+                is_any_due = True
+                told = told._replace(began_ms=before.began_ms)
+                news.alarms.append(Alarm(report, told, True, False))
+        if not is_any_due:
+            news.alarms.clear()
+        if gone := {key: it for key, it in ledger.items() if key not in self.active}:
+            self._add_ends(news, gone, settled, now)
+        return news
+
+    def _add_ends(
+        self, news: News, gone: Mapping[str, Told], settled: Collection[str], now: Now
+    ) -> None:
+        shared, now_ms = self._shared, now.mono_ms
+        own = shared.settings.name
+        running = {own, *shared.heard_by_others, *(it.name for it in shared.peers_in_lot())}
+        members = {witness_tag(it): it for it in (*running, *shared.absent_nodes().values())}
+        codes = {it.code for it in self.active.values()}
+        for key, told in sorted(gone.items(), key=lambda it: RANKS.get(it[1].code, len(RANKS))):
+            incident = self._known.setdefault(key, _Incident(now_ms, now_ms, now_ms))
+            witnesses = {members[it] for it in told.witnesses if it in members}
+            able = running if told.code == WarningKind.MEMBER_MISSING.code else settled
+            is_hidden = (
+                key in self._quiet
+                or self._board.is_any_full(WARNING)
+                or not codes.isdisjoint(_REPLACED_BY.get(told.code, ()))
+            )
+            if is_hidden or own not in settled or not witnesses.issubset(able):
+                incident.seen_ms = now_ms
+            quiet_ms = FLAPPING_MS if incident.episodes >= FLAPS else QUIET_MS
+            if now_ms - incident.seen_ms < quiet_ms:
+                continue
+            if told.code and members.keys() >= set(told.witnesses):
+                news.repaired[key] = told
+            else:
+                news.corrections[key] = None

@@ -1,50 +1,59 @@
 """The open warnings of which each recipient was told: one register for each pair.
 
-So neither a failover nor a restart of all nodes repeats a warning, or loses its end. A node that
-cannot write keeps its entries in memory.
+So neither a failover nor a restart of all nodes repeats a warning, or loses its end.
 """
 
 from __future__ import annotations
 
-from base64 import b32encode
-from collections.abc import Mapping
-from hashlib import blake2b
+import re
+from typing import Final, NamedTuple
 
-from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.devices import Recipient
-from parkingd.core.lot.recipients import NOTIFIED
-from parkingd.core.time.ids import Now
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.alarm_registers import AlarmRegisters, tag
+
+_ENTRY: Final = re.compile(r"([A-Z2-7,]*);(\w*);([0-9]{1,11});([0-9]{1,11}) (.*)")
+"""Version 0.4.0 reads the witnesses from the first word, and the text from the rest."""
 
 
-def tag(text: str, length: int) -> str:
-    """A short hash of letters and digits."""
-    return b32encode(blake2b(text.encode(errors="replace")).digest())[:length].decode()
+class Told(NamedTuple):
+    """What a recipient was told of one warning. Times are cluster time."""
+
+    code: str
+    """Empty if a node of version 0.4.0 has raised or sent the warning."""
+    witnesses: tuple[str, ...] = ()
+    """See `warning_reports.witness_tag`."""
+    began_ms: int = 0
+    told_ms: int = 0
+    all_clear: str = ""
 
 
 class Ledger:
-    """Maps the key of a warning to a text, for each recipient."""
+    """Maps the key of a warning to a `Told`, for each recipient."""
 
-    def __init__(self, shared: NodeContext) -> None:
-        self._shared = shared
-        self._unrecorded: dict[str, str] = {}
+    def __init__(self, registers: AlarmRegisters) -> None:
+        self._registers = registers
 
-    def read(self, recipient: Recipient) -> dict[str, str]:
+    def read(self, recipient: Recipient) -> dict[str, Told]:
         """The entries of this recipient."""
-        prefix, stored = _prefix(recipient), self._shared.replica.state.metadata.notified
-        entries = (stored | self._unrecorded).items()
-        return {key[len(prefix) :]: it for key, it in entries if it and key.startswith(prefix)}
+        return {key: _parse(it) for key, it in self._registers.under(_prefix(recipient)).items()}
 
-    def update(self, recipient: Recipient, entries: Mapping[str, str]) -> None:
-        """An empty text removes its entry."""
-        self._unrecorded |= {_prefix(recipient) + key: it for key, it in entries.items()}
-
-    def record(self, now: Now) -> None:
-        """Mint the updates."""
-        while self._unrecorded:
-            body = Setting(*self._unrecorded.popitem(), None)
-            self._shared.replica.mint(body, self._shared.event_time_ms(now))
+    def write(self, recipient: Recipient, key: str, told: Told | None) -> None:
+        """None removes the entry."""
+        self._registers.put(_prefix(recipient) + key, "" if told is None else _format(told))
 
 
 def _prefix(recipient: Recipient) -> str:
-    return NOTIFIED + tag(recipient.secret, 6)
+    return tag(recipient.secret, 6)
+
+
+def _format(told: Told) -> str:
+    times = f"{told.began_ms // 1000};{told.told_ms // 1000}"
+    return f"{','.join(told.witnesses)};{told.code};{times} {told.all_clear}"
+
+
+def _parse(text: str) -> Told:
+    if (found := _ENTRY.fullmatch(text)) is None:
+        return Told("")
+    tags, code, began_s, told_s, all_clear = found.groups()
+    witnesses = tuple(filter(None, tags.split(",")))
+    return Told(code, witnesses, int(began_s) * 1000, int(told_s) * 1000, all_clear)

@@ -60,7 +60,8 @@ class Divergence:
             return
         if WarningKind.REPLICAS_DIFFER not in shared.warnings:
             is_over = shared.none_alive([member.name])
-            shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name), is_over)
+            warning = WarningKind.REPLICAS_DIFFER.of(name=member.name)
+            shared.warn(warning._replace(witnesses=(member.name,)), is_over)
             self._next_repair_ms, self._backoff_ms = 0, BACKOFF_MS_MIN
         if now.mono_ms >= self._next_repair_ms:
             shared.counters["divergences"] += 1

@@ -438,7 +438,8 @@ class Snapshots:
         silent_ms = now.mono_ms - receiving.deadline_ms + self._shared.settings.snapshot_timeout_ms
         if receiving.header is not None and silent_ms >= STALL_MS and member.state is ALIVE:
             is_over = self._shared.none_alive([member.name])
-            self._shared.warn(WarningKind.SNAPSHOT_STALLED.of(name=member.name), is_over)
+            warning = WarningKind.SNAPSHOT_STALLED.of(name=member.name)
+            self._shared.warn(warning._replace(witnesses=(member.name,)), is_over)
 
     # --- time ----------------------------------------------------------------------------
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import Final, cast
 
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
@@ -86,7 +87,17 @@ APPROACH: Final = layout(
     tries=SEQ, pause_ms_min=MONO_MS, pause_ms_max=MONO_MS,
 )  # fmt: skip
 QUALITY: Final = layout(
-    messages.Quality, 0, cars=SEQ, unreadable=SEQ, exits=SEQ, unmatched=SEQ, worse=CODE
+    messages.Quality,
+    0,
+    cars=SEQ,
+    unreadable=SEQ,
+    exits=SEQ,
+    unmatched=SEQ,
+    worse=CODE,
+    reads_well=BOOLEAN,
+)
+CAMERA_PLACE: Final = layout(
+    CameraPlace, 4, gate=SEQ, admits=BOOLEAN, lets_out=BOOLEAN, uses_broker=BOOLEAN
 )
 DEVICE_STATE: Final = layout(
     messages.DeviceState, 3,
@@ -97,6 +108,8 @@ DEVICE_STATE: Final = layout(
     detail=PROSE, refused_sender=PROSE, has_token=BOOLEAN, is_open=BOOLEAN, needs_action=BOOLEAN,
     ignored=table((CODE, SEQ, WALL_MS), messages.Ignored._make, IGNORED_CAUSES_MAX),
     quality=nested(QUALITY), is_offline=BOOLEAN, target=PROSE, is_direct=BOOLEAN,
+    accepted_sender=PROSE, refusals=SEQ, first_without_heartbeat_ms=WALL_MS,
+    place=nested(CAMERA_PLACE),
 )  # fmt: skip
 
 LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {

@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import Part
@@ -569,6 +570,8 @@ class Quality(NamedTuple):
     unmatched: int = 0
     worse: str = ""
     """The fault that has become much more frequent, if any."""
+    reads_well: bool = False
+    """Enough recent cars show that few plates are unreadable."""
 
 
 class Ignored(NamedTuple):
@@ -610,7 +613,14 @@ class DeviceState(NamedTuple):
     is_offline: bool = False
     target: str = ""
     is_direct: bool = False
-    """These two are of the last accepted `DeviceContact`."""
+    accepted_sender: str = ""
+    """These three are of the last accepted `DeviceContact`."""
+    refusals: int = 0
+    """The number of refusals in a row."""
+    first_without_heartbeat_ms: int = 0
+    """The first accepted message since the last heartbeat, or since the start of the node."""
+    place: CameraPlace = CameraPlace()
+    """Only for a camera in the node's own file."""
 
 
 class DeviceReport(NamedTuple):

@@ -19,6 +19,8 @@ from parkingd.web.http.messages import Request, Response
 
 READY_PATH: Final = "/readyz/cameras"
 """It needs no token."""
+PROBE_QUERY: Final = "probe"
+"""Marks the request of a node, which must not be taken for that of keepalived."""
 
 
 class NodeHealth(Protocol):
@@ -53,7 +55,7 @@ def camera_readiness(
         (not node.lacks_quorum_of_others, "the node reaches no etcd quorum, and another node does"),
     )
     problem = next((text for is_met, text in checks if not is_met), "")
-    if request.host.removeprefix("::ffff:") == request.local_host:
+    if request.host.removeprefix("::ffff:") == request.local_host and request.query != PROBE_QUERY:
         address = request.query.removeprefix("address=")
         observe(KeepalivedAsked(address if address in HostAddresses() else "", problem))
     status = HTTPStatus.SERVICE_UNAVAILABLE if problem else HTTPStatus.OK

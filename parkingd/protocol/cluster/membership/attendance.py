@@ -88,7 +88,7 @@ class Attendance:
             for name, state in self.states(now).items()
             if name in self._since_ms
             and state in limits_ms
-            and self._silent_ms(name, now) >= limits_ms[DEAD if name in failing else state]
+            and self.silent_ms(name, now) >= limits_ms[DEAD if name in failing else state]
         ]
 
     def silent(self, now: Now) -> list[str]:
@@ -104,7 +104,8 @@ class Attendance:
         states = self.states(now)
         return [name for name in states if states[name] is LEFT and name in self._since_ms]
 
-    def _silent_ms(self, name: str, now: Now) -> int:
+    def silent_ms(self, name: str, now: Now) -> int:
+        """For how long this process has not heard a listed member."""
         member = self._shared.members.get(name)
         return now.mono_ms - (self._since_ms[name] if member is None else member.last_heard_ms)
 

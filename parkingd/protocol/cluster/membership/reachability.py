@@ -128,7 +128,8 @@ class Reachability:
             )
         if not report.is_lasting or member.dials_out_only:
             return None
-        return WarningKind.PORT_UNREACHABLE.of(name=member.name, addresses=_addresses(report))
+        warning = WarningKind.PORT_UNREACHABLE.of(name=member.name, addresses=_addresses(report))
+        return warning._replace(witnesses=(member.name,))
 
     def _with_others(self, report: Unreachable, member: Member, now: Now) -> Unreachable:
         """Add the members to which the receiver may have no link. It could never discard a

@@ -67,7 +67,9 @@ class SearchWarnings:
         for kind, warning in found.items():
             if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= WARN_AFTER_MS:
                 if kind not in shared.warnings:
-                    shared.outbox.notice(Level.WARNING, _LOG_EVENTS[kind], reason=warning.text)
+                    shared.outbox.notice(
+                        Level.WARNING, _LOG_EVENTS[kind], reason=warning.text, hint=warning.remedy
+                    )
                 shared.warn(warning)
 
     def _has_found_member(self) -> bool:

@@ -125,7 +125,7 @@ class OfficeQueries:
             GateList(rows),
             [self._lane(row.gate) for row in rows],
             self._devices.devices(now),
-            worst_first(reports.warnings(rows, now)),
+            worst_first(reports.assess(rows, now).warnings),
             [(it, urls.get(it.name)) for it in reports.members(now).items],
         )
 

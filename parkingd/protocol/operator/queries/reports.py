@@ -57,12 +57,12 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.api.verdict import verdict_of
 from parkingd.protocol.cluster.membership.attendance import Attendance, Unreached
-from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.outbox import STORAGE_WARNING
 from parkingd.protocol.devices.export import exported, exported_tables
-from parkingd.protocol.devices.failover import Failover
 from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.health.member_warnings import MemberWarnings
+from parkingd.protocol.health.site import Assessment, SiteHealth
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.operator.queries.count_warnings import CountWarnings
 from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
@@ -101,7 +101,8 @@ class Reports:
     def __init__(
         self,
         shared: NodeContext,
-        failure_detector: FailureDetector,
+        members: MemberWarnings,
+        health: SiteHealth,
         attendance: Attendance,
         gates: GateRows,
         fair_shares: Reservations,
@@ -112,7 +113,8 @@ class Reports:
     ) -> None:
         """``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
         self._shared = shared
-        self._failure_detector = failure_detector
+        self._members = members
+        self._health = health
         self._attendance = attendance
         self._gates = gates
         self._fair_shares = fair_shares
@@ -121,7 +123,6 @@ class Reports:
         self._majority = majority
         self._count_warnings = CountWarnings()
         self._dropped = DroppedSettings(shared)
-        self.failover = Failover(shared, attendance, devices.exchange)
         self._started_ms = now.mono_ms
 
     def answer(self, command: Report, now: Now) -> Outcome | Iterator[Outcome]:
@@ -146,7 +147,8 @@ class Reports:
         shared, state = self._shared, self._shared.replica.state
         settings = shared.settings
         rows = self._gates.rows(now)
-        warnings = worst_first(self.warnings(rows, now))
+        site = self.assess(rows, now)
+        warnings = worst_first(site.warnings)
         states = self._attendance.states(now)
         counts = Counter([ALIVE, *states.values()])
         verdict = verdict_of(
@@ -156,6 +158,7 @@ class Reports:
             silent=self._attendance.silent(now),
             are_gates_served=not any(row.state in (UNOWNED, CONTESTED) for row in rows),
             stopped=self._attendance.stopped(now),
+            is_checking=site.is_checking,
         )
         return Status(
             shared.replica_id,
@@ -181,8 +184,8 @@ class Reports:
             tuple(warning.remedy for warning in warnings),
             verdict,
             past,
-            self.failover.verdict(now),
-            self.failover.roles(now),
+            site.failover,
+            self._health.roles(now),
         )
 
     def _versions(self) -> tuple[VersionNodes, ...]:
@@ -362,8 +365,11 @@ class Reports:
             max(0, upto - durable.get(origin, 0)) for origin, upto in state.context.vector.items()
         )
 
-    def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
-        """All warnings and notices of this node. ``rows``: what `GateRows.rows` returns now."""
+    def assess(self, rows: tuple[GateRow, ...], now: Now) -> Assessment:
+        """The one source of this node's warnings. ``rows``: what `GateRows.rows` returns now."""
+        return self._health.assess(list(self._warnings(rows, now)), now)
+
+    def _warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
         shared, settings = self._shared, self._shared.settings
         state = shared.replica.state
         for warnings in shared.warnings.values():
@@ -371,9 +377,8 @@ class Reports:
         yield from shared.clock.warnings(now)
         if shared.replica.failing:
             yield WarningKind.DISK_FAILING.of()
-        yield from self._member_warnings(now)
+        yield from self._members.current(now)
         yield from self._devices.warnings(now)
-        yield from self.failover.warnings(now)
         if shared.has_lot:
             yield from self._gates.warnings(rows, now)
             yield from self._lot_warnings(now)
@@ -384,23 +389,6 @@ class Reports:
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
         yield from self._overdue_marks(now)
-
-    def _member_warnings(self, now: Now) -> Iterator[NodeWarning]:
-        shared, settings = self._shared, self._shared.settings
-        for name in self._attendance.missing(now):
-            yield WarningKind.MEMBER_MISSING.of(name=name)
-        for name in self._failure_detector.unconfirmed_suspects(now):
-            yield WarningKind.ONE_WAY_LINK.of(name=name)
-        for member in shared.members.alive():
-            if member.is_disk_failing:
-                yield WarningKind.MEMBER_DISK_FAILING.of(name=member.name)
-            if self._failure_detector.is_flapping(member.name, now):
-                yield WarningKind.MEMBER_FLAPPING.of(
-                    name=member.name,
-                    deaths=settings.flap_deaths,
-                    window_s=settings.flap_window_ms // 1000,
-                    penalty_s=settings.flap_penalty_ms // 1000,
-                )
 
     def _lot_warnings(self, now: Now) -> Iterator[NodeWarning]:
         shared = self._shared

@@ -19,6 +19,7 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.health.site import Assessment
 from parkingd.protocol.operator.queries.gate_rows import UNOWNED, GateRows
 from parkingd.protocol.operator.queries.reports import Reports
 
@@ -50,15 +51,15 @@ class WarningMonitor:
         """Gate without an owner at the last poll -> whether the journal has a line about it."""
         self._next_expiry_ms = now.mono_ms
 
-    def poll(self, now: Now) -> list[NodeWarning]:
-        """Journal the changes since the last poll, a second ago, and return the warnings."""
+    def poll(self, now: Now) -> Assessment:
+        """Journal the changes since the last poll, a second ago, and return the assessment."""
         rows = self._gates.rows(now)
-        warnings = self._check_warnings(rows, now)
+        site = self._check_warnings(rows, now)
         if self._shared.has_lot:
             self._check_gates(rows, now)
         if now.mono_ms >= self._next_expiry_ms:
             self._expire_lines(now)
-        return warnings
+        return site
 
     def _expire_lines(self, now: Now) -> None:
         """Expiry waits for the copies that are being stored, which would bring old lines back."""
@@ -68,15 +69,15 @@ class WarningMonitor:
             time_ms = max(shared.clock.expiry_time_ms(now), shared.clock_offsets.certain_ms)
             shared.journal.forget(max(0, time_ms - shared.settings.journal_ms))
 
-    def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> list[NodeWarning]:
+    def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> Assessment:
         shared = self._shared
         shared.expire_warnings(now)
         if anomalies := shared.replica.state.stays.anomalies:
             shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
             anomalies.clear()
-        warnings = list(self._reports.warnings(rows, now))
+        site = self._reports.assess(rows, now)
         logged = set(shared.outbox.warned)
-        for warning in warnings:
+        for warning in site.warnings:
             key = warning.identity
             is_notice = warning.kind.severity is Severity.INFO
             if is_notice:
@@ -97,7 +98,7 @@ class WarningMonitor:
                 if warning.kind.severity > Severity.INFO:
                     shared.journal.note_warning("warning_ended", warning, now)
         shared.outbox.warned.clear()
-        return warnings
+        return site
 
     def _check_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
         journal = self._shared.journal

@@ -7,6 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault
 from parkingd.protocol.api.facts import (
+    ApiPort,
     BarrierAnswered,
     Content,
     DeviceContact,
@@ -15,8 +16,10 @@ from parkingd.protocol.api.facts import (
     KeepalivedAsked,
     LocalBarriers,
     MachineChecked,
+    PortsProbed,
 )
-from parkingd.protocol.devices.failover import ASKED_MS, SETTLE_MS
+from parkingd.protocol.devices.machines import ASKED_MS
+from parkingd.protocol.health.site import SETTLE_MS
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status
 from tests.unit.protocol.devices.settings import apply
@@ -33,7 +36,7 @@ class Site:
         self.a.submit(SetRule("address", SHARED, None))
         self.keepalived = dict.fromkeys(names, KeepalivedAsked(SHARED, ""))
         self.machines = {
-            name: MachineChecked((f"10.0.0.{n}",), True, name == "a", True)
+            name: MachineChecked((f"10.0.0.{n}",), True, name == "a", True, ApiPort(9745, False))
             for n, name in enumerate(names, 1)
         }
 
@@ -44,6 +47,7 @@ class Site:
         """The answer and the codes of the warnings, on which all nodes agree."""
         for _ in range(ms // 2_000):
             for box in self.boxes:
+                box.observe(PortsProbed(dict.fromkeys(box.node.machines.probe_targets(), True)))
                 for facts in (self.keepalived, self.machines):
                     if box.name in facts:
                         box.observe(facts[box.name])
@@ -112,6 +116,12 @@ def test_two_ready_machines_need_one_holder_and_a_standby(
     site = Site()
     site.change(name, **fields)
     assert site.after() == expected
+
+
+def test_a_standby_whose_port_nobody_has_probed_is_unknown() -> None:
+    site = Site()
+    site.change("b", api=None)
+    assert site.after() == ("unknown",)
 
 
 def test_a_member_that_reports_nothing_may_be_the_holder() -> None:

@@ -1,0 +1,52 @@
+"""Requests the other machines' port for cameras, as a camera would, and reports the answers."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from collections.abc import Callable
+from functools import cache
+from typing import Final
+
+from parkingd.protocol.api.facts import ApiPort, Fact, PortsProbed
+from parkingd.protocol.node.node import Node
+from parkingd.web.api.camera_readiness import PROBE_QUERY, READY_PATH
+
+INTERVAL_S: Final = 5.0
+TIMEOUT_S: Final = 2.0
+
+_REQUEST: Final = (
+    f"GET {READY_PATH}?{PROBE_QUERY} HTTP/1.1\r\nHost: parkingd\r\nConnection: close\r\n\r\n"
+).encode()
+
+
+async def probe_ports(node: Node, observe: Callable[[Fact], None]) -> None:
+    """Probe until the task is cancelled."""
+    while True:
+        targets = node.machines.probe_targets()
+        answers = await asyncio.gather(*map(_answers, targets.values()))
+        observe(PortsProbed(dict(zip(targets, answers, strict=True))))
+        await asyncio.sleep(INTERVAL_S)
+
+
+async def _answers(port: ApiPort) -> bool:
+    """Any response counts. A connection does not, because the kernel accepts for a frozen node."""
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            tls = _unverified_tls() if port.has_tls else None
+            reader, writer = await asyncio.open_connection(port.host, port.port, ssl=tls)
+            try:
+                writer.write(_REQUEST)
+                return (await reader.read(4_096)).startswith(b"HTTP/")
+            finally:
+                writer.transport.abort()
+    except (OSError, ValueError):
+        return False
+
+
+@cache
+def _unverified_tls() -> ssl.SSLContext:
+    """A probe carries no secret, and this machine need not trust what the cameras trust."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context

@@ -1,0 +1,155 @@
+"""Checks the ways by which cameras reach the nodes: the URL of each camera, and each node's port.
+
+Only another machine can see that a port is blocked, or that a camera leaves it out. Both are open
+faults, because they matter most after that machine has died.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from parkingd.protocol.api.device_refusals import CAMERA
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
+from parkingd.protocol.devices.machines import (
+    HOLDER,
+    STANDBY,
+    Machine,
+    Machines,
+    count_machines,
+    port_subject,
+    with_role,
+)
+from parkingd.protocol.health.risks import NO, UNKNOWN, Risk, mistake
+
+POSTED_MS: Final = 3_600_000
+"""A camera posts to the nodes that it has reached within this time before its last message."""
+
+
+class CameraRoutes:
+    """Each method takes ``running``, the reports of the running nodes."""
+
+    def __init__(
+        self, shared: NodeContext, exchange: ReportExchange, machines: Machines, faults: OpenFaults
+    ) -> None:
+        self._shared, self._exchange = shared, exchange
+        self._machines, self._faults = machines, faults
+
+    def port_risks(self, running: Mapping[str, Machine], time_ms: int) -> Iterator[Risk]:
+        """The ports for cameras that no other machine has reached. ``time_ms``: cluster time."""
+        ports = self._machines.camera_ports()
+        for node, machine in running.items():
+            subject = port_subject(node)
+            answers = {it.probes[node] for it in running.values() if node in it.probes}
+            if True in answers:
+                self._faults.close(subject)
+                continue
+            if answers and node in ports:
+                self._faults.open(subject, ports[node].host, time_ms)
+            if node in ports and self._faults.get(subject):
+                warning = WarningKind.CAMERA_PORT_BLOCKED.of(name=node, port=ports[node].port)
+                yield mistake(warning._replace(witnesses=(node,)))
+            elif node in ports or machine.role in (HOLDER, STANDBY):
+                yield Risk(UNKNOWN, f"no other machine has reached the port for cameras on {node}")
+
+    def uses_shared_address(self, held: Mapping[str, Held]) -> bool:
+        """Whether the camera with these reports posts there. An unheard one probably does."""
+        accepted = [it.report.state for it in held.values() if it.report.state.accepted_ms]
+        last = max(accepted, key=lambda it: it.accepted_ms, default=None)
+        return last is None or last.target == self._machines.address
+
+    def blocking_node(self, held: Mapping[str, Held], running: Mapping[str, Machine]) -> str | None:
+        """The node whose blocked port keeps out the camera with these reports. A firewall may block
+        only the other machine, so a message that arrived after the failed probes overrules them."""
+        accepted_ms = {it: held[it].report.state.accepted_ms for it in running if it in held}
+        if self.uses_shared_address(held):
+            nodes = with_role(running, HOLDER)
+        else:
+            nodes = [it for it in accepted_ms if accepted_ms[it]]
+            if not all(self._faults.get(port_subject(it)) for it in nodes):
+                return None
+        last_ms = max((accepted_ms.get(it, 0) for it in nodes), default=0)
+        return next((it for it in nodes if self._faults.seen_ms(port_subject(it)) > last_ms), None)
+
+    def camera_risks(
+        self, running: Mapping[str, Machine], *, are_all_ready: bool
+    ) -> Iterator[Risk]:
+        """The cameras that depend on one machine, or that reach no running one."""
+        reports = self._exchange.by_device(CAMERA, only_running=False)
+        replicated = self._shared.replica.state.metadata.devices.cameras
+        for name in sorted({*reports, *replicated}):
+            held = {
+                n: it for n, it in reports.get(name, {}).items() if it.report.state.is_configured
+            }
+            current = {node: held[node] for node in running if node in held}
+            if current:
+                yield from self._risks_of(name, current, running, are_all_ready)
+            elif held:
+                # Only those nodes know of a camera in their own file.
+                yield from self._unreachable(name, sorted(held), is_local=name not in replicated)
+            elif name in replicated:
+                yield mistake(WarningKind.CAMERA_UNSERVED.of(name=name))
+
+    def _unreachable(self, name: str, nodes: list[str], *, is_local: bool) -> Iterator[Risk]:
+        warning = WarningKind.CAMERA_UNREACHABLE.of(name=name, nodes=", ".join(nodes))
+        if any(map(self._machines.answers, nodes)):
+            yield Risk(UNKNOWN, f"camera {name} posts to a machine that this node does not hear")
+        else:
+            yield mistake(warning._replace(witnesses=tuple(nodes) if is_local else ()))
+
+    def _risks_of(
+        self,
+        name: str,
+        held: Mapping[str, Held],
+        running: Mapping[str, Machine],
+        are_all_ready: bool,
+    ) -> Iterator[Risk]:
+        """A node that restarts forgets its cameras, so only a later message shows a mistake."""
+        faults, subject, address = self._faults, f"route {name}", self._machines.address
+        states = {node: it.report.state for node, it in held.items()}
+        node, last = max(states.items(), key=lambda it: it[1].accepted_ms)
+        direct = [
+            each
+            for each, it in states.items()
+            if last.accepted_ms - it.accepted_ms < POSTED_MS and it.target != address
+        ]
+        joined_ms = max((it.alive_since_ms for it in self._shared.members.alive()), default=0)
+        sole_receiver = None
+        if not last.accepted_ms:
+            yield Risk(UNKNOWN, f"no running node has heard camera {name}")
+        elif last.target == address:
+            if lacking := [it for it in with_role(running, STANDBY) if it not in states]:
+                yield _no_standby(name, f"{lacking[0]} lacks its table", lacking[0])
+        elif count_machines(running, direct) > 1:
+            pass
+        elif last.target not in running[node].hosts or not last.is_direct:
+            if count_machines(running, states) == 1 < count_machines(running, running):
+                yield Risk(NO, f"only {node} has the table of camera {name}")
+            elif last.target:
+                text = f"camera {name} posts through a host name, a proxy or an unknown address"
+                yield Risk(UNKNOWN, text)
+        else:
+            sole_receiver = node
+            has_choice = are_all_ready and count_machines(running, running) > 1
+            if has_choice and held[node].heard_ms >= joined_ms + GRACE_MS:
+                faults.open(subject, node, last.accepted_ms - GRACE_MS)
+            else:
+                yield Risk(UNKNOWN, f"camera {name} has not posted since the last node joined")
+        if last.accepted_ms >= faults.seen_ms(subject) and sole_receiver != faults.get(subject):
+            faults.close(subject)
+        if receiver := faults.get(subject):
+            yield from self._depends_on(name, receiver, running)
+
+    def _depends_on(self, name: str, node: str, running: Mapping[str, Machine]) -> Iterator[Risk]:
+        if node not in running:
+            yield from self._unreachable(name, [node], is_local=False)
+        elif count_machines(running, running) > 1:
+            yield _no_standby(name, f"it posts only to {node}", *running)
+
+
+def _no_standby(name: str, reason: str, *witnesses: str) -> Risk:
+    warning = WarningKind.CAMERA_NO_STANDBY.of(name=name, reason=reason)
+    return mistake(warning._replace(witnesses=witnesses))

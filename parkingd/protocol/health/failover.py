@@ -1,0 +1,66 @@
+"""Answers whether each lane would survive the loss of any one machine.
+
+The answer is yes only without any risk. `shared_address` and `camera_routes` have the risks on the
+way from the camera; those of the machines, and of their ways to the devices, are here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from parkingd.core.lot.devices import MQTT
+from parkingd.protocol.api.outcomes import Verdict
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.endpoints import ATTACHED, ENDPOINT, barrier_name
+from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.machines import Machine, count_machines
+from parkingd.protocol.health.risks import NO, UNKNOWN, YES, Risk
+
+
+def failover_verdict(risks: Sequence[Risk]) -> Verdict:
+    """The answer, with its reasons."""
+    for answer in (NO, UNKNOWN):
+        if texts := [it.text for it in risks if it.answer == answer]:
+            return Verdict(answer, "; ".join(texts))
+    return Verdict(YES, "each lane would survive the loss of any one machine")
+
+
+def machine_risks(
+    shared: NodeContext, exchange: ReportExchange, running: Mapping[str, Machine]
+) -> Iterator[Risk]:
+    """The reasons why the remaining machines could not record a car, or open its barrier."""
+    if count_machines(running, running) == 1:
+        yield Risk(NO, "only one machine runs")
+        return
+    failing = {it.name for it in shared.members.alive() if it.is_disk_failing}
+    if shared.replica.failing:
+        failing.add(shared.settings.name)
+    impaired = failing | {node for node, it in running.items() if it.has_handicap}
+    if count_machines(running, running.keys() - failing) < 2:
+        yield Risk(NO, f"the disk of {', '.join(sorted(failing))} is failing")
+    elif count_machines(running, running.keys() - impaired) < 2:
+        yield Risk(UNKNOWN, f"a warning of {', '.join(sorted(impaired))} may keep it from serving")
+    yield from _endpoint_risks(shared, exchange, running)
+    if shared.replica.state.metadata.admission == "strong":
+        yield Risk(UNKNOWN, "it depends on where the members of etcd run")
+
+
+def _endpoint_risks(
+    shared: NodeContext, exchange: ReportExchange, running: Mapping[str, Machine]
+) -> Iterator[Risk]:
+    """A node that fails to reach a relay or the broker already has a warning."""
+    devices = shared.replica.state.metadata.devices
+    needed = {MQTT, *map(barrier_name, devices.gates)}
+    hosts = {it.name: it.host for it in devices.endpoints() if it.name in needed}
+    reports = exchange.by_device(ENDPOINT, ATTACHED)
+    for name in sorted({*hosts, *exchange.by_device(ATTACHED)}):
+        tried = reports.get(name, {})
+        reached = sorted(node for node in tried if not tried[node].report.state.cause)
+        if at := [node for node in running if hosts.get(name) in running[node].hosts]:
+            yield Risk(NO, f"{name} runs on the machine of {at[0]}")
+        elif count_machines(running, reached) > 1:
+            continue
+        elif name in hosts and len(tried) < len(running):
+            yield Risk(UNKNOWN, f"not every node has checked {name} yet")
+        else:
+            yield Risk(NO, f"{f'only {reached[0]}' if reached else 'no node'} reaches {name}")

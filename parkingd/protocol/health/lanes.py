@@ -1,0 +1,159 @@
+"""Answers the driver's question for each lane: can a car get through now?
+
+A *lane* is a gate with a barrier. A car needs a camera for its direction, a way from that camera to
+a node, a node that decides, and a node that can switch the relay. The fault of each part has its
+own warning. This module adds `LANE_DOWN` where no other part makes up for it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from parkingd.core.lot.device_tables import place_of_camera
+from parkingd.core.lot.devices import MQTT, OUT, CameraPlace
+from parkingd.protocol.api.device_refusals import CAMERA
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.endpoints import ATTACHED, ENDPOINT, barrier_name, gate_of_barrier
+from parkingd.protocol.devices.exchange import Held, ReportExchange
+from parkingd.protocol.devices.machines import Machine
+from parkingd.protocol.health.camera_routes import CameraRoutes
+
+_REASONS: Final = {
+    "barrier": "its barrier does not open",
+    "nodes": "no machine can record the car",
+    "broker": "no machine reaches the MQTT broker",
+    "address": "its camera reaches no machine",
+    "port": "its camera cannot connect",
+    "camera": "no plate arrives from its camera",
+}
+"""The value ``cause`` of the warning -> its words."""
+
+
+class _Obstacle(NamedTuple):
+    cause: str
+    warning: NodeWarning
+    """The warning about the part, which has the remedy."""
+    witnesses: tuple[str, ...] = ()
+
+
+class LaneCheck:
+    """One pass over all lanes."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        exchange: ReportExchange,
+        routes: CameraRoutes,
+        running: Mapping[str, Machine],
+        outages: Mapping[str, NodeWarning],
+    ) -> None:
+        """``outages``: the endpoints and the cameras that work at no node, by their place in the
+        file of devices."""
+        self._shared, self._routes = shared, routes
+        self._running, self._outages = running, outages
+        self._devices = shared.replica.state.metadata.devices
+        self._attached = exchange.by_device(ATTACHED, only_running=False)
+        self._checked = exchange.by_device(ENDPOINT, ATTACHED)
+        self._cameras = exchange.by_device(CAMERA, only_running=False)
+        gates = {gate for gate, lane in self._devices.gates.items() if lane.barrier}
+        gates |= {gate for name in self._attached if (gate := gate_of_barrier(name))}
+        self._gates = sorted(it for it in gates if it <= shared.replica.state.metadata.gates)
+        self._places = self._camera_places()
+
+    def _camera_places(self) -> dict[int, dict[str, CameraPlace]]:
+        """The cameras by gate and name, with those in the file of a node."""
+        places = {name: CameraPlace.of(table) for name, table in self._devices.cameras.items()}
+        for name, held in self._cameras.items():
+            for state in (it.report.state for it in held.values()):
+                if state.place != CameraPlace():
+                    places[name] = state.place
+        by_gate: dict[int, dict[str, CameraPlace]] = {}
+        for name, place in places.items():
+            by_gate.setdefault(place.gate, {})[name] = place
+        return by_gate
+
+    @property
+    def is_incomplete(self) -> bool:
+        """Whether a lane needs a relay or the broker, and no running node has tried it yet."""
+        needed = {barrier_name(it) for it in self._gates if self._devices.barrier(it)}
+        if self._devices.mqtt is not None and self._gates:
+            needed.add(MQTT)
+        return not needed <= self._checked.keys()
+
+    def down(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
+        """One warning for each lane that the outages and these warnings stop."""
+        for gate in self._gates:
+            if (obstacle := next(self._obstacles(gate, warnings), None)) is None:
+                continue
+            name = self._shared.replica.state.metadata.gate_name(gate)
+            warning = WarningKind.LANE_DOWN.of(
+                gate=gate,
+                lane=f"gate {gate} ({name})" if name else f"gate {gate}",
+                cause=obstacle.cause,
+                reason=_REASONS[obstacle.cause],
+                hint=obstacle.warning.remedy,
+            )
+            yield warning._replace(witnesses=obstacle.witnesses, age_ms=obstacle.warning.age_ms)
+
+    def _obstacles(self, gate: int, warnings: Sequence[NodeWarning]) -> Iterator[_Obstacle]:
+        name, relay = barrier_name(gate), self._devices.barrier(gate)
+        attached_to = tuple(sorted(self._attached.get(name, ())))
+        if relay is not None and relay.kind == MQTT and MQTT in self._outages:
+            yield _Obstacle("broker", self._outages[MQTT])
+        if name in self._outages:
+            yield _Obstacle("barrier", self._outages[name], attached_to)
+        elif relay is None and name not in self._checked:
+            missing = WarningKind.MEMBER_MISSING.of(name=attached_to[0])
+            yield _Obstacle("barrier", missing, attached_to)
+        unowned = _find(warnings, WarningKind.GATES_UNOWNED)
+        if unowned is not None and self._is_stopped_by(unowned, gate):
+            yield _Obstacle("nodes", unowned)
+        # A camera whose messages name their gate may serve any lane that has none of its own.
+        cameras = self._places.get(gate) or self._places.get(0, {})
+        entering = [it for it in cameras if cameras[it].admits]
+        leaving = [it for it in cameras if cameras[it].lets_out]
+        for names in (entering, leaving):
+            found = [self._camera_obstacle(it, cameras[it], warnings) for it in names]
+            if all(found):
+                yield from filter(None, found)
+
+    def _is_stopped_by(self, unowned: NodeWarning, gate: int) -> bool:
+        """An exit needs no owner, but it needs a disk."""
+        gates, lane = unowned.values["gates"], self._devices.gates.get(gate)
+        if lane is not None and lane.direction == OUT:
+            peers = self._shared.peers_in_lot()
+            return self._shared.replica.failing and all(it.is_disk_failing for it in peers)
+        return isinstance(gates, tuple) and gate in gates
+
+    def _camera_obstacle(
+        self, name: str, place: CameraPlace, warnings: Sequence[NodeWarning]
+    ) -> _Obstacle | None:
+        """The way comes before the camera, because a broken way also makes the camera silent."""
+        held = self._cameras.get(name, {})
+        if place.uses_broker and MQTT in self._outages:
+            return _Obstacle("broker", self._outages[MQTT])
+        for kind in (WarningKind.CAMERA_UNREACHABLE, WarningKind.CAMERA_UNSERVED):
+            if warning := _find(warnings, kind, name):
+                return _Obstacle("address", warning, warning.witnesses)
+        if not place.uses_broker and (obstacle := self._network_obstacle(held, warnings)):
+            return obstacle
+        outage = self._outages.get(place_of_camera(name))
+        return outage and _Obstacle("camera", outage, outage.witnesses)
+
+    def _network_obstacle(
+        self, held: Mapping[str, Held], warnings: Sequence[NodeWarning]
+    ) -> _Obstacle | None:
+        unheld = _find(warnings, WarningKind.ADDRESS_UNHELD)
+        if unheld and self._routes.uses_shared_address(held):
+            return _Obstacle("address", unheld)
+        node = self._routes.blocking_node(held, self._running)
+        blocked = _find(warnings, WarningKind.CAMERA_PORT_BLOCKED, node)
+        return blocked and _Obstacle("port", blocked)
+
+
+def _find(
+    warnings: Sequence[NodeWarning], kind: WarningKind, name: str | None = None
+) -> NodeWarning | None:
+    return next((it for it in warnings if it.kind is kind and it.values.get("name") == name), None)

@@ -1,0 +1,141 @@
+"""The warnings about members: those that are missing, that keep failing, or that were forgotten.
+
+A loose cable causes outages that are each too short for a notification, so they are counted over an
+hour. To the machine with that cable, all others seem to fail. If it can tell that it was the one
+cut off, it counts the outage against itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from parkingd.core.lot.devices import NO_DEVICES
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, decommission_key
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.devices.endpoints import Endpoints
+from parkingd.protocol.devices.machines import Machines
+from parkingd.protocol.members import ALIVE, DEAD, LEFT
+
+OUTAGE_MS_MIN: Final = 5_000
+"""A shorter silence may be a busy machine."""
+REBOOT_MS_MIN: Final = 20_000
+"""A new process that answers sooner was only restarted. The failure detector counts those."""
+WINDOW_MS: Final = 3_600_000
+
+
+class MemberWarnings:
+    """Polls the members. The warning monitor does so once a second."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        attendance: Attendance,
+        detector: FailureDetector,
+        machines: Machines,
+        endpoints: Endpoints,
+        faults: OpenFaults,
+    ) -> None:
+        self._shared, self._attendance, self._detector = shared, attendance, detector
+        self._machines, self._endpoints, self._faults = machines, endpoints, faults
+        self._dead: dict[str, tuple[int, int]] = {}
+        """Dead member -> when it was last heard, and its incarnation."""
+        self._was_cut_off = False
+        self._outages_ms: dict[str, list[int]] = {}
+        """Node -> when its outages of the last `WINDOW_MS` ended."""
+
+    def current(self, now: Now) -> Iterator[NodeWarning]:
+        """The warnings. Only the member that a warning names can show that it is over."""
+        self._count_outages(now)
+        for warning in (*self._missing(now), *self._flapping(now)):
+            yield warning._replace(witnesses=(str(warning.values["name"]),))
+        for name in self._detector.unconfirmed_suspects(now):
+            yield WarningKind.ONE_WAY_LINK.of(name=name)
+        for member in self._shared.members.alive():
+            if member.is_disk_failing:
+                yield WarningKind.MEMBER_DISK_FAILING.of(name=member.name)
+        if self._is_last_machine(now):
+            yield WarningKind.LAST_MACHINE.of(name=self._shared.settings.name)
+
+    def _missing(self, now: Now) -> Iterator[NodeWarning]:
+        """A stopped member gets no second hour of grace from a restart of this node."""
+        missing = self._attendance.missing(now)
+        for name, state in self._attendance.states(now).items():
+            subject = f"stopped {name}"
+            if state is ALIVE:
+                self._faults.close(subject)
+            elif state is LEFT and name in missing:
+                self._faults.open(subject, "missing")
+            if name in missing or (state is LEFT and self._faults.get(subject)):
+                age_ms = self._attendance.silent_ms(name, now)
+                yield WarningKind.MEMBER_MISSING.of(name=name)._replace(age_ms=age_ms)
+
+    def _flapping(self, now: Now) -> Iterator[NodeWarning]:
+        shared, settings = self._shared, self._shared.settings
+        alive = {it.name for it in shared.members.alive()}
+        window_start_ms = shared.clock.cluster_time_ms(now) - WINDOW_MS
+        for name in (settings.name, *(it.name for it in self._attendance.reached())):
+            self._faults.close_if_older(f"link {name}", window_start_ms, now)
+            is_penalised = name in alive and self._detector.is_flapping(name, now)
+            if is_penalised or self._faults.get(f"link {name}"):
+                yield WarningKind.MEMBER_FLAPPING.of(
+                    name=name,
+                    deaths=settings.flap_deaths,
+                    window_s=(settings.flap_window_ms if is_penalised else WINDOW_MS) // 1000,
+                    penalty_s=settings.flap_penalty_ms // 1000 if is_penalised else 0,
+                )
+
+    def _count_outages(self, now: Now) -> None:
+        members = self._shared.members
+        for member in members.all():
+            if member.state is DEAD:
+                self._dead.setdefault(member.name, (member.last_heard_ms, member.incarnation))
+            elif member.state is ALIVE and member.name in self._dead:
+                heard_ms, incarnation = self._dead.pop(member.name)
+                if member.incarnation != incarnation:
+                    name, length_ms_min = member.name, REBOOT_MS_MIN
+                else:
+                    name = self._shared.settings.name if self._was_cut_off else member.name
+                    length_ms_min = OUTAGE_MS_MIN
+                if now.mono_ms - heard_ms >= length_ms_min:
+                    self._note_outage(name, heard_ms, now)
+        alive_ms = [now.mono_ms - it.alive_since_ms for it in members.alive()]
+        if self._dead and not alive_ms:
+            self._was_cut_off |= len(self._dead) > 1 or self.is_cut_off()
+        elif not self._dead or max(alive_ms) > REBOOT_MS_MIN:
+            self._was_cut_off = False
+
+    def is_cut_off(self) -> bool:
+        """Whether this node has lost all members, and also its link or all devices."""
+        has_lost_members = bool(self._dead) and not self._shared.members.alive()
+        return has_lost_members and (self._machines.lacks_link or self._endpoints.reaches_none())
+
+    def _note_outage(self, name: str, began_ms: int, now: Now) -> None:
+        """A node that was cut off sees several members return from one outage."""
+        earlier = self._outages_ms.get(name, ())
+        recent = [it for it in earlier if now.mono_ms - WINDOW_MS < it <= began_ms]
+        self._outages_ms[name] = [*recent, now.mono_ms]
+        subject = f"link {name}"
+        if len(recent) + 1 >= self._shared.settings.flap_deaths or self._faults.get(subject):
+            self._faults.close(subject)  # The hour begins again.
+            self._faults.open(subject, "flapping", self._shared.clock.cluster_time_ms(now))
+
+    def _is_last_machine(self, now: Now) -> bool:
+        """Whether an equipped car park has forgotten all other members, and nobody has confirmed
+        that one machine is enough."""
+        metadata = self._shared.replica.state.metadata
+        has_address = self._machines.address != NO_ADDRESS
+        if self._attendance.states(now) or (metadata.devices == NO_DEVICES and not has_address):
+            return False
+        confirmation = None if has_address else metadata.setting_event(ADDRESS)
+        removals = (
+            metadata.setting_event(decommission_key(replica))
+            for replica, join in metadata.names.items()
+            if metadata.is_forgotten(replica) and join.name != self._shared.settings.name
+        )
+        return any(it and (confirmation is None or it.time > confirmation.time) for it in removals)

@@ -1,0 +1,140 @@
+"""The deliveries to one recipient: each node's last result, the sender, and the next attempt."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.recipients import HEARTBEAT
+from parkingd.protocol.notifications.board import DELIVERY
+from parkingd.protocol.wire.messages import DeviceState
+
+HEARTBEAT_MS: Final = 120_000
+RETRY_MS: Final = 15_000
+RETRY_MS_MAX: Final = 900_000
+"""The delay doubles with each failure, within these bounds."""
+BURST: Final = 10
+INTERVAL_MS: Final = 60_000
+"""After `BURST` messages a recipient gets one in this time, with all that has happened."""
+
+
+class Delivery(NamedTuple):
+    """What one node reports about one recipient. Times are cluster time; 0: never."""
+
+    recipient: str
+    """A hash of the recipient's `secret`, which changes with its URL."""
+    known_ms: int
+    """When the node first knew the recipient."""
+    delivered_ms: int = 0
+    failed_ms: int = 0
+    """The last attempt, if it reached nobody."""
+    error: str = ""
+    """Why the last attempt failed, for all addresses or for some."""
+    is_permanent: bool = False
+    arrivals_ms: int = 0
+    """The arrivals up to this time are done."""
+    is_settled: bool = False
+    """The node has run long enough to have checked its machine and its devices."""
+    is_impaired: bool = False
+    """The node is not ready, or has a critical warning."""
+
+    @property
+    def attempted_ms(self) -> int:
+        """The time of the last attempt."""
+        return self.failed_ms or self.delivered_ms
+
+    def to_wire(self) -> DeviceState:
+        """The report in the fields of a device's state."""
+        return DeviceState(
+            DELIVERY,
+            self.recipient,
+            False,
+            heard_ms=self.known_ms,
+            accepted_ms=self.delivered_ms,
+            refused_ms=self.failed_ms,
+            sender=self.error,
+            is_offline=self.is_permanent,
+            car_ms=self.arrivals_ms,
+            is_open=self.is_settled,
+            needs_action=self.is_impaired,
+        )
+
+    @classmethod
+    def from_wire(cls, state: DeviceState) -> Delivery:
+        """The inverse of `to_wire`."""
+        return cls(
+            state.name,
+            known_ms=state.heard_ms,
+            delivered_ms=state.accepted_ms,
+            failed_ms=state.refused_ms,
+            error=state.sender,
+            is_permanent=state.is_offline,
+            arrivals_ms=state.car_ms,
+            is_settled=state.is_open,
+            is_impaired=state.needs_action,
+        )
+
+
+@dataclass(slots=True)
+class Channel:
+    """This node's deliveries to one recipient. Its own times are monotonic."""
+
+    recipient: Recipient
+    report: Delivery
+    next_ms: int
+    retry_ms: int = RETRY_MS
+    budget_ms: int = 0
+    """When the whole `BURST` is available again."""
+    news_ms: int = 0
+    """When a warning or its end last waited to be sent."""
+    gathered_ms: int = 0
+    in_flight: int = 0
+    refused: set[str] = field(default_factory=set)
+    """The keys of the news that the service has refused for good. Only other news is an occasion
+    for another attempt."""
+    judged_ms: int = 0
+    """The latest attempt that this node has heard of, in cluster time."""
+    reports: dict[str, Delivery] = field(default_factory=dict)
+    """Those of the live nodes."""
+
+    @property
+    def is_heartbeat(self) -> bool:
+        """Whether the recipient is an outside monitor."""
+        return self.recipient.kind == HEARTBEAT
+
+    @property
+    def subject(self) -> str:
+        """The subject of the channel's open fault."""
+        return f"delivery {self.report.recipient}"
+
+    @property
+    def sender(self) -> str | None:
+        """The node whose last failure is the oldest; without failures, the longest running one."""
+        ranks = (
+            (not it.is_settled, it.failed_ms, it.is_impaired, it.known_ms, node)
+            for node, it in self.reports.items()
+            if not (it.is_impaired and self.is_heartbeat)
+        )
+        first = min(ranks, default=None)
+        return first[-1] if first else None
+
+    @property
+    def latest(self) -> tuple[str, Delivery]:
+        """The live node that has made the latest attempt, and its report."""
+        return max(self.reports.items(), key=lambda it: it[1].attempted_ms)
+
+    def back_off(self, now_ms: int) -> None:
+        """Plan the next attempt after a failure. A refused heartbeat waits for the next one."""
+        if self.is_heartbeat and self.report.is_permanent:
+            self.retry_ms = HEARTBEAT_MS
+        self.next_ms = now_ms + self.retry_ms
+        self.retry_ms = min(2 * self.retry_ms, HEARTBEAT_MS if self.is_heartbeat else RETRY_MS_MAX)
+
+    def pace(self, now_ms: int, *, is_test: bool) -> None:
+        """Plan the next attempt after a success."""
+        self.retry_ms = RETRY_MS
+        if not is_test:
+            self.budget_ms = max(self.budget_ms, now_ms) + INTERVAL_MS
+        allowed_ms = self.budget_ms - (BURST - 1) * INTERVAL_MS
+        self.next_ms = now_ms + HEARTBEAT_MS if self.is_heartbeat else allowed_ms

@@ -1,0 +1,91 @@
+"""A warning in the form in which any node can send it: worded, and under a key for its identity."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from parkingd.protocol.api.node_warnings import KINDS, NOBODY, NodeWarning, Severity, WarningKind
+from parkingd.protocol.context.alarm_registers import tag
+from parkingd.protocol.notifications.board import WARNING
+from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
+from parkingd.protocol.wire.layout import shortened
+from parkingd.protocol.wire.messages import DeviceState
+
+_WITNESSES_MAX: Final = 8
+
+_END_WITHOUT_EVIDENCE: Final = (
+    WarningKind.ACCESS_MERGED,
+    WarningKind.AWAITING_REPAIR,
+    WarningKind.DAMAGE_REPEATED,
+    WarningKind.LOT_MISMATCH,
+    WarningKind.MEMBER_OUTDATED,
+    WarningKind.RECORD_INCOMPLETE,
+)
+"""These can also end by a restart, a stop or the passing of time, so they get no all-clear."""
+
+_MARKED_KEYS: Final = (
+    WarningKind.CAMERA_NO_STANDBY,
+    WarningKind.ADDRESS_NO_STANDBY,
+    WarningKind.ADDRESS_CONTESTED,
+)
+"""The keys of these begin with "a", as in the ledgers and reports of version 0.4.0."""
+
+
+class WarningReport(NamedTuple):
+    """One warning. A report of version 0.4.0 has only the first three fields."""
+
+    key: str
+    sentence: str
+    remedy: str
+    code: str
+    all_clear: str
+    witnesses: tuple[str, ...]
+    """The `witness_tag` of each."""
+
+    @classmethod
+    def of(cls, warning: NodeWarning, machine: str = "") -> WarningReport:
+        """``machine``: the node, if the warning is about that node alone."""
+        kind = warning.kind
+        key = tag(ascii((kind.code, machine, *warning.identity[1:])), 9)
+        if kind in _MARKED_KEYS:
+            key = "a" + key[1:]
+        sentence = " ".join(warning.text.removeprefix(f"{kind.code}: ").split())
+        all_clear = kind.all_clear.format_map(warning.shown_values) or sentence
+        witnesses = NOBODY if kind in _END_WITHOUT_EVIDENCE else warning.witnesses
+        if machine:
+            sentence, all_clear = f"On {machine}, {sentence}", f"on {machine}, {all_clear}"
+            witnesses = (machine, *witnesses)
+        elif not kind.template.startswith("{name}"):
+            sentence = sentence[:1].upper() + sentence[1:]
+        tags = tuple(map(witness_tag, witnesses[:_WITNESSES_MAX]))
+        return cls(key, sentence, warning.remedy, kind.code, " ".join(all_clear.split()), tags)
+
+    @property
+    def is_critical(self) -> bool:
+        """Whether the row of the warning is critical."""
+        return self.code in KINDS and KINDS[self.code].severity is Severity.CRITICAL
+
+    def to_wire(self) -> DeviceState:
+        """The report in the fields of a device's state."""
+        texts = f"{self.sentence}\n{self.remedy}".encode(errors="replace")
+        return DeviceState(
+            WARNING,
+            self.key,
+            False,
+            message=texts[:DEVICE_MESSAGE_BYTES_MAX].decode(errors="ignore"),
+            cause=self.code,
+            target=shortened(self.all_clear.encode(errors="replace").decode()),
+            sender=" ".join(self.witnesses),
+        )
+
+    @classmethod
+    def from_wire(cls, state: DeviceState) -> WarningReport:
+        """The inverse of `to_wire`. `forget` clears the sentence and the remedy for a second."""
+        sentence, _, remedy = state.message.partition("\n")
+        witnesses = tuple(state.sender.split())
+        return cls(state.name, sentence, remedy, state.cause, state.target, witnesses)
+
+
+def witness_tag(node: str) -> str:
+    """A short form of a node's name, so that several fit into a register."""
+    return tag(node, 4)
