@@ -9,12 +9,25 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from math import ceil
+from typing import Final
 
 from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.api.facts import Fact, MachineNotice
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Isolation, Status, Verdict
 from parkingd.protocol.api.verdict import CRITICAL, OK, WAITING
+
+_CONSEQUENCES: Final = frozenset(
+    kind.code
+    for kind in (
+        WarningKind.MEMBER_MISSING,
+        WarningKind.ISOLATED,
+        WarningKind.CAMERA_UNREACHABLE,
+        WarningKind.SPACES_RESERVED,
+        WarningKind.AWAITING_SHARE,
+    )
+)
+"""The warnings about members that do not respond. Their usual remedies would repair nothing."""
 
 
 class IsolationSwitch:
@@ -44,7 +57,13 @@ class IsolationSwitch:
         if verdict is not None and verdict.state != CRITICAL:
             text = f"`isolate` cuts this node off from its peers for another {ceil(remaining_s)} s"
             verdict = Verdict(WAITING if verdict.state == OK else verdict.state, text)
-        return replace(status, verdict=verdict, isolated_s=round(remaining_s, 1))
+        remedies = tuple(
+            WarningKind.ISOLATION_STARTED.of().remedy if code in _CONSEQUENCES else remedy
+            for code, remedy in zip(status.warning_codes, status.warning_remedies, strict=True)
+        )
+        return replace(
+            status, verdict=verdict, warning_remedies=remedies, isolated_s=round(remaining_s, 1)
+        )
 
     def _note_end(self) -> None:
         self._observe(MachineNotice(WarningKind.ISOLATION_ENDED.of()))

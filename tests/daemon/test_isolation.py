@@ -56,6 +56,20 @@ def test_both_sides_record_and_their_records_merge_afterwards(cluster: Cluster) 
         assert not {it["state"] for it in node.read("discover")["items"]} & {"timeout", "refused"}
 
 
+def test_the_isolated_node_advises_no_repair_of_the_members_that_it_misses(
+    cluster: Cluster,
+) -> None:
+    _, larry = cluster.start_all("gary", "larry")
+    larry.read("isolate", "10m")
+    until_dead(larry, 1)
+    assert "isolate off" in findings(larry)[1]["member_missing"]["remedy"]
+    larry.until_status(lambda it: "member_missing" in it["warning_codes"], "the node's warning")
+    assert "isolate off" in findings(larry)[1]["member_missing"]["remedy"]
+    shown = table(larry, "doctor")
+    assert shown.index("`isolate` cuts") < shown.index("gary is down")
+    assert shown.count("isolate off") == 1
+
+
 def test_a_peer_that_restarts_meanwhile_is_met_afterwards(cluster: Cluster) -> None:
     gary, larry = cluster.start_all("gary", "larry")
     larry.read("isolate", "10m")

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shutil
-import textwrap
 from collections.abc import Iterator
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, exit_status
+from parkingd.cli.text.error_text import by_remedy, wrapped
 from parkingd.cli.text.render import in_colour
 from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.bug_report import bug_report
@@ -18,7 +17,8 @@ from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING
 from parkingd.client.doctor.no_daemon import diagnose
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.formats.documents.printable import printable
+from parkingd.protocol.api.document_shapes import Finding
+from parkingd.protocol.api.node_warnings import RANKS
 
 
 def run_doctor(session: Session) -> int:
@@ -42,29 +42,40 @@ def run_doctor(session: Session) -> int:
 
 
 def _lines(session: Session, found: Document) -> Iterator[str]:
-    """Each finding with its remedy below it, and a summary."""
-    margin = len("critical  certificates  ")
-    width = max(30, shutil.get_terminal_size().columns - margin)
-    for it in found["items"]:
-        head = f"{it['state']:<10}{it['check']}".ljust(margin)
-        if session.wants_colour:
-            head = head.replace(it["state"], in_colour(it["state"]), 1)
-        for text in (it["text"], it["remedy"] and f"-> {it['remedy']}"):
-            for line in _wrapped(printable(session.with_target(text)), width):
-                yield head + line
-                head = " " * margin
-    count = sum(it["state"] in (WARNING, CRITICAL) for it in found["items"])
-    yield ""
-    is_checked = any(it["state"] != UNKNOWN for it in found["items"])
+    """The faults come last, where a small window still shows them, and the worst of them first."""
+    items = [Finding(**it) for it in found["items"]]
+    faults = sorted((it for it in items if it.state in (WARNING, CRITICAL)), key=_rank)
+    for block in ([it for it in items if it not in faults], faults):
+        if block:
+            yield from _block(session, block)
+            yield ""
+    count, is_checked = len(faults), any(it.state != UNKNOWN for it in items)
     none = "No fault was found." if is_checked else "Nothing could be checked."
     yield {0: none, 1: "1 finding needs attention."}.get(count, f"{count} findings need attention.")
 
 
-def _wrapped(text: str, width: int) -> list[str]:
-    """A command in backquotes stays on one line, so that it can be copied."""
-    joined = re.sub("`.*?`", lambda it: it[0].replace(" ", "\0"), text)
-    lines = textwrap.wrap(joined, width, break_long_words=False, break_on_hyphens=False)
-    return [it.replace("\0", " ") for it in lines]
+def _block(session: Session, items: list[Finding]) -> Iterator[str]:
+    """The findings, with each remedy below those that share it."""
+    margin, columns = len("critical  certificates  "), shutil.get_terminal_size().columns
+
+    def row(head: str, text: str) -> Iterator[str]:
+        for line in wrapped(session.with_target(text), max(30, columns - margin)):
+            yield head + line
+            head = " " * margin
+
+    for remedy, group in by_remedy(items).items():
+        for it in group:
+            head = f"{it.state:<10}{it.check}".ljust(margin)
+            if session.wants_colour:
+                head = head.replace(it.state, in_colour(it.state), 1)
+            yield from row(head, it.text)
+        if remedy:
+            yield from row(" " * margin, f"-> {remedy}")
+
+
+def _rank(fault: Finding) -> tuple[bool, int]:
+    """What `doctor` has found itself, such as an isolation, explains the node's warnings."""
+    return fault.state != CRITICAL, RANKS.get(fault.code, 0)
 
 
 def _save(path: str, report: dict[str, object]) -> None:

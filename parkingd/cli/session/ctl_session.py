@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import select
 import shlex
+import shutil
 import sys
 import time
 from argparse import Namespace
@@ -19,9 +20,9 @@ from typing import Any, Final, TextIO
 
 from parkingd.cli.grammar.commands import COMMANDS, is_about_one_node
 from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.cli.text.error_text import message, shortened
+from parkingd.cli.text.error_text import by_remedy, message, shortened, wrapped
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv
+from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, in_colour
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -46,6 +47,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.printable import printable
+from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.secrets.masking import masked
 from parkingd.system.rundir import Daemon
 from parkingd.system.service import for_service
@@ -266,8 +268,29 @@ class Session:
                 lines = as_table(document, self.wants_colour)
                 has_commands = document["kind"] in ("ConflictList", "UnmatchedList", "PlateList")
                 self.write(map(self.with_target, lines) if has_commands else lines)
-        if self.output in ("table", "tsv"):
-            self.warn(document.get("warnings", ()), document.get("warning_remedies", ()))
+        if self.wants_json:
+            return
+        if "warning_codes" in document:
+            self._warn_of_node(document)
+        else:
+            self.warn(document.get("warnings", ()))
+
+    def _warn_of_node(self, status: Document) -> None:
+        """Write the rows of a status to standard error. A script gets each text on one line."""
+        is_terminal = self.err.isatty()
+        width = max(30, shutil.get_terminal_size().columns - 4) if is_terminal else sys.maxsize
+
+        def folded(text: str, indent: str) -> str:
+            return f"\n{indent}".join(wrapped(shortened(self.with_target(text)), width))
+
+        rows = warning_rows(status["warnings"], status["warning_codes"], status["warning_remedies"])
+        for remedy, group in by_remedy(rows).items():
+            for row in group:
+                text = folded(f"{PROGRAM}: {row.severity}: {row.text}", "    ")
+                if is_terminal and self.wants_colour:
+                    text = text.replace(row.severity, in_colour(row.severity), 1)
+                print(text, file=self.err)
+            print(f"  {folded(remedy, '  ')}", file=self.err)
 
     def write(self, lines: Iterable[str]) -> None:
         """Write lines to standard output."""

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final
+import re
+import textwrap
+from collections.abc import Iterable
+from typing import Final, Protocol, TypeVar
 
 from parkingd.formats.documents.printable import printable
 
@@ -19,3 +22,26 @@ def shortened(line: str) -> str:
     """The line, without its middle if it is very long."""
     half = LINE_LETTERS_MAX // 2
     return line if len(line) <= LINE_LETTERS_MAX else f"{line[:half]} ... {line[-half:]}"
+
+
+def wrapped(text: str, width: int) -> list[str]:
+    """The text as lines. A command in backquotes stays on one line, so that it can be copied."""
+    joined = re.sub("`.*?`", lambda it: it[0].replace(" ", "\0"), printable(text))
+    lines = textwrap.wrap(joined, width, break_long_words=False, break_on_hyphens=False)
+    return [it.replace("\0", " ") for it in lines]
+
+
+class _Fault(Protocol):
+    @property
+    def remedy(self) -> str: ...
+
+
+_FaultT = TypeVar("_FaultT", bound=_Fault)
+
+
+def by_remedy(faults: Iterable[_FaultT]) -> dict[str, list[_FaultT]]:
+    """The faults that share each remedy, in the order of their first one."""
+    groups: dict[str, list[_FaultT]] = {}
+    for fault in faults:
+        groups.setdefault(fault.remedy, []).append(fault)
+    return groups

@@ -1,6 +1,6 @@
 """Health concerns: what looks wrong, for how long, and what an operator can do. Pure.
 
-The dashboard follows the verdict of the node, and shows DEGRADED for every warning. What the node
+The dashboard follows the verdict of the node, and shows every warning at once. What the node
 merely waits for, and roots that differ, are normally transient. Those concerns have a grace period,
 and call for an operator only when they outlast it.
 """
@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.client.answers import EqualNodes, Member, Status
-from parkingd.protocol.api.node_warnings import SEVERITIES, Severity, WarningKind
+from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.protocol.api.verdict import WAITING, verdict_of
 
 GRACE_S: Final = 10.0
@@ -25,9 +25,6 @@ poll, so one of 15 consecutive polls finds them equal unless something is wrong.
 ROOTS: Final = "roots"
 """The key of the concern about differing roots."""
 
-_ADVICE: Final = {WarningKind.PLATE_CONFLICT.code: "see parkingd-ctl conflicts"}
-"""The advice for the warnings about which a command shows more, by code."""
-
 
 class Concern(NamedTuple):
     """One condition that may need attention."""
@@ -38,6 +35,9 @@ class Concern(NamedTuple):
     """The description, for the second line of the header."""
     advice: str
     """The advice, for the first line of the header."""
+    remedy: str = ""
+    """The remedy of a warning, for the lines below the description."""
+    is_critical: bool = False
     lasted_s: float = 0.0
     """The time since the dashboard first noticed the concern."""
     grace_s: float = GRACE_S
@@ -53,16 +53,13 @@ class Concern(NamedTuple):
 
 def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
     """The warnings of the node, the most severe first; without any, what its verdict waits for."""
-    codes = status.warning_codes or ("",) * len(status.warnings)  # Before 0.3.0 there are no codes.
-    warnings = [
-        (SEVERITIES.get(code, Severity.WARNING), code, text)
-        for code, text in zip(codes, status.warnings, strict=False)
-    ]
+    for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
+        advice = "act now" if row.is_critical else "see below"
+        yield Concern(
+            f"warning {row.code}", row.text, advice, row.remedy, row.is_critical, grace_s=0.0
+        )
     silent = [member.name for member in members if member.state in ("suspect", "dead")]
     check = f"check {', '.join(silent)}" if silent else "see parkingd-ctl status"
-    advice = {WarningKind.MEMBER_MISSING.code: check, **_ADVICE}
-    for _, code, text in sorted(warnings, key=lambda warning: -warning[0]):
-        yield Concern(f"warning {code}", text, advice.get(code, "see the next line"), grace_s=0.0)
     verdict = status.verdict or verdict_of(
         (), ready=status.ready, synced=status.synced, silent=silent, are_gates_served=True
     )

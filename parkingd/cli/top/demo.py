@@ -207,6 +207,7 @@ def _polled(ago_s: float, received: int, sent: int, events: int) -> Polled:
         },
         "warnings": [warning.text for warning in _WARNINGS],
         "warning_codes": [warning.kind.code for warning in _WARNINGS],
+        "warning_remedies": [warning.remedy for warning in _WARNINGS],
         "counters": {"events_received": events, "bytes_in": received, "bytes_out": sent},
     }
     at = Moment(NOW.mono_s - ago_s, AT_MS - int(ago_s * 1_000))

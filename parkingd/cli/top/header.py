@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from parkingd.cli.text.error_text import wrapped
 from parkingd.cli.text.event_words import ago
+from parkingd.cli.top.concerns import Concern
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, sided, width_of
 from parkingd.cli.top.model import BUCKET_S, BUCKETS, MINUTE_BUCKETS, Model, Moment
 from parkingd.cli.top.panels import STATE_STYLES, clock, duration, plate_shown
@@ -14,6 +16,9 @@ from parkingd.client.answers import LotCounts, Majority, Thresholds
 
 BAR_WIDTH_MAX: Final = 100
 """The maximum width of the bar: one column per percent."""
+
+DETAIL_LINES_MAX: Final = 2
+"""The lines for a warning, and again for its remedy. The smallest window has no more to spare."""
 
 GROUPS_MAX: Final = 3
 """The number of groups that fit beside the bar. `lot` shows all of them."""
@@ -45,7 +50,7 @@ HELP: Final = (
 BADGES_HELP: Final = (
     ("DISCONNECTED", "no daemon"),
     ("STALE", "no response"),
-    ("DEGRADED", "needs attention: see line 2"),
+    ("DEGRADED", "needs attention: see line 2; CRITICAL if cars or data are at risk"),
     ("ISOLATED", "`isolate` cuts this node off from its peers"),
 )
 
@@ -68,7 +73,9 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
         found.append((f" STALE {ago(model.age_s(now) or 0)} ", "warn badge"))
     elif model.own_isolated_s is not None:
         found.append((" ISOLATED ", "warn badge"))
-    if model.polled is not None and any(each.is_overdue for each in concerns):
+    if any(each.is_critical for each in concerns):
+        found.append((" CRITICAL ", "bad badge"))
+    elif model.polled is not None and any(each.is_overdue for each in concerns):
         found.append((" DEGRADED ", "warn badge"))
     if ui.paused:
         found.append((" PAUSED ", "badge"))
@@ -78,10 +85,10 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
 
 
 def header(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
-    """Two lines: occupancy, health and advice, then the details."""
+    """One line for occupancy and health, then the details."""
     right = line(*badges(model, ui, now), "  ", (clock(now.wall_ms), "dim"))
     parts = [*_occupancy_summary(model), f" {ui.glyphs.dot} ", _advice(model, ui, now)]
-    return [sided(line(*parts), right, width, ui.glyphs), _message(model, ui, width, now)]
+    return [sided(line(*parts), right, width, ui.glyphs), *_details(model, ui, width, now)]
 
 
 def _occupancy_summary(model: Model) -> list[Part]:
@@ -112,45 +119,71 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
     concerns = model.concerns()
     if not concerns:
         return "all is well", "good"
-    return (concerns[0].advice, "warn") if concerns[0].is_overdue else "one moment"
+    return (concerns[0].advice, _style(concerns[0])) if concerns[0].is_overdue else "one moment"
 
 
-def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
-    glyphs = ui.glyphs
+def _style(concern: Concern) -> str:
+    if concern.is_critical:
+        return "bad"
+    return "warn" if concern.is_overdue else "plain"
+
+
+def _details(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
+    """The concerns, and the remedy of the worst one. A maximised panel takes the room of that."""
+
+    def lines(text: str, style: str, count: int = 1) -> list[Line]:
+        rows = wrapped(text, width) or [""]
+        if len(rows) > count:
+            rows[count - 1 :] = [" ".join(rows[count - 1 :])]
+        return [line((fit(row, width, ui.glyphs), style)) for row in rows]
+
+    if note := _connection_note(model, ui, now):
+        return lines(*note)
+    concerns = _with_isolations(model)
+    if not concerns:
+        return lines(_traffic_summary(model), "dim")
+    worst, texts = concerns[0], [each.text for each in concerns]
+    found = lines(_joined(texts, width), _style(worst), DETAIL_LINES_MAX)
+    if worst.remedy and not ui.maximised:
+        found += lines(worst.remedy, "plain", DETAIL_LINES_MAX)
+    return found
+
+
+def _joined(texts: list[str], width: int) -> str:
+    """The first text, and as many others as fit on its line."""
+    text = "; ".join(texts)
+    for shown in range(len(texts) - 1, 0, -1):
+        if width_of(text) <= width:
+            break
+        text = f"{'; '.join(texts[:shown])} (+{len(texts) - shown} more)"
+    return text
+
+
+def _with_isolations(model: Model) -> list[Concern]:
+    """An isolation explains the other concerns, so only a critical one precedes it."""
+    undo = "`isolate off` there ends it"
+    isolations = [
+        Concern(name, f"{name} is isolated for another {ago(left_s)}; {undo}", "", grace_s=0.0)
+        for name, left_s in model.isolations().items()
+    ]
+    return sorted((*isolations, *model.concerns()), key=lambda each: not each.is_critical)
+
+
+def _connection_note(model: Model, ui: Ui, now: Moment) -> tuple[str, str] | None:
+    """The text and the style of news about the connection to the daemon."""
     if model.lost is not None:
         since = clock(model.lost.at.wall_ms)
         text = f"no daemon since {since}, {ago(now.mono_s - model.lost.at.mono_s)} ago"
-        text += f": {model.lost.reason}; retrying"
-        return line((fit(text, width, glyphs), "bad"))
+        return f"{text}: {model.lost.reason}; retrying", "bad"
     if model.polled is None:
-        return line((fit("waiting for the daemon", width, glyphs), "dim"))
+        return "waiting for the daemon", "dim"
     if model.is_stale(now, ui.interval_s):
         since = clock(model.polled.wall_ms)
-        text = f"{model.node} is running, but has not responded since {since}"
-        return line((fit(text, width, glyphs), "warn"))
+        return f"{model.node} is running, but has not responded since {since}", "warn"
     before = model.predecessor
     if before is not None and now.mono_s - before.at.mono_s < SWITCH_NOTE_S:
-        text = f"{before.name} has stopped; the dashboard now watches {model.node}"
-        return line((fit(text, width, glyphs), "warn"))
-    concerns = model.concerns()
-    isolations = [
-        f"{name} is isolated for another {ago(left_s)}; `isolate off` there ends it"
-        for name, left_s in model.isolations().items()
-    ]
-    texts = [*isolations, *(each.text for each in concerns)]
-    if not texts:
-        return line((fit(_traffic_summary(model), width, glyphs), "dim"))
-    shown = len(texts)
-    while True:
-        rest = f" (+{len(texts) - shown} more)" if shown < len(texts) else ""
-        text = "; ".join(texts[:shown]) + rest
-        if shown == 1 or width_of(text) <= width:
-            break
-        shown -= 1
-    if rest and width_of(text) > width:
-        text = fit(texts[0], width - len(rest), glyphs) + rest
-    is_urgent = isolations or concerns[0].is_overdue
-    return line((fit(text, width, glyphs), "warn" if is_urgent else "plain"))
+        return f"{before.name} has stopped; the dashboard now watches {model.node}", "warn"
+    return None
 
 
 def _traffic_summary(model: Model) -> str:

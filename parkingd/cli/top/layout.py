@@ -51,6 +51,9 @@ REPLICAS_HEIGHT: Final = 7
 """The height of the members and of the replicas of three nodes. They get it before any other panel
 grows, so that the smallest window shows a partition."""
 
+GATES_HEIGHT: Final = 6
+"""The height of the four default gates, which stand beside the members. They come next."""
+
 DAY_ROOM: Final = 24
 """The number of lines below the lot from which the 24-hour curve is shown."""
 DAY_SHARE: Final = 0.3
@@ -107,6 +110,9 @@ def compose(
     if model.lost is not None:
         now = model.lost.at  # The panels stay as they were in the last frame.
     top = header.header(current, ui, size.width, current_now)
+    if ui.paused:  # The panels must not move.
+        height = len(header.header(model, ui, size.width, now))
+        top = _filled(top, Size(size.width, height), ui.glyphs)
     bottom = header.footer(ui, size.width)
     room = Size(size.width, size.height - len(top) - 1)
     frame = Frame([])
@@ -137,7 +143,8 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
         below = max(below, DAY_ROOM)
     while below - _day_height(model, below) < panels_height:
         below += 1
-    return min(max(2 + LOT_HEIGHT + below + 1, HEIGHT_MIN), HEIGHT_MAX)
+    top = header.header(model, ui, width, now)
+    return min(max(len(top) + LOT_HEIGHT + below + 1, HEIGHT_MIN), HEIGHT_MAX)
 
 
 def _day_height(model: Model, below: int) -> int:
@@ -235,10 +242,14 @@ def _heights(room: int, asked: Mapping[Panel, int], ui: Ui) -> list[int]:
     """The heights of panels above each other, from their preferred heights."""
     least = dict.fromkeys(asked, PANEL_HEIGHT_MIN)
     replicas_height = room if ui.focus is Panel.REPLICAS else REPLICAS_HEIGHT
-    for panel, height in ((Panel.MEMBERS, TRIO_HEIGHT), (Panel.REPLICAS, replicas_height)):
+    for panel, height in (
+        (Panel.MEMBERS, TRIO_HEIGHT),
+        (Panel.REPLICAS, replicas_height),
+        (Panel.MEMBERS, GATES_HEIGHT),
+    ):
         if panel in asked:
             spare = room - sum(least.values())
-            least[panel] += max(0, min(spare, min(height, asked[panel]) - PANEL_HEIGHT_MIN))
+            least[panel] += max(0, min(spare, min(height, asked[panel]) - least[panel]))
     return share(room, list(least.values()), list(asked.values()))
 
 

@@ -11,7 +11,7 @@ import platform
 from typing import Final
 
 from parkingd import __version__
-from parkingd.client.doctor.checkup import Readings
+from parkingd.client.doctor.findings import Readings
 from parkingd.formats.documents.document_values import Document
 
 _VOCABULARY: Final = frozenset(

@@ -14,19 +14,17 @@ from typing import Final, TypeAlias
 
 from parkingd import __version__
 from parkingd.client.control.client import Trouble
-from parkingd.client.doctor import findings
-from parkingd.client.doctor.findings import CRITICAL, NOTE, OK, UNKNOWN, UPGRADE, WARNING
+from parkingd.client.doctor import findings, older_daemons
+from parkingd.client.doctor.findings import CRITICAL, NOTE, OK, UNKNOWN, UPGRADE, WARNING, Readings
 from parkingd.client.operations.asking import Ask
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, TITLE
 from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system.clock import wall_ms
 from parkingd.system.service import for_service
-
-Readings: TypeAlias = Mapping[str, Document]
-"""Verb -> its answer. A verb that the node has not answered is missing."""
 
 _VERBS: Final = (
     "machine",
@@ -49,7 +47,10 @@ Result: TypeAlias = tuple[str, str, str, str]
 """The state, code, text and remedy of a `Finding`."""
 Results: TypeAlias = Iterator[Result]
 
+_END_ISOLATION: Final = WarningKind.ISOLATION_STARTED.of().remedy
+
 _OLD_DAEMON: Final = UNKNOWN, "old_daemon", "this version of the daemon does not report it", UPGRADE
+_UNDECIDED: Final = UNKNOWN, "undecided", "the node cannot tell yet", "Run this check again."
 
 
 def read(ask: Ask) -> Readings | Trouble:
@@ -71,16 +72,18 @@ def doctor(ask: Ask) -> Document | Trouble:
 def examine(readings: Readings) -> Document:
     """The `Checkup` for these answers. Every check has at least one finding."""
     status, items = readings["status"], []
-    warnings = list(findings.of_status(status))
+    warnings = [*_warnings(status), *older_daemons.unreported_faults(readings)]
     for check, (verbs, measure) in _CHECKS.items():
         found = [it for it in warnings if it.check == check]
         lacking = [verb for verb in verbs.split() if verb not in readings]
         results = [_unanswered(status, lacking[0])] if lacking else measure(readings)
         more = [Finding(check, *it) for it in results]
+        if not found and not more:
+            more = [Finding(check, *_UNDECIDED)]
         is_faulty = any(it.state in (WARNING, CRITICAL) for it in found + more)
-        texts = {it.text for it in found}
+        codes = {it.code for it in found if it.code}
         items += found + [
-            it for it in more if it.text not in texts and not (is_faulty and it.state == OK)
+            it for it in more if it.code not in codes and not (is_faulty and it.state == OK)
         ]
     return checkup(status["node"], items)
 
@@ -91,6 +94,13 @@ def checkup(node: str | None, items: Iterable[Finding]) -> Document:
     states = {it["state"] for it in rows}
     state = next((it for it in (CRITICAL, WARNING) if it in states), OK)
     return envelope("Checkup", node, wall_ms(), {"state": state, "items": rows})
+
+
+def _warnings(status: Document) -> Iterator[Finding]:
+    if "warning_codes" not in status:
+        return map(older_daemons.of_text, status["warnings"])
+    rows = warning_rows(status["warnings"], status["warning_codes"], status["warning_remedies"])
+    return map(findings.of_row, rows)
 
 
 def _ok(text: str) -> Result:
@@ -107,8 +117,7 @@ def _node(readings: Readings) -> Results:
     status = readings["status"]
     if (isolated_s := status.get("isolated_s")) is not None:
         text = f"`isolate` cuts this node off from its peers for another {isolated_s:.0f} s"
-        remedy = "Wait, or run `parkingd-ctl isolate off`. Until then, all members seem missing."
-        yield WARNING, "isolation", text, remedy
+        yield WARNING, "isolation", text, _END_ISOLATION
     if not status["ready"]:
         remedy = "Wait a minute. If this lasts, `parkingd-ctl discover` shows whom it waits for."
         yield WARNING, "not_ready", "this node is starting or stopping, and admits no car", remedy
@@ -127,13 +136,17 @@ def _lot(readings: Readings) -> Results:
 
 def _members(readings: Readings) -> Results:
     members = readings["members"]["items"]
+    is_isolated = readings["status"].get("isolated_s") is not None
     for name, state in sorted((it["name"], it["state"]) for it in members):
         missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name))
         if state == "left":
-            remedy = f"Start it, or run `parkingd-ctl members forget {name}` if it will not return."
+            remedy = (
+                f"Start parkingd on {name}. If it will not return, see docs/operate/machines.md."
+            )
             yield WARNING, "member_stopped", f"{name} was stopped", remedy
         elif state != "alive":  # The node itself warns later, and an older version never.
-            yield missing.state, missing.code, missing.text, missing.remedy
+            remedy = _END_ISOLATION if is_isolated else missing.remedy
+            yield missing.state, missing.code, missing.text, remedy
     if len(members) == 1:
         remedy = "`parkingd-ctl invite` adds a machine that takes over if this one fails."
         yield NOTE, "single_node", "this node is the only member", remedy
@@ -179,10 +192,7 @@ def _disk(readings: Readings) -> Results:
     if machine["data_dir"] is None:
         remedy = "Start it without --ephemeral, unless this is a demonstration."
         yield NOTE, "ephemeral", "this node keeps nothing on disk", remedy
-    elif machine["free_bytes"] is None:
-        text = f"{machine['data_dir']} cannot be read"
-        yield CRITICAL, "data_dir_lost", text, "Mount the disk again, and restart the node."
-    else:
+    elif machine["free_bytes"] is not None:
         yield _ok(f"{machine['data_dir']} has {machine['free_bytes'] // 1_000_000:,} MB free")
 
 
@@ -193,26 +203,20 @@ def _certificates(readings: Readings) -> Results:
 
 
 def _cameras(readings: Readings) -> Results:
+    devices = readings["devices"]["items"]
     cameras = [it for it in readings["cameras"]["items"] if it["state"] != "unknown"]
     for name in (it["name"] for it in cameras if it["state"] == "waiting"):
         remedy = f"Drive a car past it, and run `parkingd-ctl cameras show {name}`."
         yield NOTE, "camera_waiting", f"no running node has heard camera {name}", remedy
-    for name in (it["name"] for it in cameras if it["state"] == "unreachable"):
-        text = f"no node that serves camera {name} can be reached"
-        yield WARNING, "camera_unreachable", text, "Start such a node."
-    for it in readings["devices"]["items"]:
-        if _is_camera(it["device"]) and it["node"] is None:
-            text = f"no node takes the messages of {it['device']}"
-            yield WARNING, "camera_unserved", text, "Start the nodes with --api."
     if heard := [it["name"] for it in cameras if it["state"] == "ok"]:
         yield _ok(f"heard: {', '.join(heard)}")
-    elif not cameras:
+    elif not cameras and not any(findings.is_camera(it["device"]) for it in devices):
         yield _ok("none is configured")
 
 
 def _barriers(readings: Readings) -> Results:
     """The barriers, the signs and the MQTT broker."""
-    rows = [it for it in readings["devices"]["items"] if not _is_camera(it["device"])]
+    rows = [it for it in readings["devices"]["items"] if not findings.is_camera(it["device"])]
     reached = dict.fromkeys(it["device"] for it in rows if it["state"] == "ok")
     tried = {it["device"] for it in rows if it["state"] != "unknown"}
     for name in sorted({it["device"] for it in rows} - tried):
@@ -220,10 +224,6 @@ def _barriers(readings: Readings) -> Results:
         yield UNKNOWN, "device_unchecked", f"no node has checked {name} yet", remedy
     if reached or not rows:
         yield _ok(f"reached: {', '.join(reached)}" if reached else "none is configured")
-
-
-def _is_camera(device: str) -> bool:
-    return device.startswith("cameras.") or ".plates" in device
 
 
 def _address(readings: Readings) -> Results:
@@ -300,9 +300,6 @@ def _notify(readings: Readings) -> Results:
         yield UNKNOWN, "old_daemon", "this daemon does not report who is told of a fault", UPGRADE
         return
     rows, add = readings["recipients"]["items"], "parkingd-ctl notify add NAME URL"
-    for it in (it for it in rows if it["state"] == "failed"):
-        text = f"{it['node']} could not notify {it['name']}: {it['reason']}"
-        yield WARNING, "delivery_failed", text, "Correct that, and run `parkingd-ctl notify test`."
     if not (told := [it["name"] for it in rows if it["warnings"]]):
         remedy = f"Run `{add}` (docs/operate/notifications.md)."
         yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy

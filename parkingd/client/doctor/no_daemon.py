@@ -31,7 +31,7 @@ def diagnose(trouble: Trouble, socket: Path | None, environ: Mapping[str, str]) 
     may_start = trouble.code == CODE_NO_DAEMON and not causes
     traces = [it for folder in _data_dirs(environ) for it in _data_dir(folder, may_start)]
     is_explained = causes or any(it.code.startswith("record_") for it in traces)
-    remedy = "See the findings below." if is_explained else trouble.hint or "Restart the daemon."
+    remedy = "See the other findings." if is_explained else trouble.hint or "Restart the daemon."
     return [Finding("node", CRITICAL, trouble.code, trouble.reason, remedy), *causes, *traces]
 
 

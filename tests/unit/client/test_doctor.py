@@ -9,6 +9,7 @@ import pytest
 
 from parkingd.client.doctor.checkup import examine
 from parkingd.client.doctor.findings import check_of
+from parkingd.client.doctor.older_daemons import _RELEASED_TEXTS
 from parkingd.protocol.api.node_warnings import WarningKind
 
 STATUS = {"node": "gary", "cluster": "default", "ready": True, "synced": True, "lot": None}
@@ -66,23 +67,54 @@ def test_a_check_without_its_answer_is_not_ok() -> None:
     assert found("backup") == [("warning", "unanswered")]
 
 
-def test_a_missing_member_is_one_finding_although_the_service_amends_its_remedy() -> None:
-    missing = WarningKind.MEMBER_MISSING.of(name="joe")
-    status = STATUS | {"warnings": [missing.text], "warning_codes": [missing.kind.code]}
-    status |= {"warning_remedies": [f"{missing.remedy} For the service, restart it."]}
+def test_a_missing_member_is_one_finding_however_the_node_words_it() -> None:
+    status = STATUS | {"warnings": ["joe is missing"], "warning_codes": ["member_missing"]}
+    status |= {"warning_remedies": ["Start it."]}
     members = [("gary", "alive"), ("joe", "dead")]
     items = [{"name": name, "state": state, "version": ""} for name, state in members]
     findings = found("members", status=status, members={"items": items})
     assert findings == [("warning", "member_missing")]
 
 
-def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
+def test_a_stopped_member_is_a_fault() -> None:
     members = [("gary", "alive"), ("joe", "left")]
     items = [{"name": name, "state": state, "version": ""} for name, state in members]
     assert found("members", members={"items": items}) == [("warning", "member_stopped")]
-    devices = {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]}
-    cameras = found("cameras", cameras={"items": []}, devices=devices)
-    assert cameras == [("warning", "camera_unserved")]
+
+
+@pytest.mark.parametrize(
+    ("version", "codes"),
+    [
+        ("0.4.0", {"camera_unserved", "camera_unreachable", "data_dir_lost", "delivery_failed"}),
+        ("0.5.0", set()),
+    ],
+)
+def test_only_an_old_daemon_is_searched_for_faults_that_a_new_one_warns_of(
+    version: str, codes: set[str]
+) -> None:
+    mail = {"name": "mail", "warnings": False, "state": "failed", "node": "gary", "reason": "no"}
+    readings = {
+        "status": STATUS,
+        "machine": MACHINE | {"data_dir": "/lost", "free_bytes": None, "api_port": None},
+        "settings": {"items": []},
+        "members": {"items": [{"name": "gary", "state": "alive", "version": version}]},
+        "devices": {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]},
+        "cameras": {"items": [{"name": "north", "state": "unreachable", "nodes": ["joe"]}]},
+        "recipients": {"items": [mail]},
+    }
+    items = examine(readings)["items"]
+    assert {it["code"] for it in items if it["state"] in ("warning", "critical")} == codes
+    assert {it["check"] for it in items if it["state"] != "ok"} >= {"disk", "cameras"}
+
+
+def test_every_warning_of_the_node_is_a_finding() -> None:
+    codes = [kind.code for kind in WarningKind]
+    status = STATUS | dict.fromkeys(("warnings", "warning_codes", "warning_remedies"), codes)
+    assert {it["code"] for it in examine({"status": status})["items"]} >= set(codes)
+
+
+def test_the_remedy_for_a_warning_without_a_code_needs_no_values() -> None:
+    assert not [kind for kind in _RELEASED_TEXTS.values() if "{" in kind.remedy]
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ import pytest
 
 from parkingd.cli.top.concerns import GRACE_S, ROOTS_GRACE_S
 from parkingd.cli.top.header import header
+from parkingd.cli.top.layout import HEIGHT_MIN, WIDTH_MIN, Size, compose
 from parkingd.cli.top.model import Compared, Message, Model, after
 from parkingd.cli.top.replicas import replicas
 from parkingd.cli.top.ui import Ui
@@ -58,10 +59,9 @@ def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
 @pytest.mark.parametrize(
     ("more", "says"),
     [
-        ({"warnings": ["a daemon without codes"]}, "see the next line"),
-        ({"warnings": ["any text"], "warning_codes": ["slow_disk"]}, "see the next line"),
-        ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see the next line"),
-        ({"warnings": ["any text"], "warning_codes": ["plate_conflict"]}, "ctl conflicts"),
+        ({"warnings": ["a daemon without codes"]}, "see below"),
+        ({"warnings": ["any text"], "warning_codes": ["slow_disk"]}, "see below"),
+        ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see below"),
         ({"ready": False}, "see parkingd-ctl status"),
         ({"synced": False}, "see parkingd-ctl status"),
         ({"verdict": {"state": "waiting", "text": "any text"}}, "see parkingd-ctl status"),
@@ -104,4 +104,35 @@ def test_briefly_differing_roots_are_not_a_concern() -> None:
 def test_overbooking_needs_an_operator() -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
     line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
-    assert line.startswith("full, 3 cars more than spaces · see the next line ")
+    assert line.startswith("full, 3 cars more than spaces · see below ")
+
+
+def warned(*rows: tuple[str, str, str], **more: Any) -> Model:
+    codes, texts, remedies = map(list, zip(*rows, strict=True))
+    return folded(
+        polled(100, warnings=texts, warning_codes=codes, warning_remedies=remedies, **more)
+    )
+
+
+def test_a_remedy_that_two_warnings_share_is_shown_once_below_them() -> None:
+    model = warned(("barrier_failed", "b", "Plug it in."), ("lane_down", "a", "Plug it in."))
+    first, *details = (it.plain.strip() for it in header(model, Ui(), 80, moment(100)))
+    assert " CRITICAL " in first
+    assert "DEGRADED" not in first
+    assert details == ["a; b", "Plug it in."]
+
+
+def test_the_smallest_window_keeps_its_panels_below_a_long_warning() -> None:
+    model = warned(("lane_down", "fault " * 40, "remedy " * 40))
+    frame = compose(model, Ui(), Size(WIDTH_MIN, HEIGHT_MIN), moment(100))
+    lines = [it.plain for it in frame.lines]
+    assert [it.split()[0] for it in lines[1:5]] == ["fault", "fault", "remedy", "remedy"]
+    assert lines[4].endswith("…")
+    assert "events" in lines[-4].lower()
+
+
+def test_an_isolation_hides_the_remedy_for_a_member_but_no_critical_warning() -> None:
+    rows = ("lane_down", "a", "Plug it in."), ("member_missing", "b", "Replace it.")
+    _, text, remedy = header(warned(*rows, isolated_s=30.0), Ui(), 100, moment(100))
+    assert text.plain.startswith("a; gary is isolated")
+    assert remedy.plain.strip() == "Plug it in."

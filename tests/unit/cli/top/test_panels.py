@@ -36,7 +36,7 @@ from parkingd.client.answers import (
 )
 from tests.unit.cli.top.frames import SMALL, drawn, text
 
-SIZES = [Size(80, 24), Size(100, 30), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
+SIZES = [Size(80, 24), Size(100, 32), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
 QUIET = read(
     LotCounts, {"spaces": 100, "inside": 42, "free": 58, "state": "open", "admission": "local"}
 )
@@ -83,7 +83,7 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
     for panel in set(Panel) - {Panel.STAYS}:
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
-    assert ("last hour" in shown) == (size.height >= 30)
+    assert ("last hour" in shown) == (size.height >= 32)
     assert "harry is silent and lacks 2" in shown
     assert "q quit" in shown
 
@@ -213,7 +213,7 @@ def test_a_disconnection_keeps_the_last_frame_and_shows_its_time() -> None:
     assert "DISCONNECTED" in lines[0]
     assert lines[1].startswith(f"no daemon since {clock(NOW.wall_ms)}, 12s ago: gary stopped")
     live = drawn(demo_model())
-    assert (lines[3:5], lines[-4:-1]) == (live[3:5], live[-4:-1])
+    assert (lines[3:5], lines[-3:-1]) == (live[5:7], live[-3:-1])
 
 
 def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
@@ -307,10 +307,10 @@ def test_events_follow_the_newest_unless_scrolled() -> None:
     size = Size(80, 24)
     assert "gate_released" in text(model, size)
     standing = Ui(tops={Panel.EVENTS: 2})
-    before = drawn(model, size, standing)[-5:-1]
+    before = drawn(model, size, standing)[-3:-1]
     item = {"seq": 999, "type": "entered", "plate": "NEW1", "gate": 1}
     later = after(model, EventPage(NOW, (item,)))
-    assert drawn(later, size, standing)[-5:-1] == before
+    assert drawn(later, size, standing)[-3:-1] == before
     assert "NEW1" in text(later, size)
 
 
@@ -321,7 +321,7 @@ def test_the_header_updates_while_the_panels_are_paused() -> None:
     lines = [each.plain.rstrip() for each in frame.lines]
     assert "PAUSED" in lines[0]
     assert "DISCONNECTED" in lines[0]
-    assert lines[2:-1] == drawn(demo_model())[2:-1]
+    assert lines[4:-1] == drawn(demo_model())[4:-1]
 
 
 def test_help_names_every_key_of_the_footer() -> None:
