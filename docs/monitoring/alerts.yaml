@@ -1,5 +1,7 @@
 # Alerting rules for Prometheus. Each pair of namespace and job is one car park, so give each car
 # park its own job. docs/reference/metrics.md describes the metrics, and links a guide for each alert.
+# The severity info is for dashboards: route it to nobody. The label `code` names the warning that an
+# alert stands for.
 groups:
   - name: parkingd
     rules:
@@ -29,6 +31,7 @@ groups:
         for: 30s
         labels:
           severity: critical
+          code: gates_unowned
         annotations:
           summary: No node serves gate {{ $labels.gate }}
           description: No car is admitted there. `parkingd-ctl gates` and `members` show the cause.
@@ -36,7 +39,8 @@ groups:
         expr: sum by (namespace, job, gate) (parkingd_gate_owned) > 1
         for: 30s
         labels:
-          severity: warning
+          severity: info
+          code: gates_contested
         annotations:
           summary: Two nodes serve gate {{ $labels.gate }}
           description: The nodes are partitioned. Both record cars; nothing is lost.
@@ -44,6 +48,7 @@ groups:
         expr: max by (namespace, job) (increase(parkingd_divergences_total[10m])) > 0
         labels:
           severity: critical
+          code: replicas_differ
         annotations:
           summary: Two nodes saw the same events and hold different records
           description: A replica is damaged. It is repaired from the majority; check that machine's disk.
@@ -51,7 +56,8 @@ groups:
         expr: max by (namespace, job) (parkingd_lot_overbooked) > 0
         for: 1m
         labels:
-          severity: warning
+          severity: info
+          code: overbooked
         annotations:
           summary: There are {{ $value }} more cars than spaces
           description: Cars were tracked into a full lot, or admitted on both sides of a partition.
@@ -59,6 +65,7 @@ groups:
         expr: max by (namespace, job) (increase(parkingd_member_flaps_total[10m])) > 3
         labels:
           severity: warning
+          code: member_flapping
         annotations:
           summary: A node repeatedly fails and returns
           description: Its machine, its power or its network is failing. Its log and `members` name it.
@@ -67,9 +74,10 @@ groups:
         for: 2m
         labels:
           severity: warning
+          code: member_missing
         annotations:
           summary: A node of the car park is suspect or dead
-          description: The others serve its gates. `parkingd-ctl members` names it.
+          description: Check its power and its network cable. `parkingd-ctl status` names it.
       - alert: NodeNotReady
         expr: parkingd_ready == 0
         for: 2m
@@ -91,6 +99,7 @@ groups:
         for: 30s
         labels:
           severity: critical
+          code: storage_failed
         annotations:
           summary: The disk of {{ $labels.instance }} rejects writes
           description: Free space on that disk, or replace it. Members with a working disk record its cars meanwhile.
@@ -100,6 +109,7 @@ groups:
         for: 30s
         labels:
           severity: critical
+          code: no_quorum
         annotations:
           summary: No node of {{ $labels.job }} reaches an etcd quorum
           description: No car is admitted. Exits are allowed, and recorded later. Start the members of etcd.
@@ -108,6 +118,7 @@ groups:
         for: 2m
         labels:
           severity: warning
+          code: no_quorum
         annotations:
           summary: "{{ $labels.instance }} cannot reach an etcd quorum"
           description: The others serve its gates if they reach one. `parkingd-ctl status` on that node shows the response of etcd.
@@ -115,14 +126,15 @@ groups:
         expr: max by (namespace, job, instance, peer) (abs(parkingd_clock_offset_seconds)) > 3
         for: 5m
         labels:
-          severity: warning
+          severity: info
+          code: clock_skew
         annotations:
           summary: The clocks of {{ $labels.instance }} and {{ $labels.peer }} are seconds apart
           description: Beyond five seconds the outvoted clock is ignored. Correct it.
       - alert: NodeStandsStill
         expr: increase(parkingd_pauses_total[10m]) > 3
         labels:
-          severity: warning
+          severity: info
         annotations:
           summary: "{{ $labels.instance }} repeatedly stalls for over half a second"
           description: Its machine is overloaded, swaps, or is paused. After 1.5 s the node gives up its gates.
@@ -130,25 +142,33 @@ groups:
         expr: sum by (namespace, job, reason) (rate(parkingd_messages_refused_total{reason=~"auth|other_cluster|plain|protocol_version"}[5m])) > 0
         for: 5m
         labels:
-          severity: warning
+          severity: info
+          code: peer_rejected
         annotations:
           summary: "Foreign traffic is being rejected: {{ $labels.reason }}"
           description: The sender has another cookie, cluster or version, or is not a parkingd node.
       - alert: ExitsUnmatched
         expr: >-
-          sum by (namespace, job) (increase(parkingd_exits_total{match="none"}[30m]))
-          > 0.05 * sum by (namespace, job) (increase(parkingd_exits_total[30m]))
+          sum by (namespace, job) (increase(parkingd_exits_total{match="none"}[6h]))
+          > 0.3 * (sum by (namespace, job) (increase(parkingd_exits_total[6h])) >= 100)
         for: 30m
         labels:
-          severity: warning
+          severity: info
+          code: camera_unmatched
         annotations:
-          summary: More than 5 % of the exits match no entry
+          summary: More than 30 % of the exits match no entry
           description: An entry camera misreads or misses plates.
       - alert: CameraRefused
-        expr: max by (namespace, job, camera) (parkingd_camera_state{state="refused"}) == 1
+        # A stray message is refused too, but its warning does not notify.
+        expr: >-
+          max by (namespace, job, camera) (parkingd_camera_state{state="refused"}) == 1
+          unless on (namespace, job) (
+          parkingd_warning{code="camera_refused", notifies="false"}
+          unless on (namespace, job) parkingd_warning{code="camera_refused", notifies="true"})
         for: 1m
         labels:
           severity: warning
+          code: camera_refused
         annotations:
           summary: 'Messages of camera {{ or $labels.camera "(not configured)" }} are refused'
           description: Its cars are not recorded. `parkingd-ctl cameras` shows the cause.
@@ -157,6 +177,7 @@ groups:
         for: 1m
         labels:
           severity: warning
+          code: camera_offline
         annotations:
           summary: Camera {{ $labels.camera }} is offline
           description: Start Frigate, or check its connection to the broker.
@@ -165,6 +186,7 @@ groups:
         for: 1m
         labels:
           severity: warning
+          code: camera_silent
         annotations:
           summary: Camera {{ $labels.camera }} has stopped sending heartbeats
           description: Check its power and its network, and that the node in its URL runs.
@@ -172,7 +194,8 @@ groups:
         expr: max by (namespace, job, camera) (parkingd_camera_state{state="wrong_clock"}) == 1
         for: 10m
         labels:
-          severity: warning
+          severity: info
+          code: camera_clock
         annotations:
           summary: The clock of camera {{ $labels.camera }} is wrong
           description: Set its clock, or give its time zone in its table.
@@ -180,7 +203,7 @@ groups:
         expr: max by (namespace, job, camera) (parkingd_camera_state{state="reads_badly"}) == 1
         for: 10m
         labels:
-          severity: warning
+          severity: info
         annotations:
           summary: Camera {{ $labels.camera }} reads much worse than before
           description: Check its lens, its aim and its light.
@@ -196,6 +219,7 @@ groups:
         for: 2m
         labels:
           severity: warning
+          code: '{{ if match "^gates[.]" $labels.device }}barrier{{ else }}device{{ end }}_failed'
         annotations:
           summary: A node cannot use {{ $labels.device }}
           description: "`parkingd-ctl devices` shows the node and the cause."
@@ -203,6 +227,7 @@ groups:
         expr: parkingd_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
         labels:
           severity: warning
+          code: certificate_expiring
         annotations:
           summary: A certificate expires within 30 days
           description: "`parkingd-ctl status` on that node names the file. Replace it."
@@ -211,6 +236,7 @@ groups:
         for: 5m
         labels:
           severity: warning
+          code: backup_failed
         annotations:
           summary: The daily backup fails or is overdue
           description: "`parkingd-ctl doctor` on that node names the folder and the cause."
@@ -218,10 +244,11 @@ groups:
         expr: max by (namespace, job) (parkingd_exit_marks) > 1000
         for: 1h
         labels:
-          severity: warning
+          severity: info
+          code: tombstones_retained
         annotations:
           summary: Exit marks are kept because a node has not seen them
-          description: "`parkingd-ctl status` names it. Start it, or decommission it with `members forget`."
+          description: "`parkingd-ctl status` names it. Start that node."
       - alert: LotFull
         expr: max by (namespace, job) (parkingd_lot_state{state="full"}) == 1
         labels:
@@ -229,3 +256,17 @@ groups:
         annotations:
           summary: The car park is full
           description: No further car is admitted.
+      - alert: NodeWarning
+        # Every warning that notifies, unless an alert above reports it. Keep this rule the last one.
+        expr: >-
+          max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"})
+          unless on (namespace, job, code) ALERTS{alertname!="NodeWarning"}
+        for: 1m
+        labels:
+          severity: "{{ $labels.severity }}"
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}"
+          description: >-
+            `parkingd-ctl status` on
+            {{ with printf "parkingd_warning{namespace=%q,job=%q,code=%q,subject=%q}" $labels.namespace $labels.job $labels.code $labels.subject | query -}}
+            {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }} says what is wrong, and what to do.

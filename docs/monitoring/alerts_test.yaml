@@ -26,7 +26,7 @@ tests:
       - eval_time: 120s
         alertname: GateUnowned
         exp_alerts:
-          - exp_labels: {severity: critical, namespace: p, job: lot, gate: "1"}
+          - exp_labels: {severity: critical, code: gates_unowned, namespace: p, job: lot, gate: "1"}
             exp_annotations:
               summary: No node serves gate 1
               description: No car is admitted there. `parkingd-ctl gates` and `members` show the cause.
@@ -104,7 +104,7 @@ tests:
       - eval_time: 75s
         alertname: GateDoubleOwned
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, gate: "1"}
+          - exp_labels: {severity: info, code: gates_contested, job: lot, gate: "1"}
             exp_annotations:
               summary: Two nodes serve gate 1
               description: The nodes are partitioned. Both record cars; nothing is lost.
@@ -130,7 +130,7 @@ tests:
       - eval_time: 2m
         alertname: ReplicasDiverge
         exp_alerts:
-          - exp_labels: {severity: critical, job: lot}
+          - exp_labels: {severity: critical, code: replicas_differ, job: lot}
             exp_annotations:
               summary: Two nodes saw the same events and hold different records
               description: A replica is damaged. It is repaired from the majority; check that machine's disk.
@@ -151,7 +151,7 @@ tests:
       - eval_time: 105s
         alertname: LotOverbooked
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot}
+          - exp_labels: {severity: info, code: overbooked, job: lot}
             exp_annotations:
               summary: There are 3 more cars than spaces
               description: Cars were tracked into a full lot, or admitted on both sides of a partition.
@@ -169,7 +169,7 @@ tests:
       - eval_time: 14m
         alertname: MemberFlapping
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot}
+          - exp_labels: {severity: warning, code: member_flapping, job: lot}
             exp_annotations:
               summary: A node repeatedly fails and returns
               description: Its machine, its power or its network is failing. Its log and `members` name it.
@@ -198,21 +198,21 @@ tests:
       - eval_time: 3m
         alertname: MemberLost
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot}
+          - exp_labels: {severity: warning, code: member_missing, job: lot}
             exp_annotations:
               summary: A node of the car park is suspect or dead
-              description: The others serve its gates. `parkingd-ctl members` names it.
+              description: Check its power and its network cable. `parkingd-ctl status` names it.
       - eval_time: 3m
         alertname: StorageFailing
         exp_alerts:
-          - exp_labels: {severity: critical, job: lot, instance: gary, reason: storage}
+          - exp_labels: {severity: critical, code: storage_failed, job: lot, instance: gary, reason: storage}
             exp_annotations:
               summary: The disk of gary rejects writes
               description: Free space on that disk, or replace it. Members with a working disk record its cars meanwhile.
       - eval_time: 8m
         alertname: ClockSkew
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, instance: gary, peer: joe}
+          - exp_labels: {severity: info, code: clock_skew, job: lot, instance: gary, peer: joe}
             exp_annotations:
               summary: The clocks of gary and joe are seconds apart
               description: Beyond five seconds the outvoted clock is ignored. Correct it.
@@ -222,7 +222,11 @@ tests:
       - series: parkingd_exits_total{job="lot", instance="gary", gate="1", match="exact"}
         values: 0+9x90
       - series: parkingd_exits_total{job="lot", instance="gary", gate="1", match="none"}
-        values: 0+1x90
+        values: 0+9x90
+      - series: parkingd_exits_total{job="few cars", instance="bob", gate="1", match="none"}
+        values: 0+0.5x90
+      - series: parkingd_exits_total{job="other", instance="ann", gate="1", match="none"}
+        values: 0+2x90
       - series: parkingd_exits_total{job="other", instance="ann", gate="1", match="exact"}
         values: 0+9x90
       - series: parkingd_messages_refused_total{job="lot", instance="gary", reason="auth"}
@@ -240,14 +244,14 @@ tests:
       - eval_time: 80m
         alertname: ExitsUnmatched
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot}
+          - exp_labels: {severity: info, code: camera_unmatched, job: lot}
             exp_annotations:
-              summary: More than 5 % of the exits match no entry
+              summary: More than 30 % of the exits match no entry
               description: An entry camera misreads or misses plates.
       - eval_time: 20m
         alertname: ForeignTraffic
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, reason: auth}
+          - exp_labels: {severity: info, code: peer_rejected, job: lot, reason: auth}
             exp_annotations:
               summary: "Foreign traffic is being rejected: auth"
               description: The sender has another cookie, cluster or version, or is not a parkingd node.
@@ -272,14 +276,14 @@ tests:
       - eval_time: 2m30s
         alertname: MajorityUnheard
         exp_alerts:
-          - exp_labels: {severity: warning, namespace: p, job: lot, instance: gary}
+          - exp_labels: {severity: warning, code: no_quorum, namespace: p, job: lot, instance: gary}
             exp_annotations:
               summary: gary cannot reach an etcd quorum
               description: The others serve its gates if they reach one. `parkingd-ctl status` on that node shows the response of etcd.
       - eval_time: 3m30s
         alertname: NoMajority
         exp_alerts:
-          - exp_labels: {severity: critical, namespace: p, job: lot}
+          - exp_labels: {severity: critical, code: no_quorum, namespace: p, job: lot}
             exp_annotations:
               summary: No node of lot reaches an etcd quorum
               description: No car is admitted. Exits are allowed, and recorded later. Start the members of etcd.
@@ -295,7 +299,7 @@ tests:
       - eval_time: 2m
         alertname: CertificateExpires
         exp_alerts:
-          - exp_labels: {severity: warning, instance: gary, certificate: api_cert}
+          - exp_labels: {severity: warning, code: certificate_expiring, instance: gary, certificate: api_cert}
             exp_annotations:
               summary: A certificate expires within 30 days
               description: "`parkingd-ctl status` on that node names the file. Replace it."
@@ -311,7 +315,7 @@ tests:
       - eval_time: 6m
         alertname: BackupFailing
         exp_alerts:
-          - exp_labels: {severity: warning, instance: gary}
+          - exp_labels: {severity: warning, code: backup_failed, instance: gary}
             exp_annotations:
               summary: The daily backup fails or is overdue
               description: "`parkingd-ctl doctor` on that node names the folder and the cause."
@@ -335,7 +339,7 @@ tests:
       - eval_time: 3m
         alertname: DeviceDown
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, device: gates.1.barrier}
+          - exp_labels: {severity: warning, code: barrier_failed, job: lot, device: gates.1.barrier}
             exp_annotations:
               summary: A node cannot use gates.1.barrier
               description: "`parkingd-ctl devices` shows the node and the cause."
@@ -358,35 +362,106 @@ tests:
       - eval_time: 2m
         alertname: CameraRefused
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot}
+          - exp_labels: {severity: warning, code: camera_refused, job: lot}
             exp_annotations:
               summary: Messages of camera (not configured) are refused
               description: Its cars are not recorded. `parkingd-ctl cameras` shows the cause.
       - eval_time: 2m
         alertname: CameraOffline
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, camera: west}
+          - exp_labels: {severity: warning, code: camera_offline, job: lot, camera: west}
             exp_annotations:
               summary: Camera west is offline
               description: Start Frigate, or check its connection to the broker.
       - eval_time: 2m
         alertname: CameraSilent
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, camera: north}
+          - exp_labels: {severity: warning, code: camera_silent, job: lot, camera: north}
             exp_annotations:
               summary: Camera north has stopped sending heartbeats
               description: Check its power and its network, and that the node in its URL runs.
       - eval_time: 11m
         alertname: CameraReadsBadly
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, camera: east}
+          - exp_labels: {severity: info, job: lot, camera: east}
             exp_annotations:
               summary: Camera east reads much worse than before
               description: Check its lens, its aim and its light.
       - eval_time: 11m
         alertname: CameraClock
         exp_alerts:
-          - exp_labels: {severity: warning, job: lot, camera: yard}
+          - exp_labels: {severity: info, code: camera_clock, job: lot, camera: yard}
             exp_annotations:
               summary: The clock of camera yard is wrong
               description: Set its clock, or give its time zone in its table.
+  - name: a warning that notifies raises one alert after a minute, and a quiet one none
+    interval: 15s
+    input_series:
+      - series: parkingd_warning{job="lot", instance="gary", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="joe", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="joe", code="disk_almost_full", severity="warning", subject="", notifies="true"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="joe", code="gate_closed", severity="warning", subject="gate 2", notifies="false"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: NodeWarning
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: NodeWarning
+        exp_alerts:
+          - exp_labels: {severity: critical, job: lot, code: lane_down, subject: gate 1}
+            exp_annotations:
+              summary: lot reports lane_down for gate 1
+              description: "`parkingd-ctl status` on gary says what is wrong, and what to do."
+          - exp_labels: {severity: warning, job: lot, code: disk_almost_full}
+            exp_annotations:
+              summary: lot reports disk_almost_full
+              description: "`parkingd-ctl status` on joe says what is wrong, and what to do."
+  - name: a warning is left to the alert with its code, as long as that one reports it
+    interval: 15s
+    input_series:
+      - series: parkingd_warning{job="lot", instance="gary", code="member_missing", severity="warning", subject="joe", notifies="true"}
+        values: 1x30
+      - series: parkingd_warning{job="lot", instance="gary", code="device_failed", severity="warning", subject="mqtt", notifies="true"}
+        values: 1x30
+      - series: parkingd_device_up{job="lot", instance="gary", device="mqtt"}
+        values: 0x30
+      - series: parkingd_cluster_members{job="lot", instance="gary", state="dead"}
+        values: 1x15 0x15
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: NodeWarning
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: NodeWarning
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: NodeWarning
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lot, code: member_missing, subject: joe}
+            exp_annotations:
+              summary: lot reports member_missing for joe
+              description: "`parkingd-ctl status` on gary says what is wrong, and what to do."
+  - name: a stray message raises no alert, and hides no refused camera
+    interval: 15s
+    input_series:
+      - series: parkingd_camera_state{job="lot", instance="gary", state="refused"}
+        values: 1x30
+      - series: parkingd_warning{job="lot", instance="gary", code="camera_refused", notifies="false"}
+        values: 1x30
+      - series: parkingd_warning{job="lot", instance="gary", code="camera_refused", notifies="true"}
+        values: _x12 1x18
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CameraRefused
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: CameraRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, code: camera_refused, job: lot}
+            exp_annotations:
+              summary: Messages of camera (not configured) are refused
+              description: Its cars are not recorded. `parkingd-ctl cameras` shows the cause.

@@ -40,6 +40,7 @@ LABELS = {
     "exits": {"gate", "match"},
     "admissions": {"gate", "decision", "reason"},
     "request_failures": {"code"},
+    "warning": {"code", "severity", "subject", "notifies"},
     "degraded": {"reason"},
     "event_loop_lag_seconds": {"le"},
     "stay_seconds": {"le"},

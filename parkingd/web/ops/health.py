@@ -7,16 +7,18 @@
               never depends on other nodes: a gate must keep working during a partition.
     degraded  The node is serving, but lacks other nodes, its disk, or an owner for some gate.
 
-A failing disk affects neither liveness nor readiness: the node still serves reads and hands over
-its gates, and a restart would not help.
+No warning affects liveness or readiness. With a failing disk or a lane that is down, the node still
+serves other requests, and a restart would not help.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from parkingd.formats.documents.printable import printable
+from parkingd.formats.documents.warning_rows import WarningRow
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.members import MemberState
@@ -87,12 +89,25 @@ def degradations(status: Status) -> list[str]:
     return [reason for reason in DEGRADATIONS if holds[reason]]
 
 
-def report(checks: Sequence[Check], degraded: Sequence[str], *, of: str) -> str:
+def rows_of(status: Status) -> list[WarningRow]:
+    """The warnings of the node, in its own order."""
+    return list(map(WarningRow, status.warnings, status.warning_codes, status.warning_remedies))
+
+
+def fault_lines(status: Status) -> Iterator[str]:
+    """The lines of a report about the faults that fail no probe."""
+    for reason in degradations(status):
+        yield f"degraded: {reason}: {DEGRADATIONS[reason]}"
+    for row in rows_of(status):
+        yield printable(f"{row.severity}: {row.code}: {row.text}")
+        yield printable(f"  {row.remedy}")
+
+
+def report(checks: Sequence[Check], notes: Sequence[str], *, of: str) -> str:
     """A readable report with one line per check: ``[+]lot ok``, ``[-]lot failed: why``."""
     lines = [
         f"[-]{check.name} failed: {check.problem}" if check.problem else f"[+]{check.name} ok"
         for check in checks
     ]
-    lines += [f"degraded: {reason}: {DEGRADATIONS[reason]}" for reason in degraded]
     has_passed = not any(check.problem for check in checks)
-    return "\n".join([*lines, f"{of} check {'passed' if has_passed else 'failed'}", ""])
+    return "\n".join([*lines, *notes, f"{of} check {'passed' if has_passed else 'failed'}", ""])

@@ -27,7 +27,7 @@ from prometheus_client.registry import Collector
 
 from parkingd import __version__
 from parkingd.protocol.api.device_refusals import CAMERA
-from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS
+from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.web.ops import tally
@@ -187,6 +187,12 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
     rows = [((reason,), float(reason in holding)) for reason in DEGRADATIONS]
     yield _gauges("degraded", "1 if the reason applies; the node still serves.", ("reason",), rows)
     yield _gauge("warnings", "Warnings that the status shows.", len(status.warnings))
+    yield _gauges(
+        "warning",
+        "Current warnings of this code and subject; absent while there is none.",
+        ("code", "severity", "subject", "notifies"),
+        Counter(map(_warning_labels, scrape.warnings)).items(),
+    )
     backups = scrape.daemon.backups
     yield _gauges(
         "backup_timestamp_seconds",
@@ -202,6 +208,14 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
     yield _count(
         "storage_failures", "Times that the disk began to fail.", scrape.tally.storage_failures
     )
+
+
+def _warning_labels(warning: NodeWarning) -> tuple[str, ...]:
+    """The other values of a warning may be free text, which must not become a label."""
+    kind, values = warning.kind, warning.values
+    subject = f"gate {values['gate']}" if "gate" in values else str(values.get("name", ""))
+    notifies = kind.notifies and not warning.is_minor
+    return kind.code, kind.severity.name.lower(), subject, "true" if notifies else "false"
 
 
 # --- other nodes ---------------------------------------------------------------------------------

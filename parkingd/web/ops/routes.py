@@ -38,7 +38,15 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.devices.signs import free_on_signs
 from parkingd.web.http.messages import JSON, Request, Response
 from parkingd.web.ops.day import Day
-from parkingd.web.ops.health import Check, degradations, live_checks, ready_checks, report
+from parkingd.web.ops.health import (
+    Check,
+    degradations,
+    fault_lines,
+    live_checks,
+    ready_checks,
+    report,
+    rows_of,
+)
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition
 from parkingd.web.ops.page import load_page, wants_page
 from parkingd.web.ops.scrape import DaemonView, MetricsInput
@@ -121,12 +129,12 @@ class Routes:
         return response
 
     async def _livez(self, is_verbose: bool) -> Response:
-        return _health("livez", live_checks(self._backend.daemon()), [], is_verbose=is_verbose)
+        return _health("livez", live_checks(self._backend.daemon()), None, is_verbose=is_verbose)
 
     async def _readyz(self, is_verbose: bool) -> Response:
         status = await self._backend.ask(ReadStatus(), Status)
         checks = ready_checks(self._backend.daemon(), status)
-        return _health("readyz", checks, degradations(status), is_verbose=is_verbose)
+        return _health("readyz", checks, status, is_verbose=is_verbose)
 
     async def _metrics(self, _: bool) -> Response:
         return Response(HTTPStatus.OK, exposition(await self._backend.scrape()), CONTENT_TYPE)
@@ -135,6 +143,7 @@ class Routes:
         status = await self._backend.ask(ReadStatus(), Status)
         members = await self._backend.ask(ReadMembers(), MemberList)
         more = {"degraded": degradations(status), **to_document(members)[1]}
+        more["warning_severities"] = [row.severity for row in rows_of(status)]
         return self._json(status, HTTPStatus.OK, more)
 
     async def _lot(self, _: bool) -> Response:
@@ -182,10 +191,11 @@ def not_answered(timeout_s: float) -> Failure:
     return Failure(ErrorCode.TIMED_OUT, reason, "see `parkingd-ctl status`")
 
 
-def _health(of: str, checks: list[Check], degraded: list[str], *, is_verbose: bool) -> Response:
+def _health(of: str, checks: list[Check], status: Status | None, *, is_verbose: bool) -> Response:
     """The probe response: ``ok``, or every check if one failed or the request is verbose."""
     has_passed = not any(check.problem for check in checks)
-    text = "ok\n" if has_passed and not is_verbose else report(checks, degraded, of=of)
+    degraded, faults = (degradations(status), list(fault_lines(status))) if status else ([], [])
+    text = "ok\n" if has_passed and not is_verbose else report(checks, faults, of=of)
     headers = ((DEGRADED_HEADER, ", ".join(degraded)),) if degraded else ()
     code = HTTPStatus.OK if has_passed else HTTPStatus.SERVICE_UNAVAILABLE
     return Response(code, text.encode(), headers=headers)

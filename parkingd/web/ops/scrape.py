@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from parkingd.core.time.ids import Now
 from parkingd.peers.transport.counters import Counters
+from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.node.node import Node
@@ -38,6 +39,7 @@ class MetricsInput:
     """The values from which one scrape's metrics are built."""
 
     status: Status
+    warnings: tuple[NodeWarning, ...]
     members: tuple[MemberRow, ...]
     """The node itself first."""
     gates: tuple[GateRow, ...]

@@ -118,6 +118,7 @@ class OpsService:
         node = daemon.node
         return MetricsInput(
             status=status,
+            warnings=tuple(node.office.view(daemon.now).warnings),
             members=members.items,
             gates=gates.items if isinstance(gates, GateList) else (),
             candidates=candidates.items,

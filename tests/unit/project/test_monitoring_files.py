@@ -9,6 +9,7 @@ from html import unescape
 import pytest
 from prometheus_client.core import Metric
 
+from parkingd.protocol.api.node_warnings import KINDS
 from parkingd.web.ops.health import DEGRADATIONS
 from parkingd.web.ops.metrics import families
 from tests import ROOT
@@ -28,7 +29,7 @@ TARGET_LABELS = {"namespace", "job", "instance"}
 
 REQUIRED = {
     *("GateUnowned", "GateDoubleOwned", "ReplicasDiverge", "LotOverbooked", "MemberFlapping"),
-    "NoMajority",
+    *("NoMajority", "NodeWarning"),
 }
 
 SUFFIXES = {
@@ -102,6 +103,13 @@ def test_every_alert_has_an_expression_a_severity_and_annotations() -> None:
     assert set(re.findall(r"severity: (\w+)", text)) == {"critical", "warning", "info"}
     explained = re.findall(r"^\| ((?:[A-Z]\w+(?:, )?)+) \|", REFERENCE.read_text(), re.MULTILINE)
     assert {name for names in explained for name in names.split(", ")} == set(names)
+
+
+def test_an_alert_that_stands_for_a_warning_pages_only_if_that_warning_notifies() -> None:
+    pairs = re.findall(r"severity: (\w+)\n +code: (\w+)", ALERTS.read_text())
+    assert pairs
+    for severity, code in pairs:
+        assert (severity != "info") == KINDS[code].notifies, code
 
 
 def test_the_alerts_that_matter_most_are_tested() -> None:

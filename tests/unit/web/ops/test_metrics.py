@@ -28,8 +28,9 @@ from parkingd.protocol.api.commands import (
     Track,
 )
 from parkingd.protocol.api.effects import Effects, Level, Notice, Reply
-from parkingd.protocol.api.facts import DevicesConfigured
+from parkingd.protocol.api.facts import DevicesConfigured, MachineWarnings
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
 from parkingd.web.ops import service
 from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
@@ -477,3 +478,23 @@ def test_a_camera_has_its_shares_of_the_last_day(ops: OpsOnStage) -> None:
     assert values["camera_cars"] == {("north",): 4, ("south",): 0}
     assert values["camera_unreadable_ratio"] == {("north",): 0.25}
     assert values["camera_unmatched_ratio"] == {("north",): 0.75}
+
+
+def test_the_warnings_are_one_metric_and_fail_no_probe(ops: OpsOnStage) -> None:
+    assert "warning" not in scrape(ops)
+    warnings = (
+        WarningKind.GATE_CLOSED.of(gate=2, note=" for ABC123"),
+        WarningKind.CAMERA_SILENT.of(name="yard")._replace(is_minor=True),
+        WarningKind.LANE_DOWN.of(gate=1, lane="gate 1", reason="no relay", hint="Plug it in."),
+    )
+    ops.box.observe(MachineWarnings(tuple(it.kind for it in warnings), warnings))
+    assert scrape(ops)["warning"] == {
+        ("lane_down", "true", "critical", "gate 1"): 1,
+        ("camera_silent", "false", "warning", "yard"): 1,
+        ("gate_closed", "false", "warning", "gate 2"): 1,
+    }
+    assert ops.get("/readyz").body == b"ok\n"
+    report = ops.get("/readyz?verbose").body.decode()
+    assert f"critical: lane_down: {warnings[2].text}\n  Plug it in.\nwarning: " in report
+    status = json.loads(ops.get("/v1/status").body)
+    assert status["warning_severities"] == ["critical", "warning", "warning"]
