@@ -543,6 +543,15 @@ class CameraList(ListAnswer[Camera]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Remark:
+    """A sentence of the answer, in the form for programs."""
+
+    code: str
+    text: str
+    values: Mapping[str, str | int]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
     """One device, as one node sees it."""
 
@@ -552,6 +561,7 @@ class Device:
     node: str | None
     state: str
     reason: str
+    remark: Remark | None = None
     time: datetime | None
 
 
@@ -578,6 +588,7 @@ class DeviceChangeList(ListAnswer[DeviceChange]):
     items: tuple[DeviceChange, ...]
     dry_run: bool
     warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
     removed: tuple[str, ...] = ()
 
 
@@ -606,6 +617,7 @@ class EndpointRow:
     node: str
     state: str
     reason: str
+    remark: Remark | None = None
     checked: datetime | None
 
 
@@ -693,6 +705,7 @@ class UserLink(Answer):
     link: str
     until: datetime
     warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -721,6 +734,7 @@ class Revocation(Answer):
     removed: int
     lacking: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -741,6 +755,7 @@ class Change(Answer):
     what: str = ""
     settings: tuple[SettingChange, ...] = ()
     warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -749,6 +764,7 @@ class FailedRow:
 
     line: int
     reason: str
+    remark: Remark | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -768,6 +784,7 @@ class ImportResult(Answer):
     failed: tuple[FailedRow, ...]
     failed_count: int
     warnings: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
     skipped_rows: tuple[SkippedRows, ...] = ()
     entered_again: tuple[str, ...] = ()
 

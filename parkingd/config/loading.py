@@ -173,7 +173,7 @@ def load_config(
     values: dict[str, Value] = {}
     for depth, (layer, origins) in enumerate(layers):
         for key, raw in layer.items():
-            values[key] = Value(key, raw, origins[key], depth)
+            values[key] = Value(key, raw, origins[key], depth, is_from_file=layer is from_file)
     if path is not None and "cookie" in from_file:
         warnings += cookie_warnings(path, environ.get("HOME"))
     if "cookie" in flags:

@@ -55,6 +55,7 @@ class Value:
     origin: str
     depth: int
     """The precedence of its layer; the greater depth wins."""
+    is_from_file: bool = False
 
     def invalid(self, what: str, allowed: str) -> ConfigError:
         """The error for this value. Secrets are redacted."""
@@ -129,7 +130,7 @@ class Settings:
                 raise value.invalid("is not a number", allowed)
             case int(number):
                 pass
-            case str(text) if value.origin.startswith("file "):
+            case str(text) if value.is_from_file:
                 raise value.invalid("is a string, not a number", f"{allowed}, without quotes")
             case str(text) if re.fullmatch(r"-?[0-9]{1,12}", text.strip()):
                 number = int(text)
@@ -281,7 +282,7 @@ class Settings:
         return Address(host, port)
 
     def _in_file(self, key: str) -> bool:
-        return self._values[key].origin.startswith("file ")
+        return self._values[key].is_from_file
 
 
 def _peer(value: Value, item: object) -> Address:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import cache, partial
 
 from parkingd.core.lot.registers import TIME_ZONE
+from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import NO_ZONE, NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule
@@ -27,7 +28,9 @@ def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | Li
             return command
         if (zone := command.value and stored(str(command.value))) not in NamedZones():
             hint = f"give a name such as Europe/Berlin, or {NO_ZONE}"
-            raise UsageError(f"{command.value!r} is not the name of a time zone", hint)
+            raise UsageError(
+                Coded(f"{command.value!r} is not the name of a time zone", "not_a_zone"), hint
+            )
         return replace(command, value=zone)
     if isinstance(command, ListPlate):
         return replace(command, row=completed(command.row))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble
+from parkingd.core.remarks import code_of
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
 from parkingd.formats.documents.document_values import Document
@@ -35,7 +36,7 @@ def contact_of(
             return contact._replace(content=Content.CAR, detail=answer.reason)
         cause = Cause.NOT_RECORDED if isinstance(reading, Car) else Cause.NOT_UNDERSTOOD
         return contact._replace(
-            cause=Cause.WRONG_FORMAT if answer.reason.startswith(OTHER_FORMAT) else cause,
+            cause=Cause.WRONG_FORMAT if code_of(answer.reason) == OTHER_FORMAT else cause,
             detail="; ".join(filter(None, (answer.reason, answer.hint))),
         )
     if isinstance(reading, Car):

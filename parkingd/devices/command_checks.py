@@ -9,6 +9,7 @@ from typing import Final
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.lot.devices import Devices, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
+from parkingd.core.remarks import Coded
 from parkingd.devices.mqtt.topics import matches
 from parkingd.errors import UsageError
 
@@ -24,12 +25,18 @@ _TOGGLE: Final = re.compile(r"(?<![a-z_])toggle\b", re.IGNORECASE)
 def check_command(relay: Relay, devices: Devices) -> Iterator[str]:
     """Raises UsageError, and yields warnings. A preset has neither."""
     if any(map(_TOGGLE.search, relay.texts)):
-        yield f"{relay.name}: a command that toggles can leave the relay closed, or close the arm"
+        yield Coded(
+            f"{relay.name}: a command that toggles can leave the relay closed, or close the arm",
+            "command_toggles",
+        )
     if relay.http is not None:
         yield from _check_secrets(relay)
     elif relay.topic:
         if relay.broker is None:
-            raise UsageError(f"{relay.name}: a topic needs a broker", "add the table [mqtt]")
+            raise UsageError(
+                Coded(f"{relay.name}: a topic needs a broker", "broker_needed"),
+                "add the table [mqtt]",
+            )
         for name, table in devices.cameras.items():
             if matches(str(table.get("topic", "")), relay.topic):
                 what = f"{place_of_camera(name)} would take the commands of {relay.name} for cars"

@@ -21,6 +21,7 @@ from parkingd.core.lot.device_tables import (
 )
 from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
+from parkingd.core.remarks import Coded, about_field
 from parkingd.devices.command_checks import check_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
@@ -63,7 +64,8 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
             if password := str(login.get(PASSWORD, "")):
                 if len(password) > PASSWORD_LENGTH_MAX or not password.isprintable():
                     hint = f"give at most {PASSWORD_LENGTH_MAX} printable characters"
-                    raise UsageError(f"{device.name}: password is not valid", hint)
+                    what = f"{device.name}: password is not valid"
+                    raise UsageError(about_field(PASSWORD, what), hint)
                 new = replace(device, secret=f"{PASSWORDS}.{secrets.token_hex(8)}")
                 secret, sealed = seal(password, new)
                 login[PASSWORD] = secret
@@ -101,23 +103,35 @@ def _check_cameras(devices: Devices) -> Iterator[str]:
         yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))
         if camera.topic and not camera.format.id:
             keys = "id" if camera.format.is_loop else "id or time"
-            yield f"{where}: without {keys}, only the owner of the gate records a message"
+            yield Coded(
+                f"{where}: without {keys}, only the owner of the gate records a message",
+                "only_owner_records",
+            )
         elif not (camera.format.id or camera.format.is_loop):
-            yield f"{where}: without id or time, copies at several nodes may count twice"
+            yield Coded(
+                f"{where}: without id or time, copies at several nodes may count twice",
+                "copies_count_twice",
+            )
         has_barrier = isinstance(camera.gate, int) and devices.barrier(camera.gate)
         if has_barrier and not camera.ask and (camera.is_two_way or camera.direction != OUT):
-            yield f"{where}: without ask = true, a car that comes in does not open the barrier"
+            yield Coded(
+                f"{where}: without ask = true, a car that comes in does not open the barrier",
+                "camera_only_counts",
+            )
 
 
 def _check_authorities(devices: Devices) -> None:
     for it in (it for it in devices.endpoints() if it.ca):
         if isinstance(it, Relay) and "PRIVATE KEY" in it.ca:
-            raise UsageError(f"{it.name}: ca contains a private key", "give only the certificate")
+            raise UsageError(
+                about_field("ca", f"{it.name}: ca contains a private key"),
+                "give only the certificate",
+            )
         try:
             ssl.create_default_context(cadata=it.ca)
         except (ssl.SSLError, TypeError, ValueError):
             hint = "give the whole PEM certificate"
-            raise UsageError(f"{it.name}: ca is not valid", hint) from None
+            raise UsageError(about_field("ca", f"{it.name}: ca is not valid"), hint) from None
 
 
 def _check_topics(devices: Devices) -> Iterator[str]:
@@ -129,11 +143,16 @@ def _check_topics(devices: Devices) -> Iterator[str]:
             if devices.mqtt is not None and table.get("format") == "frigate":
                 yield f"{where}: without topic, it takes no messages from the broker"
         elif devices.mqtt is None:
-            raise UsageError(f"{where}: a topic needs a broker", "add the table [mqtt]")
+            raise UsageError(
+                Coded(f"{where}: a topic needs a broker", "broker_needed"), "add the table [mqtt]"
+            )
         else:
             taken = repr([table.get(it) for it in _SELECTING_KEYS])
             if (first := takers.setdefault(taken, where)) != where:
-                yield f"{where} takes the same messages as {first}: give each its camera or only"
+                yield Coded(
+                    f"{where} takes the same messages as {first}: give each its camera or only",
+                    "same_messages",
+                )
 
 
 def _check_outputs(devices: Devices) -> Iterator[str]:
@@ -148,7 +167,7 @@ def _check_outputs(devices: Devices) -> Iterator[str]:
         yield from check_command(it, devices)
         output = (it.address, it.relay, it.topic, it.texts, it.http and it.secret)
         if (first := users.setdefault(output, it.name)) != it.name:
-            what = f"{it.name} has the same relay as {first}"
+            what = Coded(f"{it.name} has the same relay as {first}", "same_relay")
             if it.name.startswith(SIGNS):
                 raise UsageError(what, "give the lamp a relay of its own")
             yield what

@@ -17,6 +17,7 @@ from time import time_ns, tzset
 from typing import Final
 from zoneinfo import ZoneInfo
 
+from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import (
     DAY_MS,
     ZONE_LENGTH_MAX,
@@ -104,7 +105,14 @@ def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
         stored = ""
     if not 0 < len(stored) <= ZONE_LENGTH_MAX:
         hint = "give a name such as Europe/Berlin; the package tzdata has the zones"
-        raise UsageError(f"this machine does not know the time zone {zone[:40]!r}", hint)
+        raise UsageError(
+            Coded(
+                f"this machine does not know the time zone {zone[:40]!r}",
+                "unknown_zone",
+                zone=zone[:40],
+            ),
+            hint,
+        )
     return stored
 
 

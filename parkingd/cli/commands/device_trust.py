@@ -12,11 +12,10 @@ from parkingd.core.lot.endpoint_tables import PEM_START, TLS_KEYS
 from parkingd.core.lot.relay_tables import HTTPS_PORT
 from parkingd.errors import UsageError
 from parkingd.formats.lists.source_file import read_text
-from parkingd.protocol.api.device_refusals import CERTIFICATE_OFFER
+from parkingd.protocol.api.device_refusals import offered_certificate
 from parkingd.protocol.devices.export import toml_value
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
 
-_OFFER: Final = re.compile(CERTIFICATE_OFFER.format(port=r"(\d+)", fingerprint=r"(\w+)"))
 _PEM: Final = re.compile(rf"{PEM_START}[^-]+-----END CERTIFICATE-----")
 
 
@@ -39,9 +38,13 @@ def with_ca_files(file: str, folder: Path) -> str:
         return file  # The node says what is wrong with it.
 
 
-def offered_certificates(reasons: Iterable[str]) -> set[tuple[str, str]]:
-    """The ports and fingerprints in the reports about a relay."""
-    return {(it[1], it[2]) for it in map(_OFFER.search, reasons) if it}
+def offered_certificates(rows: Iterable[dict[str, Any]]) -> set[tuple[str, str]]:
+    """The ports and fingerprints in the reports about a relay. Version 0.4.0 sends no remark."""
+    offers = (
+        it["remark"]["values"] if "remark" in it else offered_certificate(it["reason"] or "")
+        for it in rows
+    )
+    return {(it["port"], it["fingerprint"]) for it in offers if "fingerprint" in it}
 
 
 def pinned_line(barrier: dict[str, Any], port: str, fingerprint: str) -> str:

@@ -88,7 +88,7 @@ def _test(session: Session) -> int:
 
 
 def _propose_fingerprint(session: Session, rows: list[Document]) -> None:
-    offers = offered_certificates(it["reason"] or "" for it in rows)
+    offers = offered_certificates(rows)
     if len(offers) > 1:
         session.warn(["the nodes see different certificates: check who has the relay's address"])
     if len(offers) != 1 or isinstance(export := session.call_batch("devices_export", {}), Trouble):

@@ -27,7 +27,6 @@ from parkingd.formats.lists.known_names import likely_holder
 from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate, periods_of
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
-from parkingd.protocol.api.list_arguments import LIFTS_DENIAL, TAKES_AWAY
 from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.time_zones import stored_zone, use_zone
 
@@ -227,9 +226,8 @@ def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | Non
         if isinstance(answer, Trouble):
             return answer
         tally.node = answer["node"]
-        for warning in answer.get("warnings", ()):
-            if not warning.startswith((LIFTS_DENIAL, TAKES_AWAY)):  # The plan has named those.
-                tally.warn(warning)
+        for warning in _beyond_plan(answer):
+            tally.warn(warning)
         failed = {it["line"]: it["reason"] for it in answer["failed"]}
         for planned, _ in batch:
             for line in planned.lines:
@@ -240,6 +238,18 @@ def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | Non
                 else:
                     tally.accepted += 1
     return None
+
+
+def _beyond_plan(answer: Document) -> list[str]:
+    """The warnings other than the losses, which the plan has named."""
+    warnings = answer.get("warnings", ())
+    if "remarks" not in answer:  # Version 0.4.0 or older sends no codes.
+        return [
+            it for it in warnings if not it.startswith(("the request lifts", "the request takes"))
+        ]
+    codes = ("denial_lifted", "access_shortened", "details_replaced")
+    losses = {it["text"] for it in answer["remarks"] if it["code"] in codes}
+    return [it for it in warnings if it not in losses]
 
 
 def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:

@@ -40,6 +40,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "clock_offset_s refused_at refused_by refused_sender cause cars exits unreadable_share "
     "unmatched_share",
     "DeviceList": "device type address node state time reason",
+    "EndpointList": "name node state reason checked",
     "DeviceChangeList": "device change what",
     "TokenList": "name role source created by",
     "UserList": "name role has_password created by",
@@ -486,7 +487,7 @@ def _flat(
     """The fields with their paths, such as ``gates.owned``. The fields in ``whole`` are not
     flattened."""
     for field, value in document.items():
-        if not prefix and field in ENVELOPE:
+        if not prefix and field in (*ENVELOPE, "remarks"):
             continue
         if isinstance(value, dict) and field not in whole:
             yield from _flat(value, f"{prefix}{field}.", whole)

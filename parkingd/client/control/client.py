@@ -25,6 +25,7 @@ from stat import S_ISSOCK
 from typing import Any, ClassVar, Final, NamedTuple
 
 from parkingd.client.control.connection import Connection
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control.control_wire import (
     DEADLINE_MS_MAX,
@@ -281,6 +282,8 @@ def _error_as_trouble(reply: Reply | Trouble) -> Reply | Trouble:
 def trouble_of(reply: Reply) -> Trouble:
     """The daemon's error reply as Trouble."""
     code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
+    if remark := reply.body.get("remark"):
+        reason = Coded(reason, remark["code"], **remark["values"])
     return Trouble(code, reason, hint, reply.node)
 
 

@@ -11,9 +11,10 @@ from typing import IO
 
 from parkingd.client.control.client import CODE_USAGE, Trouble
 from parkingd.client.operations.asking import Ask
+from parkingd.core.remarks import code_of
 from parkingd.formats.documents.document_values import Document
 from parkingd.storage.disk.data_dir import fsync_directory
-from parkingd.storage.disk.files import NO_ROOM_HINT
+from parkingd.storage.disk.files import NO_ROOM
 
 
 def save_backup(ask: Ask, path: Path) -> Document | Trouble:
@@ -62,7 +63,7 @@ def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Docume
         machine = ask("machine", {})
         data_dir = None if isinstance(machine, Trouble) else machine["data_dir"]
         return _through_file(ask, out, data_dir if os.access(data_dir or "", os.W_OK) else folder)
-    if isinstance(part, Trouble) and part.hint == NO_ROOM_HINT and folder:
+    if isinstance(part, Trouble) and _lacks_room(part) and folder:
         return part if isinstance(answer := _through_file(ask, out, folder), Trouble) else answer
     while not isinstance(part, Trouble):
         size += out.write(part.pop("data"))
@@ -71,6 +72,11 @@ def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Docume
             return part | {"kind": "Backup", "path": "-", "bytes": size}
         part = ask("backup", {"copy": copy, "offset": size})
     return part
+
+
+def _lacks_room(why: Trouble) -> bool:
+    """Version 0.4.0 sends no code, so its hint is recognised."""
+    return code_of(why.reason) == NO_ROOM or why.hint.startswith("free some space, or give a file")
 
 
 def _through_file(ask: Ask, out: IO[bytes], parent: Path | None) -> Document | Trouble:

@@ -11,6 +11,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import Terms
+from parkingd.core.remarks import Coded
 
 NEVER_MS: Final = 2**63
 
@@ -113,7 +114,7 @@ def written(
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
     new = row._replace(**{name: getattr(old, name) for name in keeps})
     if new.from_ms and new.start >= new.end:
-        raise ValueError("the entry would expire before it begins")
+        raise ValueError(Coded("the entry would expire before it begins", "never_valid"))
     return new._replace(zone=(new.zone or row.zone or old.zone) if new.days or new.hours else "")
 
 

@@ -12,6 +12,7 @@ from functools import lru_cache
 from itertools import chain, groupby
 from typing import Final, NamedTuple
 
+from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import DAY_MS, offset_at, weekday, zone_name
 
 PERMIT_LENGTH_MAX: Final = 40
@@ -122,7 +123,12 @@ def weekdays(text: str) -> frozenset[int]:
     for item in _items(text) or ["daily"]:
         ends = [_weekday(word) for word in _DAY_SETS.get(item, item).split("-")]
         if len(ends) > 2 or -1 in ends:
-            raise ValueError(f"{text[:40]!r} does not name weekdays, such as mon-fri or sat,sun")
+            raise ValueError(
+                Coded(
+                    f"{text[:40]!r} does not name weekdays, such as mon-fri or sat,sun",
+                    "invalid_days",
+                )
+            )
         days.update((ends[0] + step) % 7 for step in range((ends[-1] - ends[0]) % 7 + 1))
     return frozenset(days)
 
@@ -144,11 +150,18 @@ def minute_ranges(text: str) -> tuple[tuple[int, int], ...]:
     for item in _items(text) or ["0-24"]:
         ends = [_minute(word) for word in item.split("-")]
         if len(ends) != 2 or -1 in ends or ends[0] in (ends[1], DAY_MINUTES):
-            raise ValueError(f"{text[:40]!r} does not name hours, such as 08:00-18:00 or 22-6")
+            raise ValueError(
+                Coded(
+                    f"{text[:40]!r} does not name hours, such as 08:00-18:00 or 22-6",
+                    "invalid_hours",
+                )
+            )
         start, end = ends
         ranges.add((start, end if end > start else end + DAY_MINUTES))
     if len(ranges) > RANGES_MAX:
-        raise ValueError(f"an entry has at most {RANGES_MAX} ranges of hours")
+        raise ValueError(
+            Coded(f"an entry has at most {RANGES_MAX} ranges of hours", "invalid_hours")
+        )
     return tuple(sorted(ranges))
 
 

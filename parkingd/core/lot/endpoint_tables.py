@@ -6,6 +6,7 @@ import re
 from typing import Final, TypedDict
 
 from parkingd.core.lot.table_keys import CheckedTable, Key
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 
 PASSWORD: Final = "password"
@@ -70,7 +71,9 @@ def endpoint_fields(
     if found is None or not 1 <= int(found[3] or port) <= 65_535:
         more = "" if address else ", and no URL"
         more += "; for HTTPS, add tls = true" if text.startswith("https:") else ""
-        raise given.invalid(key, f'give HOST or HOST:PORT, as "10.0.0.21:{port}"{more}')
+        example = f"10.0.0.21:{port}"
+        hint = f'give HOST or HOST:PORT, as "{example}"{more}'
+        raise given.invalid(key, hint if address else Coded(hint, "not_a_host", example=example))
     if _MISTYPED_IP.fullmatch(found[2] or ""):
         raise given.invalid(key, "an IP address has four numbers up to 255, without leading zeros")
     user, secret = given.text("user", user), given.text(PASSWORD)

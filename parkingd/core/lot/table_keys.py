@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple, TypeAlias
 
+from parkingd.core.remarks import Coded, about_field, reworded
 from parkingd.errors import UsageError
 
 Table: TypeAlias = Mapping[str, object]
@@ -37,7 +38,12 @@ class Key(NamedTuple):
     def wanted(self) -> str:
         """The valid values, in words."""
         if isinstance(self.values, range):
-            return f"an integer from {self.values[0]} to {self.values[-1]}"
+            return Coded(
+                f"an integer from {self.values[0]} to {self.values[-1]}",
+                "out_of_range",
+                min=self.values[0],
+                max=self.values[-1],
+            )
         *others, last = (
             f'"{it}"' if isinstance(it, str) else _TYPE_NAMES[it] for it in self.values
         )
@@ -59,7 +65,8 @@ class CheckedTable:
                 what = f"{where}: unknown key {str(name)[:40]!r}"
                 raise UsageError(what, f"the keys are {', '.join(keys)}")
             if not keys[name].accepts(value):
-                raise self.invalid(name, f"give {keys[name].wanted}")
+                wanted = keys[name].wanted
+                raise self.invalid(name, reworded(wanted, f"give {wanted}"))
         for name, key in keys.items():
             if key.is_required and name not in table:
                 raise self.missing(name, f"give {key.wanted}")
@@ -78,9 +85,12 @@ class CheckedTable:
         return bool(self.values.get(name, default))
 
     def invalid(self, name: str, hint: str) -> UsageError:
-        """The error for a wrong value."""
-        return UsageError(f"{self.where}: {name} is not valid", hint)
+        """The error for a wrong value. It takes the code of the hint."""
+        reason = reworded(hint, f"{self.where}: {name} is not valid")
+        return UsageError(about_field(name, reason), hint)
 
     def missing(self, name: str, hint: str) -> UsageError:
         """The error for a required key."""
-        return UsageError(f"{self.where}: {name} is missing", hint)
+        return UsageError(
+            Coded(f"{self.where}: {name} is missing", "missing_value", field=name), hint
+        )

@@ -19,6 +19,7 @@ from typing import Final
 from parkingd.core.lot.device_tables import PASSWORDS
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
+from parkingd.core.remarks import Coded
 from parkingd.devices.feed import DeviceFeed
 from parkingd.devices.notifications.result import Result
 from parkingd.formats.documents.printable import printable
@@ -95,7 +96,8 @@ class NotificationService:
             result = await self._run(given, None)
             if result.error:
                 hint = "it begins with https:// or http://" if given.kind else _EXAMPLES
-                done(Failure(ErrorCode.USAGE, f"the URL cannot be used: {result.error}", hint))
+                reason = f"the URL cannot be used: {result.error}"
+                done(Failure(ErrorCode.USAGE, Coded(reason, "unusable_url", field="url"), hint))
                 return
             secret = f"{PASSWORDS}.{secrets.token_hex(8)}"
             new = replace(given, kind=given.kind or result.service, secret=secret, password=None)

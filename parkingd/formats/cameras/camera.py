@@ -11,6 +11,7 @@ from typing import Final
 
 from parkingd.core.lot.devices import IN, OUT
 from parkingd.core.plates.normalization import TAG, UNREAD_WORDS, UNREADABLE, normalise_plate
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.formats import FORMATS, Format
 from parkingd.formats.cameras.messages import Message
@@ -89,8 +90,8 @@ class Camera:
         if meets(message, known.heartbeat) and not has(message, known.event):
             return Heartbeat()
         if known.signature and not has(message, known.signature):
-            what = f"{OTHER_FORMAT} {self.given['format']}"
-            raise UsageError(what, _contents(message))
+            what = f"the message does not have the format {self.given['format']}"
+            raise UsageError(Coded(what, OTHER_FORMAT), _contents(message))
         name = {path: it for path, it in known.only.items() if path == known.camera}
         is_own_car = has(message, known.plate) and mismatch(message, name) is None
         return PassedOver(reason, "filtered" if is_own_car else "")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final, TypeAlias
 
-OTHER_FORMAT: Final = "the message does not have the format"
-"""The beginning of the reason for a message that has nothing of its camera's format."""
+OTHER_FORMAT: Final = "other_format"
+"""The code of the reason for a message that has nothing of its camera's format."""
 
 
 @dataclass(frozen=True, slots=True)

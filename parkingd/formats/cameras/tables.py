@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.lot.devices import IN
+from parkingd.core.remarks import Coded, about_field
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import OPPOSITE, Camera
 from parkingd.formats.cameras.formats import FORMATS, Format
@@ -183,7 +184,9 @@ class _Table:
     def required(self, key: str, value: str | None, hint: str) -> str:
         """The value of a required key."""
         if not value:
-            raise ConfigError(f"{self._where}: {key} is missing", hint)
+            raise ConfigError(
+                Coded(f"{self._where}: {key} is missing", "missing_value", field=key), hint
+            )
         return value
 
     def gate(self) -> int | str:
@@ -235,7 +238,8 @@ class _Table:
         ):
             return {(name.lower() if allowed else name): str(text) for name, text in given.items()}
         wanted = f" that are {' or '.join(allowed)}" if allowed else ", with dotted keys in quotes"
-        raise ConfigError(f"{self._where}: {key} is not valid", f"give a table of strings{wanted}")
+        what = about_field(key, f"{self._where}: {key} is not valid")
+        raise ConfigError(what, f"give a table of strings{wanted}")
 
     def condition(self, key: str, path: str) -> dict[str, str]:
         """The condition that this path has the value of this key; empty if the key is absent."""
@@ -269,4 +273,5 @@ class _Table:
             raise self._invalid("zone", hint) from None
 
     def _invalid(self, key: str, hint: str) -> ConfigError:
-        return ConfigError(f"{self._where}: {key} = {self._table[key]!r} is not valid", hint)
+        what = f"{self._where}: {key} = {self._table[key]!r} is not valid"
+        return ConfigError(about_field(key, what), hint)

@@ -20,6 +20,8 @@ def without_other_plates(document: Document, *, keeps_keys: bool = True) -> Docu
     """The document without other plates. ``keeps_keys``: a list of plates is empty, not absent."""
     found: Document = {}
     for key, value in document.items():
+        if key == "remarks":  # They repeat the warnings, with their plates as values.
+            continue
         if key in PLATE_LISTS:
             found |= {key: []} if keeps_keys else {}
         elif key in SENTENCES:

@@ -64,12 +64,19 @@ def to_document(outcome: Outcome) -> tuple[str, Document]:
     return kind, _with_items(kind, body) if "rows" in body else body
 
 
+def to_fields(part: object) -> Document:
+    """The JSON object of a dataclass or named tuple."""
+    record: type = type(part)
+    return dict(_kind_and_writer(record)[1](part))
+
+
 def json_fields(record: type) -> Iterator[tuple[str, Any, Key]]:
     """For each JSON key of a dataclass or named tuple: the field's name, its type, and the key."""
     for name, hint in get_type_hints(record, include_extras=True).items():
         keys = [note for note in getattr(hint, "__metadata__", ()) if isinstance(note, Key)]
         for key in keys or [Key(name)]:
-            yield name, hint, key._replace(name=key.name or name)
+            shown = get_type_hints(key.view)["return"] if key.view else hint
+            yield name, shown, key._replace(name=key.name or name)
 
 
 def form_or_type(hint: Any) -> Any:
@@ -102,9 +109,17 @@ def _writer(hint: Any) -> _Writer | None:
     raise TypeError(f"the type {hint} has no JSON form")
 
 
+def _key_writer(key: Key, hint: Any) -> _Writer | None:
+    write: _Writer | None = len if key.is_count else _writer(hint)
+    view: _Writer | None = key.view
+    if view and write:
+        return lambda value: write(view(value))
+    return view or write
+
+
 def _record_writer(record: Any) -> _Writer:
     fields = list(json_fields(record))
-    plan = [(key.name, name, len if key.is_count else _writer(hint)) for name, hint, key in fields]
+    plan = [(key.name, name, _key_writer(key, hint)) for name, hint, key in fields]
     omitted = {key.name for _, _, key in fields if key.omit_empty}
 
     def write(value: object) -> Document:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from parkingd.core.cars.tickets import replaces
+from parkingd.core.remarks import Coded
 from parkingd.formats.lists.known_list import PlateRow
 from parkingd.formats.lists.records import BadRow, SkippedRow
 from parkingd.protocol.values.limits import PERIODS_MAX
@@ -25,12 +26,26 @@ def resolve(
         if rival is None and len(used) < PERIODS_MAX:
             used.append(row)
         elif rival is None:
-            left_out.append(BadRow(row.line, f"too many periods: {PERIODS_MAX} for a plate"))
+            left_out.append(
+                BadRow(
+                    row.line,
+                    Coded(f"too many periods: {PERIODS_MAX} for a plate", "too_many_periods"),
+                )
+            )
         elif rival.ticket == row.ticket or row.ticket.end <= rival.ticket.start:
-            left_out.append(SkippedRow(row.line, f"{key} is also in line {rival.line}"))
+            left_out.append(
+                SkippedRow(
+                    row.line,
+                    Coded(f"{key} is also in line {rival.line}", "repeats_line", line=rival.line),
+                )
+            )
         else:
             why = "denies it" if rival.is_denied and not row.is_denied else "is used"
-            reason = f"{key} is also in line {rival.line} with other facts; that line {why}"
+            reason = Coded(
+                f"{key} is also in line {rival.line} with other facts; that line {why}",
+                "contradicts_line",
+                line=rival.line,
+            )
             left_out.append(BadRow(row.line, reason))
     return sorted(used, key=lambda row: row.ticket.start), left_out
 

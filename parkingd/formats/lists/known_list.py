@@ -26,6 +26,7 @@ from parkingd.core.events.terms import (
 )
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import unescape_formula
 from parkingd.formats.lists.access_words import Access, denial_in
@@ -226,8 +227,11 @@ class KnownList:
                 dates.observe(word)
         if dates.is_ambiguous and dates.order is None:
             raise UsageError(
-                f"{dates.ambiguous} is ambiguous: no other date shows whether the day or"
-                " the month comes first",
+                Coded(
+                    f"{dates.ambiguous} is ambiguous: no other date shows whether the day or"
+                    " the month comes first",
+                    "ambiguous_dates",
+                ),
                 "add --dates day-first or --dates month-first",
             )
         return dates.order
@@ -248,7 +252,9 @@ class KnownList:
             said = {column: words[_cell(record, column)] for column, words in layout.access.items()}
             meanings = set(said.values())
             if Access.IGNORE in meanings:
-                self.rows.append(SkippedRow(record.line, "--word ignores it"))
+                self.rows.append(
+                    SkippedRow(record.line, Coded("--word ignores it", "ignored_by_choice"))
+                )
                 continue
             is_denied = (
                 True if Access.DENY in meanings else False if Access.ALLOW in meanings else None
@@ -285,7 +291,12 @@ class KnownList:
                     raise ValueError(f"the {field} has more than {length_max} characters")
             from_ms, until_ms = self._limit(texts["from"], False), self._limit(texts["until"], True)
             if from_ms is not None and until_ms is not None and until_ms <= from_ms:
-                raise ValueError(f"it ends ({texts['until']}) before it begins ({texts['from']})")
+                raise ValueError(
+                    Coded(
+                        f"it ends ({texts['until']}) before it begins ({texts['from']})",
+                        "ends_before_start",
+                    )
+                )
             days = parse_days(_value(texts["days"].strip("[]")))
             hours = parse_hours(_value(texts["hours"].strip("[]")))
         except ValueError as error:
@@ -316,9 +327,15 @@ class KnownList:
         if isinstance(plate, BadPlate):
             raise ValueError(plate.reason)
         if _NOT_ONE_PLATE.search(cell) or _PLATE_AND_REMARK.search(cell) or _has_text(cell):
-            raise ValueError(f"{cell!r} is not one plate: give each plate in full, in its own cell")
+            raise ValueError(
+                Coded(
+                    f"{cell!r} is not one plate: give each plate in full, in its own cell",
+                    "not_one_plate",
+                    cell=cell,
+                )
+            )
         if normalise_plate(cell) in UNREAD_WORDS:
-            raise ValueError(f"{cell!r} is a placeholder, not a plate")
+            raise ValueError(Coded(f"{cell!r} is a placeholder, not a plate", "not_a_plate"))
         return plate
 
     def _limit(self, text: str, is_end: bool) -> int | None:
@@ -331,7 +348,7 @@ class KnownList:
             return None
         at_ms = end_ms(text, self._order) if is_end else start_ms
         if isinstance(at_ms, str):
-            raise ValueError(f"the time {text!r} {at_ms}")
+            raise ValueError(Coded(f"the time {text!r} {at_ms}", "not_a_time", cell=text))
         return at_ms
 
     # --- the file as a whole -------------------------------------------------------------
@@ -383,15 +400,25 @@ class KnownList:
 
     def _add_warnings(self) -> None:
         if self.unused:
-            self.warnings.append(f"unused columns: {', '.join(self.unused)}")
+            self.warnings.append(
+                Coded(f"unused columns: {', '.join(self.unused)}", "unused_columns")
+            )
         if self._zero_dates:
-            self.warnings.append(f"read as no expiry: {shortened(list(self._zero_dates))}")
+            cells = shortened(list(self._zero_dates))
+            self.warnings.append(Coded(f"read as no expiry: {cells}", "no_expiry", cells=cells))
         if self.remarks:
             lines = (f"line {line} ({text[:40]!r})" for line, text in sorted(self.remarks.items()))
-            self.warnings.append(f"not read as a plate: {shortened(list(lines))}")
+            named = shortened(list(lines))
+            self.warnings.append(
+                Coded(f"not read as a plate: {named}", "lines_without_plate", lines=named)
+            )
         if isinstance(self._records, Workbook) and (others := self._records.sheets[1:]):
             self.warnings.append(
-                f"sheets that were not read: {shortened(others)}; save each as a file"
+                Coded(
+                    f"sheets that were not read: {shortened(others)}; save each as a file",
+                    "sheets_unread",
+                    names=shortened(others),
+                )
             )
         for word, meaning in self._options.choices.words:
             if word not in self._matched:

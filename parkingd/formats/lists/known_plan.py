@@ -18,6 +18,7 @@ from typing import NamedTuple
 from parkingd.core.cars.tickets import Ticket, losses, written
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
+from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, ms_of, period_item
@@ -84,7 +85,9 @@ class ImportPlan:
         self._write_all()
         self._make_room()
         self.left_out.sort()
-        self.warnings += [start + shortened(plates) for start, plates in self._named.items()]
+        for start, keys in self._named.items():
+            plates = shortened(keys)
+            self.warnings.append(reworded(start, start + plates, plates=plates))
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """``changes``, of which those that take something away come first, and ``unchanged``."""
@@ -114,10 +117,14 @@ class ImportPlan:
 
     def _remove_missing(self) -> None:
         if any(isinstance(it, BadRow) for it in self.left_out):
-            self.warnings.append("nothing is removed, because some rows cannot be read")
+            self.warnings.append(
+                Coded("nothing is removed, because some rows cannot be read", "nothing_removed")
+            )
             self._replaced = None
         elif not any(self._is_replaced(it.ticket) for rows in self._rows.values() for it in rows):
-            reason = f"the file allows no plate of the group {self._replaced}"
+            reason = Coded(
+                f"the file allows no plate of the group {self._replaced}", "group_not_in_file"
+            )
             raise UsageError(reason, "nothing was removed; check the file and the group")
         for key, before in self._listed.items():
             gone = list(filter(self._is_replaced, before))
@@ -148,13 +155,22 @@ class ImportPlan:
         is_stated = not lifts and any(it.is_denied for it in rows)
         if denial and not is_stated and any(it.is_denied is None for it in rows):
             raise ValueError(
-                f"{denial} stays denied: only a row that says allow, or `list remove`, ends that"
+                Coded(
+                    f"{denial} stays denied: only a row that says allow, or `list remove`,"
+                    " ends that",
+                    "stays_denied",
+                    plate=denial,
+                )
             )
         named = f"{key} (line {rows[0].line})"
         if lifts or (denial not in (None, key) and not after[0].is_denied and before != after):
-            self._named["the file lifts the denial of "].append(named)
+            self._named[Coded("the file lifts the denial of ", "denial_lifted_by_file")].append(
+                named
+            )
         if after[-1].end <= now_ms:
-            self._named["already expired, and without effect: "].append(named)
+            self._named[Coded("already expired, and without effect: ", "plates_expired")].append(
+                named
+            )
         self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))
         # A write can leave a later period in place that the merge has ended.
         later = [it for it in before if it.start > now_ms and it not in after]
@@ -195,7 +211,9 @@ class ImportPlan:
         expired = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
         for key in expired:
             self.dropped[key] = PlannedPlate(key, self._listed[key])
-            self._named["the list is full, so these expired entries are removed: "].append(key)
+            self._named[
+                Coded("the list is full, so these expired entries are removed: ", "expired_removed")
+            ].append(key)
         unfit = {it.plate: it.lines for it in surplus[len(expired) :]}
         self.left_out += [BadRow(line, LIST_FULL) for lines in unfit.values() for line in lines]
         self.writes = [it for it in self.writes if it.plate not in unfit]

@@ -7,6 +7,7 @@ import unicodedata
 from typing import Final, NamedTuple
 
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
+from parkingd.core.remarks import Coded
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.text_source import TextSource
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
@@ -75,7 +76,7 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
     whole = f"{plate}{REGION_MARK}{region}" if has_region else plate
     is_ascii = (plate + others + region).isascii()
     if not plate:
-        return BadPlate("the plate is missing")
+        return BadPlate(Coded("the plate is missing", "plate_missing"))
     if len(whole) > RAW_LENGTH_MAX or not (is_ascii or _is_unicode(plate)):
         return _no_plate(plate)
     if _CONTROL.search(plate):
@@ -84,13 +85,16 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
         return BadPlate(f"{plate} is a plate that a spreadsheet has converted to a number")
     if not (is_ascii or text is None or text.is_known(plate + others + region)):
         return BadPlate(
-            f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251"
+            Coded(
+                f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251",
+                "unknown_encoding",
+            )
         )
     if _MARKUP.search(whole):
         return BadPlate(f"{whole!r} contains HTML: save the list as plain text")
     for what, form in _OTHER_VALUE.items():
         if form.fullmatch(plate):
-            return BadPlate(f"{plate!r} is {what}, not a plate")
+            return BadPlate(Coded(f"{plate!r} is {what}, not a plate", "not_a_plate"))
     return whole if normalise_plate(whole) else _no_plate(plate)
 
 
@@ -104,7 +108,11 @@ def looks_like_plate(cell: str) -> bool:
 
 def _no_plate(text: str) -> BadPlate:
     shown = text if len(text) <= RAW_LENGTH_MAX else f"{text[:RAW_LENGTH_MAX]}..."
-    return BadPlate(f"{shown!r} is not a valid plate: a plate has 1 to 16 letters or digits")
+    return BadPlate(
+        Coded(
+            f"{shown!r} is not a valid plate: a plate has 1 to 16 letters or digits", "not_a_plate"
+        )
+    )
 
 
 def _is_unicode(text: str) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.outcomes import Outcome, Revocation
 from parkingd.protocol.context.node_context import NodeContext
@@ -83,8 +84,10 @@ class Revocations:
 def _with_members(revocation: Revocation, lacking: tuple[str, ...]) -> Revocation:
     if not lacking:
         return revocation
-    warning = (
+    warning = Coded(
         f"{', '.join(lacking)} may still accept {revocation.name}: a member applies the removal"
-        " when it is reachable and has this version"
+        " when it is reachable and has this version",
+        "removal_pending",
+        names=", ".join(lacking),
     )
     return replace(revocation, lacking=lacking, warnings=(warning,))

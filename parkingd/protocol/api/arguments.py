@@ -16,6 +16,7 @@ from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.lot.registers import DISPLAY_NAME_MAX, HostAddresses
 from parkingd.core.plates.normalization import normalise_plate
+from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
 from parkingd.core.time.zones import ZONE_LENGTH_MAX
 from parkingd.errors import UsageError, WireError
@@ -58,7 +59,14 @@ class Number(NamedTuple):
     def check(self, value: object, where: str) -> int:
         """Raises UsageError."""
         if type(value) is not int or not self.low <= value <= self.high:
-            raise UsageError(f"{where} is not an integer from {self.low} to {self.high}")
+            raise UsageError(
+                Coded(
+                    f"{where} is not an integer from {self.low} to {self.high}",
+                    "out_of_range",
+                    min=self.low,
+                    max=self.high,
+                )
+            )
         return value
 
 
@@ -132,7 +140,13 @@ def nonempty_text(length_max: int) -> Text:
 def check_text(value: object, where: str, length_max: int = RAW_LENGTH_MAX) -> str:
     """At most ``length_max`` characters."""
     if not isinstance(value, str) or len(value) > length_max:
-        raise UsageError(f"{where} is not a string of at most {length_max} characters")
+        raise UsageError(
+            Coded(
+                f"{where} is not a string of at most {length_max} characters",
+                "too_long",
+                max=length_max,
+            )
+        )
     return value
 
 
@@ -185,7 +199,13 @@ def _label(value: object, length_max: int, refusal: str) -> str:
     """Printable words with one space between them."""
     name = " ".join(value.split()) if isinstance(value, str) else None
     if name is None or len(name) > length_max or not name.isprintable():
-        raise UsageError(f"{refusal} of at most {length_max} printable characters")
+        raise UsageError(
+            Coded(
+                f"{refusal} of at most {length_max} printable characters",
+                "too_long",
+                max=length_max,
+            )
+        )
     return name
 
 
@@ -211,7 +231,7 @@ def _parsed(parse: Callable[[str], str], example: str) -> Text:
         try:
             return parse(check_text(value, where, TEXT_LENGTH_MAX))
         except ValueError as error:
-            raise UsageError(f"{where}: {error}") from None
+            raise UsageError(reworded(str(error), f"{where}: {error}")) from None
 
     return Text(0, TEXT_LENGTH_MAX, check, example)
 
@@ -237,7 +257,9 @@ def _display_name(value: object, where: str) -> str:
 def _gate_name(value: object, where: str) -> str:
     name = _display_name(value, where)
     if name.isdecimal():
-        raise UsageError(f"name_gate: {name} is a number", "add a word, as in 'Gate 1'")
+        raise UsageError(
+            Coded(f"name_gate: {name} is a number", "only_a_number"), "add a word, as in 'Gate 1'"
+        )
     return name
 
 

@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from parkingd.core.lot.access import TERMINAL
+from parkingd.core.remarks import about_field
 from parkingd.errors import UsageError
 from parkingd.protocol.api.access_commands import Attributed
 from parkingd.protocol.api.arguments import ACCESS_NAME
@@ -38,11 +39,14 @@ def parse_command(
     fields: Fields = {}
     for argument in verb.arguments:
         value = unread.pop(argument.name, None)
-        fields[argument.field or argument.name] = (
-            argument.type.check(value, f"{name}: {argument.name}")
-            if value is not None or argument.is_required
-            else argument.default
-        )
+        try:
+            fields[argument.field or argument.name] = (
+                argument.type.check(value, f"{name}: {argument.name}")
+                if value is not None or argument.is_required
+                else argument.default
+            )
+        except UsageError as error:
+            raise UsageError(about_field(argument.name, str(error)), error.hint) from None
     if issubclass(verb.command, Reading) and fields["time_ms"] is None:
         fields["asked_ms"] = asked_ms
     command = verb.build(fields)

@@ -3,6 +3,7 @@ released code keeps its meaning."""
 
 from __future__ import annotations
 
+import re
 from enum import Enum
 from typing import Final
 
@@ -96,6 +97,16 @@ class BarrierFault(Enum):
 
 
 CERTIFICATE_OFFER: Final = 'port {port} has fingerprint = "{fingerprint}"'
-"""The end of the detail of `NEEDS_TLS` and `UNTRUSTED`, from which clients propose a table."""
+"""The end of the detail of `NEEDS_TLS` and `UNTRUSTED`, from which clients propose a table.
+It is the wire format in which released nodes report a certificate, so it cannot be reworded."""
 
 BARRIER_FAULTS: Final = {fault.code: fault for fault in BarrierFault}
+
+
+def offered_certificate(detail: str) -> dict[str, str]:
+    """The ``port`` and the ``fingerprint`` of a `CERTIFICATE_OFFER`; empty if there is none."""
+    form = CERTIFICATE_OFFER.format(
+        port=r"(?P<port>\d+)", fingerprint="(?P<fingerprint>[0-9a-f]{64})"
+    )
+    found = re.search(f"{form}$", detail)
+    return found.groupdict() if found else {}

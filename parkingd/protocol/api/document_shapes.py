@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs
+from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
 
 
 @dataclass(frozen=True, slots=True)
@@ -389,7 +389,7 @@ class ListPreview:
     """For each field that is read, the name of its column."""
     unused: tuple[str, ...]
     """The names of the other columns."""
-    warnings: tuple[str, ...]
+    warnings: Warnings
     question: ListQuestion | None
     """If there is one, nothing was read."""
     offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]

@@ -7,9 +7,11 @@ list, a dataclass or a named tuple an object, bytes hex digits, and a fencing to
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable
 from enum import Enum, auto
 from typing import Annotated, NamedTuple, TypeAlias, TypeVar
 
+from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Dot, ReplicaId
 
 
@@ -39,11 +41,36 @@ class Key(NamedTuple):
     """The value is the length of the field."""
     omit_empty: bool = False
     """The key is absent if the field is None or empty."""
+    view: Callable[[str], object] | Callable[[tuple[str, ...]], object] | None = None
+    """The value is the result of this function of the field, and has its return type."""
+
+
+class Remark(NamedTuple):
+    """A sentence of the answer, in the form for programs."""
+
+    code: str
+    text: str
+    values: Annotated[tuple[tuple[str, str | int], ...], Form.OBJECT]
+    """What a translation needs. ``field`` names the argument or key that was refused."""
+
+
+def remark_of(text: str) -> Remark | None:
+    """None if the sentence has no code."""
+    return Remark(text.code, text, tuple(text.values.items())) if isinstance(text, Coded) else None
+
+
+def remarks_of(texts: Iterable[str]) -> tuple[Remark, ...]:
+    """Those of the sentences that have a code."""
+    return tuple(filter(None, map(remark_of, texts)))
 
 
 _T = TypeVar("_T")
 
 Omitted: TypeAlias = Annotated[_T | None, Key("", omit_empty=True)]
+Reason: TypeAlias = Annotated[str, Key(""), Key("remark", omit_empty=True, view=remark_of)]
+Warnings: TypeAlias = Annotated[
+    tuple[str, ...], Key(""), Key("remarks", omit_empty=True, view=remarks_of)
+]
 WallMs: TypeAlias = Annotated[int, Form.TIME]
 HexReplica: TypeAlias = Annotated[ReplicaId, Form.REPLICA]
 HexDot: TypeAlias = Annotated[Dot, Form.DOT]

@@ -42,12 +42,6 @@ _FIELD: Final = Choice(Ticket._fields)
 _LINE: Final = Number(1, LINE_MAX)
 
 
-LIFTS_DENIAL: Final = "the request lifts the denial of "
-"""The start of the warning that names the plates which are no longer denied."""
-TAKES_AWAY: Final = "the request takes away "
-"""The start of each warning that names other `tickets.Losses`."""
-
-
 class ListRow(NamedTuple):
     """One entry for the list of known plates. ``line`` is its line in the file, for errors."""
 

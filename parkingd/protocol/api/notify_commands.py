@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.protocol.api.access_commands import Attributed
 
@@ -40,14 +41,23 @@ class ReadRecipients:
 def prepare_add(given: dict[str, object]) -> dict[str, object]:
     """The fields of `AddRecipient`. Raises UsageError."""
     blocked, marked = bool(given["blocked"]), str(given["marked"] or "").strip()
+    url = str(given["url"]).strip()
     if given["heartbeat"] and (blocked or marked):
         raise UsageError("a heartbeat reports no plates", "add a second recipient for them")
     if given["only_plates"] and not (blocked or marked):
-        raise UsageError("this recipient would get nothing", "ask for blocked or marked plates")
+        raise UsageError(
+            Coded("this recipient would get nothing", "no_subjects"),
+            "ask for blocked or marked plates",
+        )
+    if not given["heartbeat"] and "@" in url and "://" not in url:
+        raise UsageError(
+            Coded("an e-mail address names no mailbox to send from", "mail_address", field="url"),
+            "write mailtos://USER:PASSWORD@DOMAIN?to=ADDRESS; see docs/operate/notifications.md",
+        )
     recipient = Recipient(
         name=str(given["name"]),
         kind=HEARTBEAT if given["heartbeat"] else "",
-        password=str(given["url"]).strip(),
+        password=url,
         warnings=not (given["heartbeat"] or given["only_plates"]),
         blocked=blocked,
         marked=marked,

@@ -11,6 +11,8 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from parkingd.core.remarks import Coded
+
 _COUNTED_AS: Final = re.compile(r"(\S+) counts as the listed plate (\S+)")
 
 _WITHHELD: Final = (
@@ -28,8 +30,10 @@ _WITHHELD: Final = (
 
 def just_read(other: str) -> str:
     """The warning that this plate may be another reading of the same car."""
-    return (
-        f"{other} was just read at this gate; if it is the same car: `parkingd-ctl remove {other}`"
+    return Coded(
+        f"{other} was just read at this gate; if it is the same car: `parkingd-ctl remove {other}`",
+        "just_read",
+        plate=other,
     )
 
 

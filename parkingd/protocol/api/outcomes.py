@@ -15,7 +15,16 @@ from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, Omitted, WallMs
+from parkingd.protocol.api.json_forms import (
+    Form,
+    HexDot,
+    HexReplica,
+    Key,
+    Omitted,
+    Reason,
+    WallMs,
+    Warnings,
+)
 from parkingd.protocol.api.replica_outcomes import ReplicaList
 
 
@@ -460,7 +469,7 @@ class DeviceRow:
     """None if no node has reported on it."""
     state: str
     """For a camera, as in `cameras`. Otherwise ``ok``, ``failed`` or ``unknown``."""
-    reason: str
+    reason: Reason
     time: WallMs | None
     """When the node last heard or checked it."""
 
@@ -490,7 +499,7 @@ class DeviceChangeList:
     items: tuple[DeviceChange, ...]
     dry_run: bool
     """True: nothing was changed."""
-    warnings: tuple[str, ...] = ()
+    warnings: Warnings = ()
     removed: tuple[str, ...] = ()
     """The devices that the file lacks, also those of a gate that stays."""
 
@@ -524,7 +533,7 @@ class EndpointRow:
     node: str
     state: str
     """``ok``, ``failed``, or ``unknown`` if the node's report does not arrive."""
-    reason: str
+    reason: Reason
     checked: WallMs | None
 
 
@@ -599,7 +608,7 @@ class Change:
 
     closed: tuple[HexDot, ...]
     created: tuple[HexDot, ...]
-    warnings: tuple[str, ...] = ()
+    warnings: Warnings = ()
     what: str = ""
     """One sentence for people: what changed, from what to what."""
     settings: tuple[SettingChange, ...] = ()
@@ -643,7 +652,7 @@ class UserLink:
     link: str
     """It sets the password, once. Empty if this node has no office."""
     until: WallMs
-    warnings: tuple[str, ...] = ()
+    warnings: Warnings = ()
 
 
 class UserRow(NamedTuple):
@@ -673,7 +682,7 @@ class Revocation:
     """How many had this name."""
     lacking: tuple[str, ...] = ()
     """The members that have not stored the removal within 2 s, or whose version ignores it."""
-    warnings: tuple[str, ...] = ()
+    warnings: Warnings = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -681,7 +690,7 @@ class RowFailure:
     """A row that was not imported, and why."""
 
     line: int
-    reason: str
+    reason: Reason
 
 
 @dataclass(frozen=True, slots=True)
@@ -699,7 +708,7 @@ class ImportResult:
     accepted: int
     skipped: int
     failed: Annotated[tuple[RowFailure, ...], Key("failed"), Key("failed_count", is_count=True)]
-    warnings: tuple[str, ...] = ()
+    warnings: Warnings = ()
     skipped_rows: Annotated[tuple[SkippedRows, ...], Key("", omit_empty=True)] = ()
     entered_again: Annotated[tuple[str, ...], Key("", omit_empty=True)] = ()
     """The cars that were inside, and whose later entry began a new stay."""
@@ -782,7 +791,7 @@ class Failure:
     effect."""
 
     code: str
-    reason: str
+    reason: Reason
     hint: str = ""
 
 

@@ -14,8 +14,9 @@ from itertools import count
 from typing import Final
 
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
+from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault
+from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, offered_certificate
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
@@ -113,6 +114,10 @@ class Endpoints:
             return EndpointRow(state.name, node, UNKNOWN, "the node is not heard", state.heard_ms)
         fault = BARRIER_FAULTS.get(state.cause)
         reason = ": ".join(filter(None, (fault.text if fault else state.cause, state.detail)))
+        if fault is not None:
+            reason = Coded(reason, f"device_{fault.code}", **offered_certificate(state.detail))
+        elif state.detail and not state.cause:
+            reason = Coded(reason, "connection_only")
         return EndpointRow(state.name, node, FAILED if state.cause else OK, reason, state.heard_ms)
 
     def reaches_none(self) -> bool:

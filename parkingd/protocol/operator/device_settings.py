@@ -26,6 +26,7 @@ from parkingd.core.lot.endpoint_tables import PASSWORD
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
+from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ApplyDevices
@@ -87,11 +88,21 @@ def _set_camera_defaults(
         estimating.before_setting(shared, key, value, now)
         body = Setting(key, value, None, "the first camera", metadata.rule(key))
         shared.replica.mint(body, shared.event_time_ms(now))
-    said = [f"the first camera sets {names}, so that misread and missed cars do no lasting harm"]
+    said = [
+        Coded(
+            f"the first camera sets {names}, so that misread and missed cars do no lasting harm",
+            "camera_defaults",
+        )
+    ]
     if not devices.sees_exits and COUNT in dict(unset):
         said.append(
-            f"without a camera at the exit, each car counts for {metadata.rule(STAY_HOURS)} hours: "
-            "set the length of a usual stay, such as `parkingd-ctl set stay-hours 9`"
+            Coded(
+                "without a camera at the exit, "
+                f"each car counts for {metadata.rule(STAY_HOURS)} hours: "
+                "set the length of a usual stay, such as `parkingd-ctl set stay-hours 9`",
+                "no_exit_camera",
+                hours=metadata.rule(STAY_HOURS),
+            )
         )
     return tuple(said)
 
@@ -128,7 +139,10 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
         secret = login.pop(PASSWORD) if PASSWORD in login else _kept_secret(device, old)
         login |= {PASSWORD: secret} if secret else {}
         if isinstance(device, Relay) and device.uses(PASSWORD) and not secret:
-            raise UsageError(f"{device.name}: password is missing", "give the text for {password}")
+            raise UsageError(
+                Coded(f"{device.name}: password is missing", "missing_value", field=PASSWORD),
+                "give the text for {password}",
+            )
     if len(text_of(table)) > LENGTH_MAX:
         raise UsageError(f"{name} is too large", f"a table has at most {LENGTH_MAX:,} characters")
     return table
@@ -143,7 +157,10 @@ def _kept_secret(device: Endpoint, old: Devices) -> str:
     has_login = device.user or (isinstance(device, Relay) and device.uses(PASSWORD))
     if has_login and before is not None and before.secret:
         raise UsageError(
-            f"{device.name}: the stored password is only for the old kind, host, port and user",
+            Coded(
+                f"{device.name}: the stored password is only for the old kind, host, port and user",
+                "password_needed",
+            ),
             'give the password again, or write password = "" if the device has none',
         )
     return ""

@@ -12,6 +12,7 @@ from parkingd.core.events.records import GROUP, PLATE, Listed
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import normalise_plate
+from parkingd.core.remarks import Coded, code_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import zone_name
@@ -35,9 +36,12 @@ from parkingd.protocol.readings.imports import NOT_A_PLATE
 PAGE_ROWS: Final = 2_000
 """Rows per page. One page is built per turn of the event loop."""
 
-_REFUSALS: Final = {
-    LIST_FULL: (ErrorCode.LIST_FULL, "remove unused entries: `parkingd-ctl list remove PLATE`"),
-    PERIODS_FULL: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
+_REFUSALS: Final[dict[str | None, tuple[str, str]]] = {
+    LIST_FULL.code: (
+        ErrorCode.LIST_FULL,
+        "remove unused entries: `parkingd-ctl list remove PLATE`",
+    ),
+    PERIODS_FULL.code: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
 }
 _NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
 
@@ -73,13 +77,17 @@ class KnownPlates:
             return _not_listed(key)
         write.put([row], command.period_ms)
         for _, reason in write.failed:
-            code, hint = _REFUSALS.get(reason, _NEVER_VALID)
+            code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
             return (
-                invalid_plate(row.plate) if reason == NOT_A_PLATE else Failure(code, reason, hint)
+                invalid_plate(row.plate)
+                if code_of(reason) == NOT_A_PLATE.code
+                else Failure(code, reason, hint)
             )
         periods = write.periods
         new = periods[governing(periods, row.ticket.start or command.period_ms or now_ms)]
-        warnings = ["the entry has already expired and has no effect"] * (new.end <= now_ms)
+        warnings = [Coded("the entry has already expired and has no effect", "entry_expired")] * (
+            new.end <= now_ms
+        )
         what = f"{key} " + ("is denied" if new.is_denied else "is known")
         what += f", of the group {new.group}" if new.group else ""
         what += f", {new.terms.schedule}" if new.terms.is_weekly else ""
@@ -99,12 +107,23 @@ class KnownPlates:
         )
         accepted = len(rows) - len(unchanged) - len(failed)
         zones = sorted({zone_name(row.terms.zone) for row in rows if row.terms.is_weekly})
-        warnings = [f"days and hours are in the time zone {', '.join(zones)}"] if zones else []
+        warnings: list[str] = (
+            [Coded(f"days and hours are in the time zone {', '.join(zones)}", "schedule_zone")]
+            if zones
+            else []
+        )
         warnings += write.warnings()
         permits = Counter(filter(None, {row.plate: row.terms.permit for row in rows}.values()))
         for permit, count in permits.most_common(1):
             if count > PERMIT_PLATES_USUAL_MAX:
-                warnings.append(f"{count} plates share the permit {permit}, for one car at a time")
+                warnings.append(
+                    Coded(
+                        f"{count} plates share the permit {permit}, for one car at a time",
+                        "permit_shared",
+                        count=count,
+                        permit=permit,
+                    )
+                )
         skipped = (SkippedRows("the entry is unchanged", tuple(unchanged)),) if unchanged else ()
         return ImportResult(accepted, len(unchanged), tuple(failed), tuple(warnings), skipped)
 

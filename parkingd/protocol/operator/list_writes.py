@@ -17,20 +17,26 @@ from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.core.time.zones import DAY_MS
-from parkingd.protocol.api.list_arguments import LIFTS_DENIAL, TAKES_AWAY, ListRow
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.readings.imports import NOT_A_PLATE
 from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
 
-LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates at most"
-PERIODS_FULL: Final = f"too many periods: {PERIODS_MAX} for a plate and {2 * LISTED_MAX:,} in all"
+LIST_FULL: Final = Coded(f"the list is full: {LISTED_MAX:,} plates at most", "list_full")
+PERIODS_FULL: Final = Coded(
+    f"too many periods: {PERIODS_MAX} for a plate and {2 * LISTED_MAX:,} in all", "too_many_periods"
+)
 
 LISTED_TWICE: Final = "the last row is used for plates that come twice with different facts: "
 STILL_ERASED: Final = "a `forget` that is dated in the future will erase these entries again: "
-GAVE_WAY: Final = "the list is full, so these expired entries were removed: "
+LIFTS_DENIAL: Final = Coded("the request lifts the denial of ", "denial_lifted")
+GAVE_WAY: Final = Coded(
+    "the list is full, so these expired entries were removed: ", "expired_removed"
+)
 
 DETAILED_MAX: Final = 5
 """Of further plates, a warning names only the lost fields and not their values."""
@@ -154,8 +160,11 @@ class ListWrite:
         named = {start: list(keys) for start, keys in self._named.items()}
         for key, lost in self._lost.items():
             what = _in_words(lost, has_values=len(self._lost) <= DETAILED_MAX)
-            named.setdefault(f"{TAKES_AWAY}{what} from ", []).append(key)
-        return [start + ", ".join(keys) for start, keys in named.items()]
+            text = f"the request takes away {what} from "
+            start = Coded(text, "access_shortened" if lost.access_ms else "details_replaced")
+            named.setdefault(start, []).append(key)
+        joined = ((start, ", ".join(keys)) for start, keys in named.items())
+        return [reworded(start, start + plates, plates=plates) for start, plates in joined]
 
 
 def _in_words(lost: Losses, *, has_values: bool) -> str:

@@ -33,6 +33,7 @@ from parkingd.core.lot.registers import (
     named_gate_of,
     pulse_key,
 )
+from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, Now
 from parkingd.core.time.zones import DAY_MS, NO_ZONE, offset_at, zone_name, zone_rule
@@ -67,9 +68,10 @@ from parkingd.protocol.readings.car_events.near_matches import strangers_warning
 from parkingd.protocol.values.limits import GROUPS_MAX
 
 INSIDE: Final = "inside"
-WARNING_COUNTED_APART: Final = (
+WARNING_COUNTED_APART: Final = Coded(
     "a member is unreachable: cars that only it has recorded will be counted twice; "
-    "set the count again when it is back"
+    "set the count again when it is back",
+    "counted_apart",
 )
 
 
@@ -132,7 +134,11 @@ class LotSettings:
         if key == TIME_ZONE and value != NO_ZONE:
             entries = (it for it in state.plate_list.entries.values() if not is_over(it, now_ms))
             if count := len({it[PLATE] for it in entries if _differs(it, value)}):
-                return f"known plates that keep the hours or dates of another time zone: {count}"
+                return Coded(
+                    f"known plates that keep the hours or dates of another time zone: {count}",
+                    "other_zone_kept",
+                    count=count,
+                )
         return strangers_warning(state, now_ms) if (key, value) == (NEAR_MATCH, "on") else None
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
@@ -146,7 +152,10 @@ class LotSettings:
             wanted = f"{others + command.spaces} spaces would be kept for groups"
             return Failure(
                 ErrorCode.USAGE,
-                f"{wanted}, and the lot has {record.spaces}: nothing was changed",
+                Coded(
+                    f"{wanted}, and the lot has {record.spaces}: nothing was changed",
+                    "groups_exceed_spaces",
+                ),
                 "`parkingd-ctl lot` shows the spaces of all groups",
             )
         change = SettingChange(shown_group(group), held, command.spaces)
@@ -187,7 +196,11 @@ class LotSettings:
     def _name_taken(self, gate: int, name: str) -> Failure | None:
         for other, known in self._record.gate_names().items():
             if other != gate and known.casefold() == name.casefold():
-                return Failure(ErrorCode.USAGE, f"gate {other} is called {known}", "use a new name")
+                return Failure(
+                    ErrorCode.USAGE,
+                    Coded(f"gate {other} is called {known}", "gate_name_taken"),
+                    "use a new name",
+                )
         return None
 
     def _set(
@@ -255,12 +268,27 @@ class LotSettings:
     def _warnings(self) -> tuple[str, ...]:
         free = self._shared.replica.state.free
         kept = sum(most for _, most in self._record.group_spaces)
-        found: tuple[str, ...] = (WarningKind.OVERBOOKED.of(cars=-free).text,) if free < 0 else ()
+        found: tuple[str, ...] = ()
+        if free < 0:
+            found = (Coded(WarningKind.OVERBOOKED.of(cars=-free).text, "overbooked", cars=-free),)
         if kept > self._record.spaces:
-            found = (*found, f"{kept} spaces are kept for groups, and the lot has fewer")
+            found = (
+                *found,
+                Coded(
+                    f"{kept} spaces are kept for groups, and the lot has fewer",
+                    "groups_exceed_spaces",
+                ),
+            )
         if self._record.admits_only_known and not self._shared.replica.state.plate_list.entries:
-            found = (*found, "the list of known plates is empty, so every car is denied")
-        return (*found, "the lot is closed at every gate") if self._record.is_closed() else found
+            found = (
+                *found,
+                Coded("the list of known plates is empty, so every car is denied", "list_empty"),
+            )
+        return (
+            (*found, Coded("the lot is closed at every gate", "all_gates_closed"))
+            if self._record.is_closed()
+            else found
+        )
 
     # --- reading -------------------------------------------------------------------
 

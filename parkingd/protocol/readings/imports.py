@@ -26,6 +26,7 @@ from parkingd.core.events.records import (
     time_of,
 )
 from parkingd.core.plates.normalization import is_unreadable, unreadable_key
+from parkingd.core.remarks import Coded
 from parkingd.core.time import hybrid
 from parkingd.core.time.hybrid import AHEAD_MS_MAX
 from parkingd.core.time.ids import HybridTime, Now
@@ -53,7 +54,9 @@ from parkingd.protocol.readings.legacy_imports import LegacyImports
 from parkingd.protocol.readings.slow_times import latest_slow_time, slow_stays
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 
-NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
+NOT_A_PLATE: Final = Coded(
+    "not a plate: 1 to 16 letters or digits, separators do not count", "not_a_plate"
+)
 REUSED: Final = "its request id was already used for another plate or command"
 WARNING_TOO_OLD: Final = "too_old"
 """Entries were skipped because the exit marks of their period have been collected."""

@@ -32,6 +32,7 @@ from parkingd.core.events.records import (
     time_of,
 )
 from parkingd.core.plates.normalization import is_unreadable, unreadable_key
+from parkingd.core.remarks import Coded
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     HYBRID_MAX,
@@ -224,7 +225,9 @@ class Recording:
         warnings = tuple(it for it in entry.warnings if it not in codes)
         now_ms = self._shared.clock.cluster_time_ms(now)
         if self._shared.replica.state.plate_list.denies(entry.plate, now_ms):
-            warnings += (f"{entry.plate} is denied in the list of known plates",)
+            warnings += (
+                Coded(f"{entry.plate} is denied in the list of known plates", "plate_denied"),
+            )
         return Change((), (entry.dot,), warnings, what)
 
     def _duplicate_entry(

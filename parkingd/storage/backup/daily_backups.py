@@ -24,11 +24,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
+from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.storage.disk.data_dir import DATABASE_FILE, fsync_directory
-from parkingd.storage.disk.files import NO_ROOM_HINT, SPARE_BYTES, remove_database
+from parkingd.storage.disk.files import NO_ROOM, SPARE_BYTES, remove_database
 
 KEPT: Final = 7
 INTERVAL_S: Final = 24 * 3600
@@ -180,7 +181,10 @@ def require_space(folder: Path, size: int) -> None:
     """A backup must not fill a disk that the node or the system may need."""
     if shutil.disk_usage(folder).free < size:
         needed_mb = size // 1_000_000 + 1
-        raise StorageError(f"the disk of {folder} has less than {needed_mb} MB free", NO_ROOM_HINT)
+        raise StorageError(
+            Coded(f"the disk of {folder} has less than {needed_mb} MB free", NO_ROOM),
+            "free some space, or give a file in a folder of the daemon's user elsewhere",
+        )
 
 
 def _write_index(index: Path, names: list[str]) -> None:

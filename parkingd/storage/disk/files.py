@@ -20,8 +20,8 @@ SIDE_FILES: Final = ("-wal", "-shm", "-journal")
 SPARE_BYTES: Final = 50_000_000
 """A disk with less free space is almost full."""
 
-NO_ROOM_HINT: Final = "free some space, or give a file in a folder of the daemon's user elsewhere"
-"""For a backup that does not fit into the data directory."""
+NO_ROOM: Final = "no_room"
+"""The code of the reason for a backup that another disk may have room for."""
 
 DAMAGED_FILES_MAX: Final = 3
 """Damaged databases that are kept. A failing card would otherwise fill itself with them."""

@@ -11,7 +11,8 @@ from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.formats.documents.documents import to_fields
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.web.api.openapi import STATUS_OF_CODE
 from parkingd.web.http.messages import CLOSE, JSON, TRY_AGAIN, Response
 
@@ -50,7 +51,7 @@ class Answers:
 
     def error(self, why: Trouble) -> Document:
         """An object of kind Error."""
-        return self.wrap("Error", {"code": why.code, "reason": why.reason, "hint": why.hint})
+        return self.wrap("Error", to_fields(Failure(why.code, why.reason, why.hint)))
 
     def refusal(
         self,

@@ -13,6 +13,7 @@ from functools import cache
 from typing import Any, Final, NamedTuple, cast
 
 from parkingd.client.operations.conventions import CONDITION_FORMS, condition_of
+from parkingd.core.remarks import Coded, about_field
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import ms_of
@@ -150,10 +151,14 @@ def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict
     found: dict[str, object] = {}
     for argument in known:
         if argument.name in left:
-            value = argument.read(argument.name, left.pop(argument.name))
-            found[argument.wire] = value
+            try:
+                found[argument.wire] = argument.read(argument.name, left.pop(argument.name))
+            except UsageError as error:
+                raise UsageError(about_field(argument.name, str(error)), error.hint) from None
         elif argument.is_required:
-            raise UsageError(f"{argument.name} is missing", "add it")
+            raise UsageError(
+                Coded(f"{argument.name} is missing", "missing_value", field=argument.name), "add it"
+            )
     if left:
         names = ", ".join(argument.name for argument in known) or "none"
         raise UsageError(f"unknown argument {next(iter(left))[:32]!r}", f"valid arguments: {names}")

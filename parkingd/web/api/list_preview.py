@@ -10,9 +10,12 @@ from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, envelope, period_item, rfc3339
+from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices, UnclearList
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
+from parkingd.protocol.api.json_forms import remarks_of
+from parkingd.protocol.api.outcomes import RowFailure
 from parkingd.system.clock import wall_ms
 
 
@@ -59,11 +62,12 @@ def list_preview(
                 {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after
             ),
             "removals": [{"plate": key, "period": ms and rfc3339(ms)} for key, ms in plan.removals],
-            "left_out": [row._asdict() for row in plan.left_out],
+            "left_out": [to_fields(RowFailure(row.line, row.reason)) for row in plan.left_out],
             "offered": known.offered,
             "columns": known.columns,
             "unused": list(known.unused),
             "warnings": plan.warnings,
+            "remarks": list(map(to_fields, remarks_of(plan.warnings))),
             "question": None,
         }
     return envelope("ListPreview", present["node"], now_ms, body)

@@ -263,6 +263,11 @@ def _error() -> dict[str, Any]:
     return answer | {
         "description": "What went wrong, and what to do.",
         "properties": answer["properties"]
-        | {"kind": {"const": "Error"}, "hint": {"type": "string"}, **more},
+        | {
+            "kind": {"const": "Error"},
+            "hint": {"type": "string"},
+            "remark": reference("Remark"),
+            **more,
+        },
         "required": [*answer["required"], "code", "reason", "hint"],
     }

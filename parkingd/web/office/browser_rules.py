@@ -13,6 +13,7 @@ from http import HTTPStatus
 from typing import Final
 
 from parkingd.client.control.client import Trouble
+from parkingd.core.remarks import Coded
 from parkingd.web.http.messages import CLOSE, READ_METHODS, Request, Response, refusal
 
 PAGE_HEADER: Final = "Parkingd-Page"
@@ -42,7 +43,11 @@ def forgery(request: Request) -> Trouble | None:
         is_foreign = headers.get("origin") not in (None, f"https://{host}", f"http://{host}")
     if is_foreign or headers.get(PAGE_HEADER.lower()) != "1":
         hint = f"send it from the office's own origin, with the header {PAGE_HEADER}: 1"
-        return Trouble("forbidden", "the request does not come from the office's page", hint)
+        return Trouble(
+            "forbidden",
+            Coded("the request does not come from the office's page", "foreign_origin"),
+            hint,
+        )
     return None
 
 

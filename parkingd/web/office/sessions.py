@@ -17,6 +17,7 @@ from typing import Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.core.lot.access import LINK_MS, Access, Grant
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.web.api.answers import Answers, document
@@ -35,7 +36,9 @@ BODY_BYTES_MAX: Final = 4 * 1024
 WRONG_PASSWORD: Final = Trouble(
     "wrong_password", "the name or the password is wrong", "an operator can give you a new link"
 )
-WRONG_OLD_PASSWORD: Final = WRONG_PASSWORD._replace(reason="the old password is wrong")
+WRONG_OLD_PASSWORD: Final = WRONG_PASSWORD._replace(
+    reason=Coded("the old password is wrong", "wrong_old_password")
+)
 INVALID_LINK: Final = Trouble(
     "invalid_link", "this link has expired or has been used", "ask an operator for a new one"
 )

@@ -165,12 +165,15 @@ def test_a_german_form_has_german_errors(desk: Desk) -> None:
     assert desk.flaws("error") == []
 
 
-def test_an_untranslated_warning_is_folded_and_not_dropped(desk: Desk) -> None:
-    desk.evaluate("""import("./static/app/actions.js").then(({showDone}) =>
-        showDone("Saved.", {warnings: ["a replica is odd", "overbooked by 3"]}))""")
-    desk.sees("Overbooked by 3.")
+def test_a_warning_is_translated_by_its_code_and_never_dropped(desk: Desk) -> None:
+    script = """import("./static/app/actions.js").then(({showDone}) => showDone("Saved.", {
+        warnings: ["a replica is odd", "any words"],
+        remarks: [{code: "overbooked", text: "any words", values: {cars: 3}}]}))"""
+    to_german_phone(desk)
+    desk.evaluate(script)
+    desk.sees("Um 3 überbelegt.")
     assert "replica" not in desk.text()
-    desk.click("Technical details")
+    desk.click("Technische Details")
     desk.sees("A replica is odd")
 
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import ast
 import re
+from collections.abc import Iterator
 from string import Formatter
 
 from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
+from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tests import ROOT
 
@@ -40,13 +43,27 @@ def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
         assert placeholders(text) <= placeholders(kind.value[1]), key
 
 
-def test_every_translated_sentence_is_one_that_the_node_says() -> None:
-    code = "".join(path.read_text() for path in (ROOT / "parkingd").rglob("*.py"))
-    code = re.sub(r'"\n\s*f?"', "", code)
-    for key in (it for it in TEXTS if it.startswith("said:")):
-        assert placeholders(TEXTS[key][0]) <= placeholders(key), key
-        parts = re.split(r"\{\w+\}", key.removeprefix("said:"))
-        assert [it for it in parts if it.strip(": ") not in code] == [], key
+def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:
+    """Each literal code in the source, with the names of the values that its module gives it."""
+    for path in (ROOT / "parkingd").rglob("*.py"):
+        if "Coded(" not in (source := path.read_text()):
+            continue
+        calls = [it for it in ast.walk(ast.parse(source)) if isinstance(it, ast.Call)]
+        later = [word for it in calls if ast.unparse(it.func) == "reworded" for word in it.keywords]
+        for call in (it for it in calls if ast.unparse(it.func) == "Coded"):
+            for code in re.findall(r"'(\w+)'(?!])", ast.unparse(call.args[1])):
+                yield code, {it.arg for it in (*call.keywords, *later)}
+
+
+def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> None:
+    sent = [*coded_sentences(), *((f"device_{code}", set()) for code in BARRIER_FAULTS)]
+    texts = {
+        key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")
+    }
+    (hidden,) = re.findall(r"SHOWN = \[([^]]*)", SOURCES["views/plate-import.js"])
+    without_text = {"invalid_value", *re.findall(r"\w+", hidden)}
+    assert {code for code, _ in sent} == texts.keys() | without_text
+    assert [code for code, values in sent if placeholders(texts.get(code, "")) - values] == []
 
 
 def test_no_text_has_an_internal_word() -> None:

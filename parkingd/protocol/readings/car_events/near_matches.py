@@ -24,6 +24,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.plates.similarity import EDIT_COST, folded, plate_distance
 from parkingd.core.plates.strangers import strangers
+from parkingd.core.remarks import Coded
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import other_plates
@@ -135,13 +136,19 @@ def strangers_warning(state: LotState, now_ms: int) -> str:
     plates, matched = state.plate_list, 0
     tried = list(strangers(plates.texts, 1_000))
     if not tried:
-        return "strangers can be admitted as a listed plate: fill the list to get an estimate"
+        return Coded(
+            "strangers can be admitted as a listed plate: fill the list to get an estimate",
+            "strangers_possible",
+        )
     for alike in map(plates.similar_plates, tried):
         entries = plates.candidates(min(alike), now_ms) if len(alike) == 1 else ()
         matched += any(not is_denied(it) and not is_over(it, now_ms) for it in entries)
-    return (
-        f"about {round(1_000 * matched / len(tried))} in 1,000 strangers whose plates resemble"
-        " those of the list would be admitted as a listed plate"
+    count = round(1_000 * matched / len(tried))
+    return Coded(
+        f"about {count} in 1,000 strangers whose plates resemble"
+        " those of the list would be admitted as a listed plate",
+        "strangers_admitted",
+        count=count,
     )
 
 

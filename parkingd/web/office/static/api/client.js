@@ -16,13 +16,15 @@ const WITHOUT_KEY = ["list_add", "list_remove"];
 export class RequestError extends Error {
   /**
    * @param {number} status
-   * @param {{code?: string, reason?: string, hint?: string}} document
+   * @param {{code?: string, reason?: string, hint?: string,
+   *   remark?: import("./documents.js").Remark}} document
    */
-  constructor(status, { code = "no_answer", reason = "", hint = "" }) {
+  constructor(status, { code = "no_answer", reason = "", hint = "", remark }) {
     super(reason);
     this.status = status;
     this.code = code;
     this.hint = hint;
+    this.remark = remark;
   }
 }
 

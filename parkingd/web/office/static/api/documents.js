@@ -7,7 +7,9 @@
 
 /**
  * @typedef {[string, number]} Dot
- * @typedef {{warnings?: string[]}} Change
+ * @typedef {{code: string, text: string, values?: Record<string, string | number>}} Remark
+ * @typedef {{reason: string, remark?: Remark}} Reason
+ * @typedef {{warnings?: string[], remarks?: Remark[]}} Change
  * @typedef {{title: string, name: string | null, role: string | null, has_accounts: boolean,
  *   has_ca: boolean}} Session
  */
@@ -64,7 +66,7 @@
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
  *   groups: Group[], time_zone?: string | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
- *   reason: string, time: string | null}} Device
+ *   time: string | null} & Reason} Device
  * @typedef {{code: string, text: string, remedy: string,
  *   values: Record<string, string | number>}} Warning
  * @typedef {{node: string, at: string, api_url: string | null, lot: Lot | null, gates: Gate[],
@@ -84,7 +86,7 @@
  *   is_inside?: boolean}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
- * @typedef {{line: number, reason: string}} FailedRow
+ * @typedef {{line: number} & Reason} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
  * @typedef {{reason: string, answers: Answer[]}} Question
  * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
@@ -154,7 +156,7 @@
  * @property {Session} link_accept
  * @property {ListPreview} list_preview
  * @property {ImportResult} list_rows
- * @property {List<{node: string, state: string, reason: string}>} device_check
+ * @property {List<{node: string, state: string} & Reason>} device_check
  * @property {List<{device: string, change: string, what: string}> & Change} devices_apply
  * @property {Change} notify_add
  * @property {List<Recipient>} notify_test

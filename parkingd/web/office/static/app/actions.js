@@ -2,7 +2,7 @@
 
 import { RequestError } from "../api/client.js";
 import { refresh } from "../api/queries.js";
-import { errorText } from "../text/problems.js";
+import { errorText, remarksIn } from "../text/problems.js";
 import { state, update } from "./state.js";
 import { focusRefusedField } from "./validation.js";
 
@@ -23,7 +23,9 @@ export async function run(id, action, onError = showError) {
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const isRefused = error.code === "usage" && error.status > 0;
-    onError(errorText(error, isRefused ? focusRefusedField(error.message) : undefined));
+    onError(
+      errorText(error, isRefused ? focusRefusedField(error.remark?.values?.field) : undefined),
+    );
   } finally {
     state.pending.delete(id);
     refresh();
@@ -33,11 +35,20 @@ export async function run(id, action, onError = showError) {
 /**
  * Reports a success. A notice with warnings stays until it is dismissed.
  * @param {import("./dom.js").Child} text
- * @param {{warnings?: string[]}} [answer]
+ * @param {import("../api/documents.js").Change} [answer]
  */
-export function showDone(text, answer) {
+export function showDone(text, answer = {}) {
   // The node notes a request that the page had to repeat, which need not concern anybody.
-  const details = (answer?.warnings ?? []).filter((warning) => warning !== "repeated");
+  const details = remarksIn(answer).filter(({ code }) => code !== "repeated");
+  showRemarks(text, details);
+}
+
+/**
+ * Reports a success whose warnings come from several answers or rows.
+ * @param {import("./dom.js").Child} text
+ * @param {import("../api/documents.js").Remark[]} details
+ */
+export function showRemarks(text, details) {
   /** @type {import("./state.js").Notice} */
   const notice = { tone: details.length > 0 ? "warn" : "good", text, details };
   update({ notice });

@@ -4,7 +4,8 @@
  * @typedef {import("./dom.js").Child} Child
  * @typedef {"en" | "de"} Language
  * @typedef {Record<string, string>} Values The fields of a form, by name.
- * @typedef {{tone: "good" | "warn" | "bad", text: Child, details: string[]}} Notice
+ * @typedef {{tone: "good" | "warn" | "bad", text: Child,
+ *   details: import("../api/documents.js").Remark[]}} Notice
  */
 
 const LANGUAGE_KEY = "parkingd-language";

@@ -3,12 +3,12 @@
 import { t } from "../text/translate.js";
 
 /**
- * Moves the focus to the field that a refusal such as `list_add: hours: ...` names, and returns its
- * label. A field has the name of its argument, or `value` if it is the only one.
- * @param {string} reason
+ * Moves the focus to the field that the node has refused, and returns its label. A field has the
+ * name of its argument, or `value` if it is the only one.
+ * @param {string | number} [refused]
  */
-export function focusRefusedField(reason) {
-  for (const name of [...(reason.match(/(?<=^|: )\w+/g) ?? []), "value"]) {
+export function focusRefusedField(refused = "value") {
+  for (const name of [refused, "value"]) {
     const [input, twin] = document.querySelectorAll(`dialog .field [name="${name}"]`);
     if (!(input instanceof HTMLElement)) continue;
     input.closest("details")?.setAttribute("open", "");

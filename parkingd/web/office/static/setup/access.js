@@ -4,7 +4,7 @@ import { post } from "../api/client.js";
 import { office, query, session } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
-import { remarks } from "../text/problems.js";
+import { remarks, remarksIn } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { button, choice, copyable, field } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -135,7 +135,8 @@ function officeUrl(page) {
 }
 
 /** @param {import("../api/documents.js").Link} answer */
-function showLink({ name, link, warnings }) {
+function showLink({ name, link, ...answer }) {
+  const warnings = remarksIn(answer);
   const url = link && new URL(new URL(link).hash, officeUrl(new URL(location.href))).href;
   const body = () => [
     h("p", {}, t("access.link.hint")),

@@ -5,7 +5,7 @@ import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { update } from "../app/state.js";
 import { gateName } from "../text/events.js";
-import { remarks } from "../text/problems.js";
+import { remarks, remarksIn } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { button, field, labelled, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -126,7 +126,8 @@ function tableTitle(name) {
 /** @param {() => Promise<string>} makeFile Runs twice, as other tables may change meanwhile. */
 async function preview(makeFile) {
   const file = await makeFile();
-  const { items, warnings = [] } = await post("devices_apply", { file, dry_run: true });
+  const { items, ...answer } = await post("devices_apply", { file, dry_run: true });
+  const warnings = remarksIn(answer);
   if (items.length === 0) return showDone(t("device.unchanged"));
   openDialog({
     title: t("device.changes"),

@@ -14,7 +14,6 @@ import { lookUp, t } from "../text/translate.js";
  */
 
 const FAULTS = ["failed", "refused", "silent", "offline"];
-const OFFER = /port (\d+) has fingerprint = "([0-9a-f]{64})"$/;
 
 /**
  * The devices, with the cameras of a gate before its barrier.
@@ -70,9 +69,10 @@ export function deviceHealth({ reports }) {
  * @param {Device} device
  */
 export function offeredCertificate({ reports }) {
-  const offers = reports.map(({ reason }) => OFFER.exec(reason)).filter((each) => each !== null);
-  const [first, port = "", fingerprint = ""] = offers[0] ?? [];
-  return first && offers.every(([text]) => text === first) ? { port, fingerprint } : undefined;
+  const offers = reports.map(({ remark }) => remark?.values ?? {}).filter((it) => it.fingerprint);
+  const { port, fingerprint } = offers[0] ?? {};
+  const isAgreed = offers.every((it) => it.port === port && it.fingerprint === fingerprint);
+  return fingerprint && isAgreed ? { port: `${port}`, fingerprint: `${fingerprint}` } : undefined;
 }
 
 /** @param {Device} device */

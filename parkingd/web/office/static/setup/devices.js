@@ -2,12 +2,12 @@
 
 import { post } from "../api/client.js";
 import { office, query } from "../api/queries.js";
-import { showDone, showError } from "../app/actions.js";
+import { showError, showRemarks } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { gateName } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
-import { technical, translated } from "../text/problems.js";
+import { remarkOf, technical, translated } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { pulse } from "../views/gate-actions.js";
 import { actionButton, plateLink } from "../widgets/controls.js";
@@ -166,7 +166,7 @@ function cameraCard(device, all) {
           refusal && [
             `${moment(refusal.time)}: `,
             lookUp(`refusal.${refusal.cause}`) ?? t("device.state.refused"),
-            technical(refusal.reason, refusal.hint),
+            technical([refusal.reason, refusal.hint]),
           ],
         ],
       ]),
@@ -202,14 +202,14 @@ function endpointCard(device) {
   const heard = lastContact(device);
   const nodes = reports.map((report) => {
     const { symbol, tone, text } = deviceHealth({ reports: [report] });
-    const { node, reason } = report;
+    const { node, reason, remark } = report;
     const state = h(
       "p",
       {},
       icon(symbol, tone),
-      ` ${node ? `${node}: ` : ""}${translated(reason) ?? text}`,
+      ` ${node ? `${node}: ` : ""}${translated(remark) ?? text}`,
     );
-    return [state, reason && technical(reason)];
+    return [state, reason && technical([reason])];
   });
   const actions =
     gate === undefined
@@ -239,7 +239,7 @@ function endpointCard(device) {
 async function check(gate) {
   const { items } = await post("device_check", { gate });
   const nodes = items.filter((row) => row.state !== "ok").map((row) => row.node);
-  const warnings = [...new Set(items.map((row) => row.reason))].filter(Boolean);
-  if (nodes.length === 0) showDone(t("device.test.passed", { count: items.length }), { warnings });
+  const warnings = items.filter((row) => row.reason).map(remarkOf);
+  if (nodes.length === 0) showRemarks(t("device.test.passed", { count: items.length }), warnings);
   else showError(t("device.test.failed", { nodes: nodes.join(", ") }));
 }

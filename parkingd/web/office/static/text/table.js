@@ -5,6 +5,7 @@ import { GATES } from "./tables/gates.js";
 import { NOTIFICATIONS } from "./tables/notifications.js";
 import { PLATES } from "./tables/plates.js";
 import { PROBLEMS } from "./tables/problems.js";
+import { REMARKS } from "./tables/remarks.js";
 import { REPORTS } from "./tables/reports.js";
 import { SETTINGS } from "./tables/settings.js";
 import { SETUP } from "./tables/setup.js";
@@ -19,4 +20,5 @@ export const TEXTS = {
   ...SETTINGS,
   ...NOTIFICATIONS,
   ...PROBLEMS,
+  ...REMARKS,
 };

@@ -2,7 +2,7 @@
 
 import { h } from "../app/dom.js";
 import { number } from "../text/format.js";
-import { remarks } from "../text/problems.js";
+import { remarkOf, remarks } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { banner, table } from "../widgets/panels.js";
 import { validityText } from "./plate-form.js";
@@ -64,8 +64,8 @@ export function changesView({ changes, unchanged }) {
 export function leftOutView(rows) {
   const lines = rows
     .slice(0, ROWS_SHOWN)
-    .map(({ line, reason }) =>
-      h("div.buttons.small", {}, t("import.line", { line }), remarks([reason])),
+    .map((row) =>
+      h("div.buttons.small", {}, t("import.line", { line: row.line }), remarks([remarkOf(row)])),
     );
   const title = h("b", {}, t("import.failed", { count: rows.length }));
   return rows.length > 0 && banner("warn", [title, lines, further(rows.length - lines.length)]);

@@ -1,10 +1,10 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
 import { change, post, RequestError } from "../api/client.js";
-import { run, showDone, showError } from "../app/actions.js";
+import { run, showError, showRemarks } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { state, update } from "../app/state.js";
-import { remarks, technical } from "../text/problems.js";
+import { remarkOf, remarks, remarksIn, technical } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
 import { choice, field, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -18,7 +18,13 @@ const FILE_BYTES_MAX = 1024 * 1024;
 /** This many of the longest rows, and all periods of one more plate, fit into one request. */
 const BATCH_ROWS = 30;
 /** The preview has shown these warnings in its own way. */
-const SHOWN = /^(unused columns|the request (takes|lifts)|days and hours are in)/;
+const SHOWN = [
+  "unused_columns",
+  "schedule_zone",
+  "denial_lifted",
+  "access_shortened",
+  "details_replaced",
+];
 
 export function openImportDialog() {
   /** @type {File | undefined} */
@@ -79,7 +85,7 @@ function openQuestion(args, { reason, answers }) {
   });
   openDialog({
     title: args.name,
-    body: () => [h("p", {}, t("import.question")), options, technical(reason)],
+    body: () => [h("p", {}, t("import.question")), options, technical([reason])],
     confirm: t("import.preview"),
     submit: ({ answer }) => {
       const { column, word, meaning } = answers[Number(answer)] ?? {};
@@ -127,7 +133,7 @@ function openPreview(args, found) {
     const read = Object.entries(columns).map(([what, name]) => `${name} → ${meaningText(what)}`);
     const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
     const blocked = plates(items.filter((entry) => entry.access === "deny"));
-    const warnings = found.warnings.filter((warning) => !SHOWN.test(warning));
+    const warnings = remarksIn(found).filter(({ code }) => !SHOWN.includes(code));
     return [
       h(
         "p",
@@ -177,7 +183,7 @@ async function send({ items, changes, removals, unchanged }, goesOn) {
   const inFile = new Set(items.map((item) => item.plate));
   const waiting = changes.filter(({ plate }) => inFile.has(plate));
   const dropped = new Set(changes.map((it) => it.plate).filter((plate) => !inFile.has(plate)));
-  const [total, warnings] = [{ accepted: 0, removed: 0, unchanged }, new Set()];
+  const [total, warnings] = [{ accepted: 0, removed: 0, unchanged }, new Map()];
   const requests = removals.map((removal) => async () => {
     await change("list_remove", removal);
     total.removed += Number(dropped.delete(removal.plate));
@@ -194,11 +200,11 @@ async function send({ items, changes, removals, unchanged }, goesOn) {
       const saved = new Set(rows.map((row) => row.plate));
       for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
       total.accepted += saved.size;
-      for (const said of [...answer.failed.map((row) => row.reason), ...answer.warnings])
-        if (!SHOWN.test(said)) warnings.add(said);
+      for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
+        if (!SHOWN.includes(remark.code)) warnings.set(remark.text, remark);
     });
   }
   while (requests.length > 0 && goesOn(total.accepted + total.removed)) await requests.shift()?.();
   if (requests.length > 0) showError(t("import.stopped", total));
-  else showDone(t("import.done", total), { warnings: [...warnings].slice(0, 8) });
+  else showRemarks(t("import.done", total), [...warnings.values()].slice(0, 8));
 }

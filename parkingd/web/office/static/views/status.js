@@ -60,7 +60,7 @@ function openWarnings() {
     const warnings = office().value?.warnings ?? [];
     if (warnings.length === 0) return banner("good", t("status.no_warning"));
     return warnings.map((warning) =>
-      banner("warn", [h("b", {}, warningText(warning)), technical(warning.text, warning.remedy)]),
+      banner("warn", [h("b", {}, warningText(warning)), technical([warning.text, warning.remedy])]),
     );
   };
   openDialog({ title: t("status.warnings"), body });

@@ -25,10 +25,6 @@ export const FRAME = {
     en: "The password has been changed. Your other devices are signed out.",
     de: "Das Passwort ist geändert. Ihre anderen Geräte sind abgemeldet.",
   },
-  "said:old password is wrong": {
-    en: "The old password is wrong.",
-    de: "Das alte Passwort ist falsch.",
-  },
   "sound.title": { en: "Sound when a driver waits", de: "Ton, wenn jemand wartet" },
   "sound.paused": { en: "Allow sound", de: "Ton erlauben" },
   "view.waiting": { en: "Loading…", de: "Wird geladen …" },

@@ -24,10 +24,6 @@ export const GATES = {
   "gate.let_in_as": { en: "Let in as {plate}", de: "Einlassen als {plate}" },
   "gate.choose": { en: "Choose the plate…", de: "Kennzeichen wählen …" },
   "gate.passages": { en: "Passages at this gate", de: "Durchfahrten an dieser Schranke" },
-  "said:is denied in the list of known plates": {
-    en: "The plate is blocked.",
-    de: "Das Kennzeichen ist gesperrt.",
-  },
   "block.title": { en: "Pass a block?", de: "Sperre übergehen?" },
   "block.was": { en: "This car was denied as blocked.", de: "Das Fahrzeug galt als gesperrt." },
   "block.hint": {

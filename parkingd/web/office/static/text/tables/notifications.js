@@ -54,12 +54,4 @@ export const NOTIFICATIONS = {
     de: "{name} erhält dann nichts mehr.",
   },
   "change.notifications": { en: "Notifications changed", de: "Meldungen geändert" },
-  "said:the URL cannot be used": {
-    en: "This URL cannot be used.",
-    de: "Diese URL ist nicht verwendbar.",
-  },
-  "said:this recipient would get nothing": {
-    en: "Choose faults or plates.",
-    de: "Wählen Sie Störungen oder Kennzeichen.",
-  },
 };

@@ -11,62 +11,6 @@ export const PROBLEMS = {
   "invalid.low": { en: "At least {min}.", de: "Mindestens {min}." },
   "invalid.high": { en: "At most {max}.", de: "Höchstens {max}." },
 
-  // Parts of the node's sentences. The first that matches applies.
-  "said:an integer from {min} to {max}": {
-    en: "Enter a whole number from {min} to {max}.",
-    de: "Geben Sie eine ganze Zahl von {min} bis {max} ein.",
-  },
-  "said:of at most {max} printable": {
-    en: "At most {max} characters.",
-    de: "Höchstens {max} Zeichen.",
-  },
-  "said:HOST:PORT, as {example}, and no URL": {
-    en: "Write it like {example}.",
-    de: "Schreiben Sie etwa {example}.",
-  },
-  "said:add a word, as in": { en: "A number is not enough.", de: "Eine Zahl genügt nicht." },
-  "said:use a new name": { en: "This name is taken.", de: "Dieser Name ist schon vergeben." },
-  "said:: days:": { en: "Write days like Mon-Fri.", de: "Schreiben Sie Tage wie Mo-Fr." },
-  "said:: hours:": {
-    en: "Write hours like 08:00-18:00.",
-    de: "Schreiben Sie Zeiten wie 08:00-18:00.",
-  },
-  "said:would expire before it begins": {
-    en: "The last day is before the first.",
-    de: "Der letzte Tag liegt vor dem ersten.",
-  },
-  "said:has already expired": { en: "It has already expired.", de: "Der Eintrag ist abgelaufen." },
-  "said:lifts the denial of {plates}": {
-    en: "No longer blocked: {plates}.",
-    de: "Nicht mehr gesperrt: {plates}.",
-  },
-  "said:kept for groups": {
-    en: "That reserves more spaces for groups than the car park has.",
-    de: "Damit sind mehr Plätze für Gruppen reserviert, als die Anlage hat.",
-  },
-  "said:overbooked by {cars}": { en: "Overbooked by {cars}.", de: "Um {cars} überbelegt." },
-  "said:closed at every gate": { en: "All gates are closed.", de: "Alle Schranken sind gesperrt." },
-  "said:so every car is denied": {
-    en: "No plate is known yet, so no car is let in.",
-    de: "Die Kennzeichenliste ist leer, daher wird niemand eingelassen.",
-  },
-  "said:will be counted twice": {
-    en: "A machine is unreachable. Set the count again when it is back.",
-    de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
-  },
-  "said:{names} may still accept": {
-    en: "It takes effect on {names} only when that machine is reachable and up to date.",
-    de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
-  },
-  "said:{plate} was just read at this gate": {
-    en: "{plate} was just read here. If it is the same car, remove that plate.",
-    de: "Hier wurde eben {plate} gelesen. Entfernen Sie es, falls es dasselbe Fahrzeug ist.",
-  },
-  "said:does not come from the office's page": {
-    en: "A proxy has changed the request. It must use HTTPS and pass on all headers.",
-    de: "Ein Proxy hat die Anfrage verändert. Er muss HTTPS nutzen und alle Header weitergeben.",
-  },
-
   // The codes of errors
   "error.no_answer": {
     en: "There was no answer. Check whether this has taken effect before you try again.",

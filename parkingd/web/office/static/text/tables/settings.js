@@ -117,22 +117,6 @@ export const SETTINGS = {
     en: "Times are in the time zone {zone}.",
     de: "Alle Zeiten in der Zeitzone {zone}.",
   },
-  "said:does not know the time zone {zone}": {
-    en: "{zone} is not a known time zone. Enter one such as Europe/Berlin.",
-    de: "{zone} ist keine bekannte Zeitzone. Geben Sie eine wie Europe/Berlin an.",
-  },
-  "said:is not the name of a time zone": {
-    en: "Enter a time zone such as Europe/Berlin.",
-    de: "Geben Sie eine Zeitzone wie Europe/Berlin an.",
-  },
-  "said:keep the hours or dates of another time zone: {count}": {
-    en: "One known plate keeps the hours or dates of another time zone. Please check it.|{count} known plates keep the hours or dates of another time zone. Please check them.",
-    de: "Ein Kennzeichen behält Uhrzeiten oder Daten einer anderen Zeitzone. Bitte prüfen.|{count} Kennzeichen behalten Uhrzeiten oder Daten einer anderen Zeitzone. Bitte prüfen.",
-  },
-  "said:about {count} in 1,000 strangers": {
-    en: "Of 1,000 strangers with plates like those on the list, about {count} would be let in as a known plate.",
-    de: "Von 1.000 Fremden mit Kennzeichen wie denen der Liste würden etwa {count} als bekannt eingelassen.",
-  },
   "setting.pictures": { en: "Camera pictures", de: "Kamerabilder" },
   "setting.pictures.hint": {
     en: "Shows the picture that a camera sends with a plate. It is kept for minutes, and never on a disk.",

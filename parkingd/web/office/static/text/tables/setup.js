@@ -163,60 +163,6 @@ export const SETUP = {
   "refusal.not_understood": { en: "Message not understood", de: "Meldung nicht verstanden" },
   "refusal.wrong_format": { en: "Message in another format", de: "Meldung in anderem Format" },
   "refusal.not_recorded": { en: "Car not recorded", de: "Fahrzeug nicht erfasst" },
-  "said:it cannot be reached": { en: "No connection", de: "Keine Verbindung" },
-  "said:it does not answer": { en: "No answer", de: "Keine Antwort" },
-  "said:it refuses the user": { en: "Wrong user or password", de: "Benutzer oder Passwort falsch" },
-  "said:it rejects the command": { en: "Command rejected", de: "Befehl abgelehnt" },
-  "said:it accepts only HTTPS": { en: "HTTPS is required", de: "HTTPS ist erforderlich" },
-  "said:its certificate is not trusted": {
-    en: "Untrusted certificate",
-    de: "Zertifikat unbekannt",
-  },
-  "said:command could not be sent in time": { en: "Too slow", de: "Zu langsam" },
-  "said:only the broker is tested": {
-    en: "Only the broker is tested.",
-    de: "Nur der Broker wird getestet.",
-  },
-  "said:the stored password is only for": {
-    en: "Enter the password again.",
-    de: "Geben Sie das Passwort neu ein.",
-  },
-  "said:copies at several nodes may count twice": {
-    en: "A message that is sent to several machines may count twice.",
-    de: "Eine Meldung, die an mehrere Rechner geht, kann doppelt zählen.",
-  },
-  "said:only the owner of the gate records a message": {
-    en: "The messages have no id, so a car can be missed when a machine fails.",
-    de: "Die Meldungen haben keine ID. Beim Ausfall eines Rechners kann ein Fahrzeug fehlen.",
-  },
-  "said:a car that comes in does not open the barrier": {
-    en: "A camera only counts cars, and does not open its barrier.",
-    de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
-  },
-  "said:takes the same messages as": {
-    en: "Two sources take the same messages.",
-    de: "Zwei Quellen verwenden dieselben Meldungen.",
-  },
-  "said:has the same relay as": {
-    en: "Two devices have the same relay.",
-    de: "Zwei Geräte verwenden dasselbe Relais.",
-  },
-  "said:a command that toggles": {
-    en: "A command that toggles can close the arm on a car.",
-    de: "Ein Umschaltbefehl kann die Schranke über einem Fahrzeug schließen.",
-  },
-  "said:a topic needs a broker": {
-    en: "A topic needs a broker. Add the MQTT broker first.",
-    de: "Ein Topic braucht einen Broker. Richten Sie zuerst den MQTT-Broker ein.",
-  },
-  "said:the first camera sets": {
-    en: "With the first camera, the settings change to allow for misread and missed cars.",
-    de: "Mit der ersten Kamera werden die Einstellungen an Lesefehler und verpasste Fahrzeuge angepasst.",
-  },
-  "said:each car counts for {hours} hours": {
-    en: "Without an exit camera, each car counts for {hours} hours. Change that under Settings.",
-    de: "Ohne Ausfahrtkamera zählt jedes Fahrzeug {hours} Stunden. Das ändern Sie unter Einstellungen.",
-  },
 
   // Set-up: the form of a device. `field.KIND.NAME` takes precedence over `field.NAME`.
   "kind.tag": { en: "Tag reader", de: "RFID-Leser" },

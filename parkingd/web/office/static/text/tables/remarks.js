@@ -1,0 +1,219 @@
+/** The texts of the node's remarks, by their codes. */
+
+export const REMARKS = {
+  "remark.access_shortened": {
+    en: "The plate is now allowed for a shorter time.",
+    de: "Das Kennzeichen ist jetzt kürzer berechtigt.",
+  },
+  "remark.all_gates_closed": { en: "All gates are closed.", de: "Alle Schranken sind gesperrt." },
+  "remark.ambiguous_dates": {
+    en: "Choose whether dates begin with the day or the month.",
+    de: "Wählen Sie, ob Datumsangaben mit dem Tag oder dem Monat beginnen.",
+  },
+  "remark.broker_needed": {
+    en: "A topic needs a broker. Add the MQTT broker first.",
+    de: "Ein Topic braucht einen Broker. Richten Sie zuerst den MQTT-Broker ein.",
+  },
+  "remark.camera_defaults": {
+    en: "With the first camera, the settings change to allow for misread and missed cars.",
+    de: "Mit der ersten Kamera werden die Einstellungen an Lesefehler und verpasste Fahrzeuge angepasst.",
+  },
+  "remark.camera_only_counts": {
+    en: "A camera only counts cars, and does not open its barrier.",
+    de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
+  },
+  "remark.command_toggles": {
+    en: "A command that toggles can close the arm on a car.",
+    de: "Ein Umschaltbefehl kann die Schranke über einem Fahrzeug schließen.",
+  },
+  "remark.connection_only": {
+    en: "Only the connection is tested, not the relay.",
+    de: "Nur die Verbindung wird getestet, nicht das Relais.",
+  },
+  "remark.contradicts_line": { en: "Contradicts line {line}.", de: "Widerspricht Zeile {line}." },
+  "remark.copies_count_twice": {
+    en: "A message that is sent to several machines may count twice.",
+    de: "Eine Meldung, die an mehrere Rechner geht, kann doppelt zählen.",
+  },
+  "remark.counted_apart": {
+    en: "A machine is unreachable. Set the count again when it is back.",
+    de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
+  },
+  "remark.denial_lifted": {
+    en: "No longer blocked: {plates}.",
+    de: "Nicht mehr gesperrt: {plates}.",
+  },
+  "remark.denial_lifted_by_file": {
+    en: "No longer blocked: {plates}.",
+    de: "Nicht mehr gesperrt: {plates}.",
+  },
+  "remark.details_replaced": {
+    en: "Earlier details were replaced.",
+    de: "Frühere Angaben wurden ersetzt.",
+  },
+  "remark.device_needs_tls": { en: "HTTPS is required", de: "HTTPS ist erforderlich" },
+  "remark.device_no_answer": { en: "No answer", de: "Keine Antwort" },
+  "remark.device_rejected": { en: "Command rejected", de: "Befehl abgelehnt" },
+  "remark.device_too_late": { en: "Too slow", de: "Zu langsam" },
+  "remark.device_unauthorized": {
+    en: "Wrong user or password",
+    de: "Benutzer oder Passwort falsch",
+  },
+  "remark.device_unreachable": { en: "No connection", de: "Keine Verbindung" },
+  "remark.device_untrusted": {
+    en: "Untrusted certificate",
+    de: "Zertifikat unbekannt",
+  },
+  "remark.ends_before_start": {
+    en: "It ends before it begins.",
+    de: "Das Ende liegt vor dem Beginn.",
+  },
+  "remark.entry_expired": { en: "It has already expired.", de: "Der Eintrag ist abgelaufen." },
+  "remark.expired_removed": {
+    en: "The list is full. Expired entries give way: {plates}.",
+    de: "Die Liste ist voll. Abgelaufene Einträge weichen: {plates}.",
+  },
+  "remark.foreign_origin": {
+    en: "A proxy has changed the request. It must use HTTPS and pass on all headers.",
+    de: "Ein Proxy hat die Anfrage verändert. Er muss HTTPS nutzen und alle Header weitergeben.",
+  },
+  "remark.gate_name_taken": { en: "This name is taken.", de: "Dieser Name ist schon vergeben." },
+  "remark.group_not_in_file": {
+    en: "The file allows no plate of this group, so nothing is replaced.",
+    de: "Die Datei erlaubt kein Kennzeichen dieser Gruppe, daher wird nichts ersetzt.",
+  },
+  "remark.groups_exceed_spaces": {
+    en: "That reserves more spaces for groups than the car park has.",
+    de: "Damit sind mehr Plätze für Gruppen reserviert, als die Anlage hat.",
+  },
+  "remark.ignored_by_choice": { en: "As you have chosen.", de: "Wie von Ihnen gewählt." },
+  "remark.invalid_days": { en: "Write days like Mon-Fri.", de: "Schreiben Sie Tage wie Mo-Fr." },
+  "remark.invalid_hours": {
+    en: "Write hours like 08:00-18:00.",
+    de: "Schreiben Sie Zeiten wie 08:00-18:00.",
+  },
+  "remark.just_read": {
+    en: "{plate} was just read here. If it is the same car, remove that plate.",
+    de: "Hier wurde eben {plate} gelesen. Entfernen Sie es, falls es dasselbe Fahrzeug ist.",
+  },
+  "remark.lines_without_plate": {
+    en: "Not read as a plate: {lines}.",
+    de: "Nicht als Kennzeichen gelesen: {lines}.",
+  },
+  "remark.list_empty": {
+    en: "No plate is known yet, so no car is let in.",
+    de: "Die Kennzeichenliste ist leer, daher wird niemand eingelassen.",
+  },
+  "remark.list_full": { en: "The list is full.", de: "Die Liste ist voll." },
+  "remark.mail_address": {
+    en: "An e-mail address is not enough: the car park needs a mailbox to send from. Write mailtos://USER:PASSWORD@DOMAIN?to=ADDRESS.",
+    de: "Eine E-Mail-Adresse genügt nicht: Die Anlage braucht ein Postfach zum Senden. Schreiben Sie mailtos://NAME:PASSWORT@DOMAIN?to=ADRESSE.",
+  },
+  "remark.missing_value": { en: "This is required.", de: "Diese Angabe fehlt." },
+  "remark.never_valid": {
+    en: "The last day is before the first.",
+    de: "Der letzte Tag liegt vor dem ersten.",
+  },
+  "remark.no_exit_camera": {
+    en: "Without an exit camera, each car counts for {hours} hours. Change that under Settings.",
+    de: "Ohne Ausfahrtkamera zählt jedes Fahrzeug {hours} Stunden. Das ändern Sie unter Einstellungen.",
+  },
+  "remark.no_expiry": { en: "No end: {cells}.", de: "Unbefristet: {cells}." },
+  "remark.no_subjects": {
+    en: "Choose faults or plates.",
+    de: "Wählen Sie Störungen oder Kennzeichen.",
+  },
+  "remark.not_a_host": {
+    en: "Write it like {example}.",
+    de: "Schreiben Sie etwa {example}.",
+  },
+  "remark.not_a_plate": { en: "This is not a plate.", de: "Das ist kein Kennzeichen." },
+  "remark.not_a_time": { en: "Not a date: {cell}", de: "Kein Datum: {cell}" },
+  "remark.not_a_zone": {
+    en: "Enter a time zone such as Europe/Berlin.",
+    de: "Geben Sie eine Zeitzone wie Europe/Berlin an.",
+  },
+  "remark.not_one_plate": {
+    en: "{cell}: not just a plate.",
+    de: "{cell}: nicht nur ein Kennzeichen.",
+  },
+  "remark.nothing_removed": {
+    en: "Nothing is removed, because some lines cannot be read.",
+    de: "Es wird nichts entfernt, weil einige Zeilen nicht lesbar sind.",
+  },
+  "remark.only_a_number": { en: "A number is not enough.", de: "Eine Zahl genügt nicht." },
+  "remark.only_owner_records": {
+    en: "The messages have no id, so a car can be missed when a machine fails.",
+    de: "Die Meldungen haben keine ID. Beim Ausfall eines Rechners kann ein Fahrzeug fehlen.",
+  },
+  "remark.other_zone_kept": {
+    en: "One known plate keeps the hours or dates of another time zone. Please check it.|{count} known plates keep the hours or dates of another time zone. Please check them.",
+    de: "Ein Kennzeichen behält Uhrzeiten oder Daten einer anderen Zeitzone. Bitte prüfen.|{count} Kennzeichen behalten Uhrzeiten oder Daten einer anderen Zeitzone. Bitte prüfen.",
+  },
+  "remark.out_of_range": {
+    en: "Enter a whole number from {min} to {max}.",
+    de: "Geben Sie eine ganze Zahl von {min} bis {max} ein.",
+  },
+  "remark.overbooked": { en: "Overbooked by {cars}.", de: "Um {cars} überbelegt." },
+  "remark.password_needed": {
+    en: "Enter the password again.",
+    de: "Geben Sie das Passwort neu ein.",
+  },
+  "remark.permit_shared": {
+    en: "{count} plates share the permit {permit}, for one car at a time.",
+    de: "{count} Kennzeichen teilen sich den Ausweis {permit}, für jeweils ein Fahrzeug.",
+  },
+  "remark.plate_denied": {
+    en: "The plate is blocked.",
+    de: "Das Kennzeichen ist gesperrt.",
+  },
+  "remark.plate_missing": { en: "The plate is missing.", de: "Das Kennzeichen fehlt." },
+  "remark.plates_expired": { en: "Expired: {plates}.", de: "Abgelaufen: {plates}." },
+  "remark.removal_pending": {
+    en: "It takes effect on {names} only when that machine is reachable and up to date.",
+    de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
+  },
+  "remark.repeats_line": { en: "Line {line} applies.", de: "Es gilt Zeile {line}." },
+  "remark.same_messages": {
+    en: "Two sources take the same messages.",
+    de: "Zwei Quellen verwenden dieselben Meldungen.",
+  },
+  "remark.same_relay": {
+    en: "Two devices have the same relay.",
+    de: "Zwei Geräte verwenden dasselbe Relais.",
+  },
+  "remark.sheets_unread": {
+    en: "Sheets that were not read: {names}.",
+    de: "Nicht gelesene Blätter: {names}.",
+  },
+  "remark.stays_denied": { en: "{plate} stays blocked.", de: "{plate} bleibt gesperrt." },
+  "remark.strangers_admitted": {
+    en: "Of 1,000 strangers with plates like those on the list, about {count} would be let in as a known plate.",
+    de: "Von 1.000 Fremden mit Kennzeichen wie denen der Liste würden etwa {count} als bekannt eingelassen.",
+  },
+  "remark.strangers_possible": {
+    en: "Strangers with plates like those on the list can be let in.",
+    de: "Fremde mit ähnlichen Kennzeichen können eingelassen werden.",
+  },
+  "remark.too_long": {
+    en: "At most {max} characters.",
+    de: "Höchstens {max} Zeichen.",
+  },
+  "remark.too_many_periods": { en: "Too many periods.", de: "Zu viele Zeiträume." },
+  "remark.unknown_encoding": {
+    en: "Save the file as .xlsx.",
+    de: "Speichern Sie die Datei als .xlsx.",
+  },
+  "remark.unknown_zone": {
+    en: "{zone} is not a known time zone. Enter one such as Europe/Berlin.",
+    de: "{zone} ist keine bekannte Zeitzone. Geben Sie eine wie Europe/Berlin an.",
+  },
+  "remark.unusable_url": {
+    en: "This URL cannot be used.",
+    de: "Diese URL ist nicht verwendbar.",
+  },
+  "remark.wrong_old_password": {
+    en: "The old password is wrong.",
+    de: "Das alte Passwort ist falsch.",
+  },
+};
