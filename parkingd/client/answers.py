@@ -925,6 +925,7 @@ class GateEvent:
     more: int | None = None
     by: str | None = None
     author: str | None = None
+    cause: str | None = None
     matched: str | None = None
     stay_s: int | None = None
     was: str | None = None
@@ -994,6 +995,8 @@ class OfficeWarning:
     text: str
     remedy: str
     values: Mapping[str, str | int]
+    severity: str = "warning"
+    device: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -1013,6 +1016,7 @@ class PastEvent:
     more: int | None = None
     by: str | None = None
     author: str | None = None
+    cause: str | None = None
     matched: str | None = None
     stay_s: int | None = None
     was: str | None = None

@@ -42,6 +42,7 @@ from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.journal import JournalReader
 from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import wall_ms
+from parkingd.system.service import FLAGS, for_service
 
 
 class DaemonVerbs:
@@ -124,7 +125,7 @@ class DaemonVerbs:
             failure = Failure(
                 ErrorCode.OVERLOADED,
                 f"this node is already trying {JOINED_MAX} addresses",
-                "restart it with one --peer for each address that is needed",
+                for_service("restart it with one --peer for each address that is needed", FLAGS),
             )
             self._control.reply(handle, failure)
             return

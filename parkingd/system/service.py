@@ -1,7 +1,7 @@
 """What every program knows about the service that `parkingd install` has made on this machine.
 
-Hints are written for a daemon that is started by hand. `for_service` adds what they mean for the
-service, at the places where they leave the program.
+Hints are written for a daemon that is started by hand. The author of a hint adds what it means for
+the service with `for_service`.
 """
 
 from __future__ import annotations
@@ -16,17 +16,9 @@ from parkingd.system.rundir import INSTALLED_PROGRAM
 
 SERVICE_CONFIG: Final = Path("/etc/parkingd/parkingd.toml")
 
-_ADDITIONS: Final = {
-    r"parkingd install|systemctl": "",
-    r"empty `?--data-dir": "run `parkingd uninstall --purge`, then `parkingd install --join`",
-    r"--data-dir": "the folder is always /var/lib/parkingd, with files of the user parkingd",
-    r"--(admission|advertise|api|backup-dir|cookie|dns|etcd|host|journal-days|log-level|no-mdns"
-    r"|office|ops|peer|port|srv)\b": "give such flags to `parkingd install`",
-    r"(?i)\b(re)?start (it|one|parkingd|(the|this|that|such a) (node|daemon))\b": (
-        "run `sudo systemctl restart parkingd` on its machine"
-    ),
-}
-"""What a hint advises -> what that means for the service. The first match counts."""
+RESTART: Final = "run `sudo systemctl restart parkingd`"
+FLAGS: Final = "give flags to `parkingd install`"
+FLAGS_AND_DATA: Final = f"{FLAGS}; its --data-dir is always /var/lib/parkingd, of the user parkingd"
 
 _PYTHON: Final = Path(os.path.realpath(sys.executable))
 
@@ -36,15 +28,12 @@ def has_service() -> bool:
     return os.path.exists(INSTALLED_PROGRAM)
 
 
-def for_service(hint: str, problem: str = "") -> str:
-    """The hint as it applies to this machine. ``problem``: the text before it, which may contain
-    the advice. Idempotent."""
-    if not hint or "or the service, " in hint or not has_service():
+def for_service(hint: str, advice: str) -> str:
+    """The hint, followed by the advice if this machine has the service."""
+    if not (hint and has_service()):
         return hint
-    texts = (hint, problem)
-    added = next((it for on in texts for form, it in _ADDITIONS.items() if re.search(form, on)), "")
     form = "{} For the service, {}." if hint.endswith(".") else "{}; for the service, {}"
-    return form.format(hint, added) if added else hint
+    return form.format(hint, advice)
 
 
 def replaced_python() -> Path | None:

@@ -134,7 +134,8 @@ class Settings:
         held = f"{DATA} has the record of {owner['name']} of cluster {owner['cluster']}"
         purge = "delete that record with `parkingd uninstall --purge`"
         if is_other_cookie or wanted["cluster"] != owner["cluster"]:
-            raise ConfigError(f"{held}, which is another car park", f"first {purge}")
+            hint = f"check that this is the right machine, and make a backup; only then {purge}"
+            raise ConfigError(f"{held}, which is another car park", hint)
         if wanted["name"] != owner["name"]:
             raise ConfigError(f"{held}, not of {wanted['name']}", f"keep that name, or {purge}")
 

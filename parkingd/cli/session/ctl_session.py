@@ -50,7 +50,7 @@ from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.secrets.masking import masked
 from parkingd.system.rundir import Daemon
-from parkingd.system.service import for_service
+from parkingd.system.service import RESTART, for_service
 
 EXIT_DONE: Final = 0
 EXIT_NO: Final = 1
@@ -327,7 +327,6 @@ class Session:
         for warning in warnings:
             text = self.with_target(_WARNING_TEXTS.get(warning, warning))
             hint = next(hints, "")
-            text = text if hint else for_service(text)
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
             if hint:
                 print(f"  {message(self.with_target(hint))}", file=self.err)
@@ -355,7 +354,7 @@ class Session:
         if repeat:
             hint = f"{self.may_have}; {self._retry_hint()}"
         if hint and self.output in ("table", "tsv"):
-            print(f"  {printable(self.with_target(for_service(hint)))}", file=self.err)
+            print(f"  {printable(self.with_target(hint))}", file=self.err)
 
     def fail(self, trouble: Trouble) -> int:
         """Print the error with a hint, and return the exit status."""
@@ -367,7 +366,9 @@ class Session:
         if trouble.code == "usage":
             reason = _VERB.sub("", reason)
             hint = hint or f"see {PROGRAM} {self._command} --help"
-        hint = for_service(hint or _DEFAULT_HINTS.get(trouble.code, ""))
+        if not hint and trouble.code in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
+            hint = for_service(_DEFAULT_HINTS[trouble.code], RESTART)
+        hint = hint or _DEFAULT_HINTS.get(trouble.code, "")
         shown = trouble._replace(reason=reason, hint=hint)
         if not self.wants_json:
             shown = shown._replace(hint=self.with_target(shown.hint))

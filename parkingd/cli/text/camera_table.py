@@ -9,7 +9,6 @@ from typing import Final
 
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
-from parkingd.system.service import for_service
 
 WIDTH: Final = 79
 NAME_WIDTH: Final = 16
@@ -48,7 +47,7 @@ def camera_notes(document: Document) -> Iterator[str]:
             name = camera["name"] or "(no name)"
             yield from _wrapped(f"{name}: {_refusal(camera, document['at'])}", "", "  ")
             if camera["refusal"]["ongoing"]:
-                yield from _wrapped(for_service(camera["refusal"]["hint"]), "  hint: ", "  ")
+                yield from _wrapped(camera["refusal"]["hint"], "  hint: ", "  ")
 
 
 def camera_details(document: Document) -> Iterator[str]:

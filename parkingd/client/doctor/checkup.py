@@ -24,7 +24,6 @@ from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system.clock import wall_ms
-from parkingd.system.service import for_service
 
 _VERBS: Final = (
     "machine",
@@ -90,7 +89,7 @@ def examine(readings: Readings) -> Document:
 
 def checkup(node: str | None, items: Iterable[Finding]) -> Document:
     """The document for these findings."""
-    rows = [asdict(it) | {"remedy": for_service(it.remedy)} for it in items]
+    rows = [asdict(it) for it in items]
     states = {it["state"] for it in rows}
     state = next((it for it in (CRITICAL, WARNING) if it in states), OK)
     return envelope("Checkup", node, wall_ms(), {"state": state, "items": rows})
@@ -158,8 +157,8 @@ def _members(readings: Readings) -> Results:
 def _multicast(readings: Readings, *, is_alone: bool) -> Results:
     """A failure is only a note for a node that has found a member in another way."""
     remedy = (
-        "Free and allow UDP port 5353; avahi must not have `disallow-other-stacks=yes`. Or start "
-        "this node with --no-mdns, and name the others with --peer."
+        "Free and allow UDP port 5353; avahi must not have `disallow-other-stacks=yes`. Or give "
+        "--no-mdns to parkingd or `parkingd install`, and name the others with --peer."
     )
     for row in readings.get("discover", {}).get("items", ()):
         if row["source"] == "mdns" and row["state"] in _MDNS_FAILURES:
@@ -231,7 +230,7 @@ def _address(readings: Readings) -> Results:
     if host == NO_ADDRESS:
         yield _ok("no shared address is set")
     elif port is None:
-        remedy = "Start it with --api, so that it can take over the cameras."
+        remedy = "To let it take over the cameras, give --api to parkingd or `parkingd install`."
         yield WARNING, "address_unserved", f"this node has no API to serve {host}", remedy
     else:
         yield _try_address(host, port)

@@ -18,6 +18,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.storage.disk.data_dir import CRASH_FILE, state_home, stored_name
 from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.rundir import lock_holder
+from parkingd.system.service import RESTART, for_service
 
 SERVICE_DATA_DIR: Final = Path("/var/lib/parkingd")
 SYSTEMCTL_S: Final = 3.0
@@ -31,7 +32,8 @@ def diagnose(trouble: Trouble, socket: Path | None, environ: Mapping[str, str]) 
     may_start = trouble.code == CODE_NO_DAEMON and not causes
     traces = [it for folder in _data_dirs(environ) for it in _data_dir(folder, may_start)]
     is_explained = causes or any(it.code.startswith("record_") for it in traces)
-    remedy = "See the other findings." if is_explained else trouble.hint or "Restart the daemon."
+    hint = trouble.hint or for_service("Restart the daemon.", RESTART)
+    remedy = "See the other findings." if is_explained else hint
     return [Finding("node", CRITICAL, trouble.code, trouble.reason, remedy), *causes, *traces]
 
 
@@ -47,6 +49,7 @@ def _process(socket: Path | None) -> Iterator[Finding]:
             text, remedy = "waits for a disk", "Look for disk errors with `dmesg`."
         else:
             text, remedy = "runs", "It may be starting. If this lasts, read its log and restart it."
+            remedy = for_service(remedy, RESTART)
         yield Finding("node", CRITICAL, f"process_{state.lower()}", f"process {pid} {text}", remedy)
 
 

@@ -27,8 +27,7 @@ from parkingd.formats.documents.document_values import (
     rfc3339,
 )
 from parkingd.protocol.api.json_forms import Form, Key
-from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Status, Vehicle
-from parkingd.system.service import for_service
+from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
 
 _Writer: TypeAlias = Callable[[Any], Any]
 
@@ -53,8 +52,6 @@ def to_wire(outcome: Outcome) -> tuple[str, Document]:
     record: type = type(outcome)
     kind, write = _kind_and_writer(record)
     body = write(outcome)
-    if isinstance(outcome, Status):
-        body["warning_remedies"] = [*map(for_service, outcome.warning_remedies, outcome.warnings)]
     return kind, _with_items(kind, body) if record is Vehicle else body  # A Vehicle is not paged.
 
 

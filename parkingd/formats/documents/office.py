@@ -6,20 +6,32 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.ids import Now
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE
-from parkingd.protocol.api.node_warnings import NodeWarning
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.devices.endpoints import barrier_name
 from parkingd.protocol.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Latest
-from parkingd.system.service import for_service
 
 CARS_SHOWN: Final = 4
 CHANGES_SHOWN: Final = 8
+
+CAMERA_FAULTS: Final = (
+    WarningKind.CAMERA_OFFLINE,
+    WarningKind.CAMERA_SILENT,
+    WarningKind.CAMERA_CLOCK,
+    WarningKind.CAMERA_UNREADABLE,
+    WarningKind.CAMERA_UNMATCHED,
+    WarningKind.CAMERA_UNSERVED,
+    WarningKind.CAMERA_UNREACHABLE,
+)
+"""The kinds whose value ``name`` is a camera that does not work as it should."""
 
 
 class Site(NamedTuple):
@@ -136,8 +148,29 @@ def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Docume
 
 
 def _warning(it: NodeWarning) -> Document:
-    remedy = for_service(it.remedy, it.text)
-    return {"code": it.kind.code, "text": it.text, "remedy": remedy, "values": it.shown_values}
+    return {
+        "code": it.kind.code,
+        "severity": it.kind.severity.name.lower(),
+        "text": it.text,
+        "remedy": it.remedy,
+        "values": it.shown_values,
+        "device": _device(it),
+    }
+
+
+def _device(warning: NodeWarning) -> str | None:
+    """The name in `devices` of the device that has this fault."""
+    match warning.kind, warning.values:
+        case WarningKind.BARRIER_FAILED, {"gate": int(gate)}:
+            return barrier_name(gate)
+        case WarningKind.DEVICE_FAILED, {"name": str(name)}:
+            return name
+        case WarningKind.CAMERA_REFUSED, {"configured": str(name)} if name:
+            return place_of_camera(name)
+        case kind, {"name": str(name)} if kind in CAMERA_FAULTS:
+            return place_of_camera(name)
+        case _:
+            return None
 
 
 def search_item(

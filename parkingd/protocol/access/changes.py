@@ -111,7 +111,8 @@ class AccessChanges:
         self._mint(_tombstones(old), now)
         until_ms = self._shared.event_time_ms(now) + access.LINK_MS
         hint = (
-            f"this node has no office: give it --office, then run `parkingd-ctl user link {name}`"
+            "this node has no office: give --office to parkingd or `parkingd install`, "
+            f"then run `parkingd-ctl user link {name}`"
         )
         return UserLink(name, role, command.link, until_ms, () if command.link else (hint,))
 

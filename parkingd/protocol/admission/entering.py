@@ -363,7 +363,7 @@ class Entering:
         if car.waiting is not None:
             warnings = arrivals.record_again(car, now, is_denied=refusal is not None)
         if refusal is not None:
-            return self._deny(car, refusal.reason, now, refusal.hint, warnings)
+            return self._deny(car, refusal.reason, now, refusal.hint, warnings, refusal.cause)
         if car.waiting is not None:
             warnings += self._list_warnings(car, now, is_new=WARNING_CORRECTED in warnings)
             self._admit(car, state.metadata.claim(car.gate), warnings)
@@ -487,11 +487,12 @@ class Entering:
         now: Now,
         hint: str = "",
         warnings: tuple[str, ...] = (),
+        cause: str = "",
     ) -> bool:
         shared = self._shared
         plate = None if reason is Denial.INVALID_PLATE else car.key
         note = partial(
-            shared.journal.note_denied, plate, car.plate, car.gate, reason, car.request, now
+            shared.journal.note_denied, plate, car.plate, car.gate, reason, cause, car.request, now
         )
         is_judged = reason in READ_FROM_STATE
         is_new = not is_judged or self._arrivals.is_new_denial(car, reason, now)

@@ -19,6 +19,8 @@ class Refusal(NamedTuple):
 
     reason: Denial
     hint: str = ""
+    cause: str = ""
+    """For the journal, why the plate is unknown."""
 
 
 @dataclass(slots=True)

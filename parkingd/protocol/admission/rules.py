@@ -32,7 +32,7 @@ def look_up(
     if listed is None:
         known = state.plate_list.candidates(key, now_ms)
         entry = next((it for it in known if not is_denied(it)), None)
-        return None, entry and Refusal(Denial.UNKNOWN_PLATE, _why_not_in_effect(entry, now_ms))
+        return None, entry and Refusal(Denial.UNKNOWN_PLATE, *_why_not_in_effect(entry, now_ms))
     if permit := permit_of(listed):
         users = (it for it in state.permit_users(permit, now_ms) if is_inside(state, it))
         first = next(users, key)
@@ -52,8 +52,7 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int) -> Refusal | Non
     if car.waiting is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
     if car.listed is None and state.metadata.admits_only_known and mode != OPEN:
-        why = "could not be read" if is_unreadable(car.key) else "is not on the list"
-        return car.lapse or Refusal(Denial.UNKNOWN_PLATE, f"the plate {why}")
+        return car.lapse or _unlisted(state, car.key)
     return None
 
 
@@ -67,10 +66,18 @@ def is_permit_drafted(
     return bool(permit) and any(it is not None and permit_of(it) == permit for it in entries)
 
 
-def _why_not_in_effect(entry: Listed, now_ms: int) -> str:
+def _unlisted(state: LotState, key: str) -> Refusal:
+    if is_unreadable(key):
+        return Refusal(Denial.UNKNOWN_PLATE, "the plate could not be read")
+    cause = "misread" if state.plate_list.similar_plates(key) else "stranger"
+    return Refusal(Denial.UNKNOWN_PLATE, "the plate is not on the list", cause)
+
+
+def _why_not_in_effect(entry: Listed, now_ms: int) -> tuple[str, str]:
+    """The hint and the cause."""
     terms = terms_of(entry)
     if is_over(entry, now_ms):
-        return "the entry of this plate has expired"
+        return "the entry of this plate has expired", "expired"
     if now_ms < (terms.from_ms or 0):
-        return "the entry of this plate has not begun yet"
-    return f"the entry of this plate applies only {terms.schedule}"
+        return "the entry of this plate has not begun yet", "not_begun"
+    return f"the entry of this plate applies only {terms.schedule}", "outside_hours"

@@ -32,7 +32,7 @@ class Cause(Enum):
     PLAIN_HTTP = ("it sends plain HTTP to an HTTPS port",
         "use https:// in its URL")
     UNEXPECTED_TLS = ("it sends HTTPS to a plain HTTP port",
-        "use http:// in its URL, or start the node with --api-cert")
+        "use http:// in its URL, or give --api-cert to parkingd or `parkingd install`")
     TLS_HANDSHAKE = ("the TLS handshake fails",
         "make it trust the node's certificate, and check its clock and its TLS version")
     BAD_REQUEST = ("its HTTP request is invalid or incomplete",

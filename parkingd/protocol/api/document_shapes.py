@@ -286,6 +286,8 @@ class PastEvent:
     by: Omitted[str]
     author: Omitted[str]
     """In the type ``entered``, the token or account. The other types have it in ``by``."""
+    cause: Omitted[str]
+    """Why a plate was denied as ``unknown_plate``."""
     matched: Omitted[str]
     stay_s: Omitted[int]
     was: Omitted[str]
@@ -460,6 +462,10 @@ class OfficeWarning:
     remedy: str
     values: Annotated[tuple[tuple[str, str | int], ...], Form.OBJECT]
     """The values in the text, for a translation."""
+    severity: str = "warning"
+    """``warning`` or ``critical``."""
+    device: str | None = None
+    """The device that has the fault, by its name in `devices`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -230,12 +230,21 @@ class Journal:
         self.note(type_, now, detail=(("text", warning.text), ("code", warning.kind.code)))
 
     def note_denied(
-        self, plate: str | None, text: str, gate: int, reason: str, request: bytes, now: Now
+        self,
+        plate: str | None,
+        text: str,
+        gate: int,
+        reason: str,
+        cause: str,
+        request: bytes,
+        now: Now,
     ) -> None:
         """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
         detail = _text(text, plate)
         if plate and not detail and not text.isalnum():  # No stay keeps this spelling.
             detail = ((TEXT, text),)
+        if cause:
+            detail += (("cause", cause),)
         known = gate if 1 <= gate <= self._replica.state.metadata.gates else None
         if not self._denial_budget.spend(known, now.mono_ms):
             detail += ((LOCAL, True),)

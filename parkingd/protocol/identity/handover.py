@@ -103,8 +103,8 @@ class Handovers:
         if not self._unsent:
             shared.outbox.end = Stop(
                 f"the name {shared.settings.name} is taken by the node at {defeat.where}",
-                "give this machine another --name and an empty --data-dir, with the same cookie; "
-                "or stop that node first",
+                "if this machine should keep the name, stop that node first; otherwise add this "
+                "one under another --name: see docs/operate/recovery.md#a-machine-is-cloned",
             )
         else:
             now_ms = now.mono_ms + self._offset_ms

@@ -10,13 +10,8 @@ import pytest
 import parkingd
 from parkingd.cli.install import program
 from parkingd.cli.text.confirmation import declines
-from parkingd.config.options import OPTIONS
-from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system import service
 from parkingd.system.service import for_service, replaced_python
-
-FIXED = "name cluster join spaces gates almost_full full ephemeral runtime_dir log_format"
-"""The beginnings of the settings that `parkingd install` cannot change."""
 
 
 @pytest.fixture(autouse=True)
@@ -28,27 +23,12 @@ def current(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return link
 
 
-def test_a_hint_is_amended_for_exactly_the_flags_that_concern_the_service() -> None:
-    amended = {it.key for it in OPTIONS if "for the service" in for_service(f"give {it.flag}")}
-    assert amended == {it.key for it in OPTIONS if not it.key.startswith(tuple(FIXED.split()))}
-
-
-@pytest.mark.parametrize(
-    ("kind", "command"),
-    [
-        (WarningKind.DISK_ALMOST_FULL, "`parkingd install`."),
-        (WarningKind.NAME_TAKEN, "uninstall --purge"),
-        (WarningKind.MEMBER_MISSING, "systemctl restart"),
-    ],
-)
-def test_a_remedy_is_amended_once_and_only_with_the_service(
-    current: Path, kind: WarningKind, command: str
-) -> None:
-    amended = for_service(kind.remedy, kind.template)
-    assert command in amended
-    assert for_service(amended) == amended
+def test_a_hint_gets_its_advice_only_on_a_machine_with_the_service(current: Path) -> None:
+    advice = service.RESTART
+    assert for_service("start it", advice) == f"start it; for the service, {advice}"
+    assert for_service("Start it.", advice) == f"Start it. For the service, {advice}."
     current.unlink()
-    assert for_service(kind.remedy, kind.template) == kind.remedy
+    assert for_service("start it", advice) == "start it"
 
 
 @pytest.mark.parametrize(

@@ -62,7 +62,7 @@ def as_json(value: Any) -> Any:
     if dataclasses.is_dataclass(value):
         found = {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
         optional = ("text", "settle", "majority", "skipped_rows", "entered_again", "barrier")
-        optional += ("probably_gone", "state", "is_inside")
+        optional += ("probably_gone", "state", "is_inside", "remark", "remarks")
         return {
             name: as_json(each)
             for name, each in found.items()

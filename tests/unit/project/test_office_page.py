@@ -38,9 +38,12 @@ def test_both_languages_have_the_same_placeholders() -> None:
 def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
     warnings = {key: en for key, (en, _) in TEXTS.items() if key.startswith("warning.")}
     assert set(warnings) == {f"warning.{k.code}" for k in WarningKind if k.severity > Severity.INFO}
-    for key, text in warnings.items():
-        kind = WarningKind[key.removeprefix("warning.").upper()]
-        assert placeholders(text) <= placeholders(kind.value[1]), key
+    for key, (text, _) in TEXTS.items():
+        if key.startswith(("warning.", "cause.", "remedy.", "fault.")):
+            kind = WarningKind[key.split(".")[1].upper()]
+            values = placeholders(kind.template + kind.remedy)
+            assert placeholders(text) <= values | ({"gate"} if "lane" in values else set()), key
+            assert "operator" not in text, key
 
 
 def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:

@@ -22,6 +22,7 @@
  * @property {string} [text]
  * @property {number} [gate]
  * @property {string} [reason]
+ * @property {string} [cause]
  * @property {string} [by]
  * @property {string} [author]
  * @property {string} [was]
@@ -67,7 +68,7 @@
  *   groups: Group[], time_zone?: string | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
  *   time: string | null} & Reason} Device
- * @typedef {{code: string, text: string, remedy: string,
+ * @typedef {{code: string, text: string, remedy: string, severity: string, device: string | null,
  *   values: Record<string, string | number>}} Warning
  * @typedef {{node: string, at: string, api_url: string | null, lot: Lot | null, gates: Gate[],
  *   shared_api_url?: string | null, shared_office_url?: string | null,

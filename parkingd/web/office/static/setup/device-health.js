@@ -1,8 +1,10 @@
-/** Joins what each node reports about a device into one state. */
+/** The devices, each with its nodes' reports and the state that the warnings give it. */
 
 import { lookUp, t } from "../text/translate.js";
+import { currentWarnings, laneDown, toneOf } from "../text/warnings.js";
 
 /** @typedef {import("../api/documents.js").Device} Report */
+/** @typedef {{symbol: import("../widgets/icons.js").Icon, tone: string, text: string}} Health */
 /**
  * @typedef {object} Device
  * @property {string} name Its table in the device file, as `gates.1.barrier`.
@@ -12,8 +14,6 @@ import { lookUp, t } from "../text/translate.js";
  * @property {string} address
  * @property {Report[]} reports One for each node.
  */
-
-const FAULTS = ["failed", "refused", "silent", "offline"];
 
 /**
  * The devices, with the cameras of a gate before its barrier.
@@ -48,20 +48,27 @@ export function roleOf(name) {
 }
 
 /**
- * @param {{reports: Report[]}} device
- * @returns {{symbol: import("../widgets/icons.js").Icon, tone: string, text: string}}
+ * @param {Device} device
+ * @returns {Health}
  */
-export function deviceHealth({ reports }) {
-  const states = reports.map((report) => report.state);
-  const text = (/** @type {string} */ state) => lookUp(`device.state.${state}`) ?? state;
-  const fault = states.find((state) => FAULTS.includes(state));
-  if (fault && states.includes("ok"))
-    return { symbol: "warning", tone: "warn", text: t("device.state.partly") };
-  if (fault) return { symbol: "cross", tone: "bad", text: text(fault) };
-  const flaw = ["reads_badly", "wrong_clock"].find((state) => states.includes(state));
-  if (flaw) return { symbol: "warning", tone: "warn", text: text(flaw) };
-  if (states.includes("ok")) return { symbol: "check", tone: "good", text: text("ok") };
-  return { symbol: "dash", tone: "soft", text: text(states[0] ?? "unknown") };
+export function deviceHealth({ name, role, gate, reports }) {
+  const warning = currentWarnings().find(({ device }) => device === name);
+  if (!warning) return reportHealth(reports.find(({ state }) => state === "ok") ?? reports[0]);
+  const down = laneDown(gate);
+  const tone = toneOf(down?.values.cause === role ? down : warning);
+  const text = lookUp(`fault.${warning.code}`, warning.values) ?? t("device.state.failed");
+  return { symbol: tone === "bad" ? "cross" : "warning", tone, text };
+}
+
+/**
+ * @param {Report | undefined} report
+ * @returns {Health}
+ */
+export function reportHealth(report) {
+  const text = lookUp(`device.state.${report?.state}`) ?? t("device.state.unknown");
+  if (report?.state === "ok") return { symbol: "check", tone: "good", text };
+  if (report?.state === "failed") return { symbol: "cross", tone: "bad", text };
+  return { symbol: "dash", tone: "soft", text };
 }
 
 /**

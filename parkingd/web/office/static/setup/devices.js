@@ -19,6 +19,7 @@ import {
   devicesOf,
   lastContact,
   offeredCertificate,
+  reportHealth,
   roleName,
 } from "./device-health.js";
 
@@ -165,7 +166,7 @@ function cameraCard(device, all) {
           t("device.last_refusal"),
           refusal && [
             `${moment(refusal.time)}: `,
-            lookUp(`refusal.${refusal.cause}`) ?? t("device.state.refused"),
+            lookUp(`refusal.${refusal.cause}`) ?? t("fault.camera_refused"),
             technical([refusal.reason, refusal.hint]),
           ],
         ],
@@ -201,7 +202,7 @@ function endpointCard(device) {
     gate === undefined ? openDeviceDialog(role, name, offer) : openLaneDialog(gate, offer);
   const heard = lastContact(device);
   const nodes = reports.map((report) => {
-    const { symbol, tone, text } = deviceHealth({ reports: [report] });
+    const { symbol, tone, text } = reportHealth(report);
     const { node, reason, remark } = report;
     const state = h(
       "p",
@@ -231,7 +232,9 @@ function endpointCard(device) {
       [t("device.last_heard"), heard && ago(heard)],
       [t("device.reached_from"), nodes],
     ]),
-    !offer && deviceHealth(device).tone === "bad" && banner("warn", t("device.unreached")),
+    !offer &&
+      reports.some(({ state }) => state === "failed") &&
+      banner("warn", t("device.unreached")),
   );
 }
 

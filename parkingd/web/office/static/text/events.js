@@ -101,7 +101,7 @@ function decision(event) {
       );
       const entry = listed ?? (alike.length === 1 ? alike[0] : undefined);
       const detail = joined(
-        lookUp(`${key}.since`, { since }) ?? lookUp(key),
+        lookUp(`${key}.since`, { since }) ?? lookUp(key) ?? (!event.alike && lookUp(`${key}.then`)),
         plates.length > 0 && t("denied.like", { plates: entry?.plate ?? plates.join(", ") }),
         entry && entryText(entry),
       );
@@ -119,15 +119,16 @@ function joined(...parts) {
 }
 
 /**
- * The reason of a denial, refined by the list. Only `office` and `search` add what the list has.
+ * The reason of a denial, refined by the list. `office` and `search` add what the list has now.
+ * Elsewhere, `cause` says what it had then.
  * @param {JournalEvent} event
  */
-function causeOf({ reason, plate, listed, alike }) {
+function causeOf({ reason, cause, plate, listed, alike }) {
   if (reason !== "unknown_plate") return reason;
   if (isUnread(plate)) return "invalid_plate";
   if (listed)
     return listed.access === "allow" && listed.state !== "valid" ? listed.state : "earlier";
-  if (!alike) return reason;
+  if (!alike) return cause ?? reason;
   return alike.length > 0 ? "misread" : "stranger";
 }
 
@@ -188,10 +189,21 @@ export function changeText(event) {
   const moded = event.key?.match(/^gate-?(\d+)$/);
   if (moded) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(moded[1])) });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
-  if (/^(gates|signs|cameras)\.|^mqtt$/.test(event.key ?? "")) return t("change.devices");
-  if (event.key?.startsWith("notify.")) return t("change.notifications");
   const group = event.key?.match(/^spaces-(.+)/)?.[1];
   if (group) return t("change.group_spaces", { group, count: event.new });
   const type = event.access === "deny" && event.type === "listed" ? "blocked" : event.type;
-  return lookUp(`change.${type}`, values) ?? lookUp(`change.${event.verb}`, values);
+  return (
+    tableChange(event) ?? lookUp(`change.${type}`, values) ?? lookUp(`change.${event.verb}`, values)
+  );
+}
+
+/**
+ * The change of a device or a recipient. The event's reason lists keys, which is not for people.
+ * @param {JournalEvent} event
+ */
+export function tableChange({ key = "" }) {
+  const [table, ...parts] = key.split(".");
+  const name = parts.join(".");
+  if (!name && table !== "mqtt") return undefined;
+  return lookUp(`change.table.${table}`, { name, gate: gateName(Number(name)) });
 }

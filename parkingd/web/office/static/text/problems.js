@@ -1,5 +1,5 @@
 /**
- * Errors and warnings in the language of the page.
+ * The errors and remarks of answers, in the language of the page.
  *
  * The page chooses a text by the code that the node sends. A sentence without such a text is never
  * dropped: it stands under "Technical details".
@@ -7,13 +7,12 @@
 
 import { h } from "../app/dom.js";
 import { state } from "../app/state.js";
-import { gateName } from "./events.js";
 import { lookUp, t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").Remark} Remark */
 
 /** @param {string} text */
-function sentence(text) {
+export function sentence(text) {
   const capital = text.replace(
     /^[a-z]+(?= )/,
     (word) => word.charAt(0).toUpperCase() + word.slice(1),
@@ -70,10 +69,4 @@ export function errorText({ status, code, message, hint, remark }, label) {
   const known = translated(remark) ?? lookUp(`error.${code}`);
   const text = known ?? t(code === "usage" ? "invalid.other" : "error.other");
   return [label ? `${label}: ${text}` : text, !known && technical([message, hint], true)];
-}
-
-/** @param {import("../api/documents.js").Warning} warning */
-export function warningText({ code, text, values }) {
-  const gate = values.gate === undefined ? undefined : gateName(Number(values.gate));
-  return lookUp(`warning.${code}`, { ...values, gate }) ?? sentence(text);
 }

@@ -9,6 +9,7 @@ import { REMARKS } from "./tables/remarks.js";
 import { REPORTS } from "./tables/reports.js";
 import { SETTINGS } from "./tables/settings.js";
 import { SETUP } from "./tables/setup.js";
+import { WARNINGS } from "./tables/warnings.js";
 
 /** @satisfies {Record<string, {en: string, de: string}>} */
 export const TEXTS = {
@@ -21,4 +22,5 @@ export const TEXTS = {
   ...NOTIFICATIONS,
   ...PROBLEMS,
   ...REMARKS,
+  ...WARNINGS,
 };

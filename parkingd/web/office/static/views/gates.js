@@ -4,7 +4,7 @@ import { isLost, office, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { deviceHealth, devicesOf, roleName } from "../setup/device-health.js";
-import { changeText, gateName, passage } from "../text/events.js";
+import { changeText, gateName, passage, tableChange } from "../text/events.js";
 import {
   ago,
   clock,
@@ -17,6 +17,7 @@ import {
   number,
 } from "../text/format.js";
 import { t } from "../text/translate.js";
+import { causeText, currentWarnings, laneDown } from "../text/warnings.js";
 import { occupancyChart } from "../widgets/chart.js";
 import { actionButton, button, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
@@ -54,7 +55,12 @@ function gateCard(gate) {
   const name = gateName(gate.gate);
   const [last, ...earlier] = gate.cars;
   const waiting = isWaiting(last);
-  const style = [waiting && "is-waiting", state.route.argument === `${gate.gate}` && "is-chosen"];
+  const down = laneDown(gate.gate);
+  const style = [
+    down && "is-down",
+    waiting && "is-waiting",
+    state.route.argument === `${gate.gate}` && "is-chosen",
+  ];
   const passages = { href: href("passages", `gate=${gate.gate}`), title: t("gate.passages") };
   const about = (/** @type {string} */ label) => ({ "aria-label": `${label}: ${name}` });
   return h(
@@ -84,7 +90,7 @@ function gateCard(gate) {
     gate.mode === "auto"
       ? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar))
       : modeNote(gate),
-    h("footer.small", {}, gateDevices(gate)),
+    h("footer.small", {}, down && !isLost() ? h("b.bad", {}, causeText(down)) : gateDevices(gate)),
   );
 }
 
@@ -98,11 +104,12 @@ function waitingButton(denial) {
 }
 
 /** @param {Gate} gate */
-function gateBadge({ mode, owner, direction, entries_today: entries, exits_today: exits }) {
+function gateBadge({ gate, mode, owner, direction, entries_today: entries, exits_today: exits }) {
+  if (laneDown(gate)) return h("span.badge", {}, t("gate.down"));
   if (mode !== "auto") return h("span.badge", {}, t(`mode.${mode}.badge`));
   // A gate that moves to another node has no owner for a moment, which is not worth a warning.
-  const isReported = office().value?.warnings.some(({ code }) => code === "gates_unowned");
-  if (owner === null && isReported) return h("span.badge", {}, t("gate.unowned"));
+  const isReported = currentWarnings().some(({ code }) => code === "gates_unowned");
+  if (owner === null && isReported) return h("span.badge", {}, t("gate.down"));
   const cars = direction === "in" ? entries : direction === "out" ? exits : entries + exits;
   return h("span.soft.small", {}, h("b", {}, number(cars)), ` ${t("gate.today")}`);
 }
@@ -205,7 +212,7 @@ function changesCard(changes) {
     .filter(changeText)
     .slice(0, 6)
     .map((event) => {
-      const reason = event.reason && [": ", h("q", {}, event.reason)];
+      const reason = event.reason && !tableChange(event) && [": ", h("q", {}, event.reason)];
       return h(
         "li",
         {},

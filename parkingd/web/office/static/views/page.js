@@ -8,6 +8,7 @@ import { lotName } from "../text/events.js";
 import { zoneNote } from "../text/format.js";
 import { remarks } from "../text/problems.js";
 import { t } from "../text/translate.js";
+import { outage, warningText } from "../text/warnings.js";
 import { dialogView } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
 import { banner, loaded } from "../widgets/panels.js";
@@ -48,7 +49,9 @@ function currentView() {
 
 export function pageTitle() {
   if (!session().value?.name) return `${t("sign_in.submit")} · ${lotName()}`;
-  const alert = isLost() ? t("status.offline") : waitingText();
+  const down = outage();
+  const news = [down && warningText(down), waitingText()].filter(Boolean).join(" ");
+  const alert = isLost() ? t("status.offline") : news;
   return `${alert ? `(!) ${alert}` : t(`tab.${currentView()[0]}`)} · ${lotName()}`;
 }
 

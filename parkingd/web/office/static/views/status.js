@@ -3,14 +3,24 @@
 import { isLost, isSlow, office } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { formatted } from "../text/format.js";
-import { technical, warningText } from "../text/problems.js";
+import { technical } from "../text/problems.js";
 import { t } from "../text/translate.js";
+import {
+  adviceText,
+  causeText,
+  currentWarnings,
+  isOperator,
+  outage,
+  toneOf,
+  warningText,
+} from "../text/warnings.js";
 import { openDialog } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
 import { banner } from "../widgets/panels.js";
 import { waitingLink } from "./waiting.js";
 
 /** @typedef {import("../api/documents.js").Office} Office */
+/** @typedef {import("../api/documents.js").Warning} Warning */
 /** @typedef {import("../app/dom.js").Child} Child */
 
 export function statusLine() {
@@ -34,16 +44,38 @@ export function statusLine() {
   const details = (/** @type {string} */ label) =>
     count > 0 && h("button.link", { onclick: openWarnings }, label);
   const all = details(t("status.count", { count }));
+  const more = count > 1 ? all : details(t("status.details"));
+  const [first] = now.warnings;
+  const urgent = waiting ? outage() : (outage() ?? first);
+  if (urgent?.severity === "critical") {
+    const links = h("div.links", {}, waitingLink(t("status.waiting.brief")), more);
+    return line("critical", [icon("cross"), message(summary(urgent)), links, live]);
+  }
   if (waiting) return line("calling", [icon("gate"), message(waiting), all, live]);
   if (isSlow())
     return line("warn", [icon("warning", "warn"), message(t("status.slow")), all, live]);
-  const [first] = now.warnings;
   if (!first) {
     const alive = now.members.filter((member) => member.state === "alive").length;
     return line("good", [icon("check", "good"), message(t("status.fine", { count: alive })), live]);
   }
-  const more = count > 1 ? all : details(t("status.details"));
-  return line("warn", [icon("warning", "warn"), message(warningText(first)), more, live]);
+  return line("warn", [icon("warning", "warn"), message(summary(first)), more, live]);
+}
+
+/** @param {Warning} warning */
+function summary(warning) {
+  const rest = [causeText(warning), adviceText(warning)].filter(Boolean).join(" ");
+  return [h("b", {}, warningText(warning)), h("span.wide", {}, ` ${rest}`)];
+}
+
+/** @param {Warning} warning */
+function warningBanner(warning) {
+  const [cause, advice] = [causeText(warning), adviceText(warning)];
+  return banner(toneOf(warning), [
+    warning.severity === "critical" && h("p.bad.small", {}, t("status.critical")),
+    h("p", {}, h("b", {}, warningText(warning)), cause && ` ${cause}`),
+    advice && h("p", {}, advice),
+    technical([warning.text, warning.remedy], isOperator() && !advice),
+  ]);
 }
 
 /** @param {Office} now */
@@ -57,11 +89,9 @@ function otherNodes(now) {
 
 function openWarnings() {
   const body = () => {
-    const warnings = office().value?.warnings ?? [];
+    const warnings = currentWarnings();
     if (warnings.length === 0) return banner("good", t("status.no_warning"));
-    return warnings.map((warning) =>
-      banner("warn", [h("b", {}, warningText(warning)), technical([warning.text, warning.remedy])]),
-    );
+    return warnings.map(warningBanner);
   };
   openDialog({ title: t("status.warnings"), body });
 }

@@ -25,12 +25,12 @@ export function waitingText() {
   return car && t("status.waiting", { ...car, count: more.length + 1 });
 }
 
-export function waitingLink() {
+export function waitingLink(label = waitingText()) {
   const gate = waitingCars()[0]?.gate;
   const onclick = () => {
     target = gate;
   };
-  return gate && h("a", { href: href("gates", String(gate)), onclick }, h("b", {}, waitingText()));
+  return gate && h("a", { href: href("gates", String(gate)), onclick }, h("b", {}, label));
 }
 
 /** Call after each drawing. */

@@ -4,7 +4,7 @@ export const GATES = {
   // Gates
   "gate.numbered": { en: "Gate {number}", de: "Schranke {number}" },
   "gate.today": { en: "today", de: "heute" },
-  "gate.unowned": { en: "Out of service", de: "Außer Betrieb" },
+  "gate.down": { en: "Out of service", de: "Außer Betrieb" },
   "gate.no_car": { en: "No car has come yet.", de: "Noch kein Fahrzeug." },
   "gate.no_journal": {
     en: "The last cars are not available.",
@@ -115,6 +115,19 @@ export const GATES = {
   "denied.not_begun.brief": { en: "not yet valid", de: "zu früh" },
   "denied.outside_hours.brief": { en: "off hours", de: "falsche Zeit" },
   "denied.invalid_plate.brief": { en: "unreadable", de: "unlesbar" },
+  "denied.misread.then": {
+    en: "The plate resembled one on the list.",
+    de: "Das Kennzeichen ähnelte einem der Liste.",
+  },
+  "denied.expired.then": { en: "Its ticket had expired.", de: "Die Berechtigung war abgelaufen." },
+  "denied.not_begun.then": {
+    en: "Its ticket had not begun yet.",
+    de: "Die Berechtigung hatte noch nicht begonnen.",
+  },
+  "denied.outside_hours.then": {
+    en: "Its ticket did not apply at that time.",
+    de: "Die Berechtigung galt zu dieser Zeit nicht.",
+  },
   "denied.earlier": { en: "It had no valid ticket then.", de: "Es war da nicht berechtigt." },
   "denied.like": { en: "Resembles {plates}", de: "Ähnelt {plates}" },
   "denied.has_passed": { en: "It has come in since.", de: "Inzwischen eingefahren." },
@@ -170,7 +183,17 @@ export const GATES = {
     en: "reserved {count} space for {group}|reserved {count} spaces for {group}",
     de: "reservierte {count} Platz für {group}|reservierte {count} Plätze für {group}",
   },
-  "change.devices": { en: "changed the devices", de: "änderte die Geräte" },
+  "change.table.gates": {
+    en: "changed the devices of {gate}",
+    de: "änderte die Geräte von {gate}",
+  },
+  "change.table.signs": { en: "changed the sign {name}", de: "änderte die Anzeige {name}" },
+  "change.table.cameras": { en: "changed the camera {name}", de: "änderte die Kamera {name}" },
+  "change.table.mqtt": { en: "changed the MQTT broker", de: "änderte den MQTT-Broker" },
+  "change.table.notify": {
+    en: "changed the notifications to {name}",
+    de: "änderte die Meldungen an {name}",
+  },
   "change.similar_plate": {
     en: "The plate is similar to the known plate {like}.",
     de: "Das Kennzeichen ähnelt dem bekannten {like}.",

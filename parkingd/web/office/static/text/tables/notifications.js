@@ -53,5 +53,4 @@ export const NOTIFICATIONS = {
     en: "{name} will get nothing more.",
     de: "{name} erhält dann nichts mehr.",
   },
-  "change.notifications": { en: "Notifications changed", de: "Meldungen geändert" },
 };

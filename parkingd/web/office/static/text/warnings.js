@@ -1,0 +1,71 @@
+/** The node's warnings in the language of the page. The node decides their severity and order. */
+
+import { office, session } from "../api/queries.js";
+import { gateName } from "./events.js";
+import { sentence } from "./problems.js";
+import { lookUp, t } from "./translate.js";
+
+/** @typedef {import("../api/documents.js").Warning} Warning */
+
+export function currentWarnings() {
+  return office().value?.warnings ?? [];
+}
+
+/** @param {number | undefined} gate */
+export function laneDown(gate) {
+  return currentWarnings().find(({ code, values }) => code === "lane_down" && values.gate === gate);
+}
+
+/** The worst warning, if it says that no car gets through a gate. It leads the whole page. */
+export function outage() {
+  return currentWarnings().find(({ code }) => code === "lane_down" || code === "gates_unowned");
+}
+
+/** @param {Warning} warning */
+export function toneOf({ severity }) {
+  return severity === "critical" ? "bad" : "warn";
+}
+
+/** @param {Warning} warning */
+export function warningText(warning) {
+  return worded("warning", warning) ?? sentence(warning.text);
+}
+
+/** @param {Warning} warning */
+export function causeText(warning) {
+  return worded("cause", underlying(warning));
+}
+
+/**
+ * What the person who is signed in should do, beyond what the warning's text says.
+ * @param {Warning} warning
+ */
+export function adviceText(warning) {
+  const remedy = worded("remedy", underlying(warning));
+  if (isOperator()) return remedy;
+  return remedy || warning.severity === "critical" ? t("status.tell_operator") : undefined;
+}
+
+export function isOperator() {
+  return session().value?.role === "operator";
+}
+
+/** @param {Warning} warning If it blames the shared address, that has a more exact warning. */
+function underlying(warning) {
+  if (warning.values.cause !== "address") return warning;
+  return currentWarnings().find(({ code }) => code === "address_unheld") ?? warning;
+}
+
+/**
+ * The text for the warning's cause, or else for its code.
+ * @param {"warning" | "cause" | "remedy"} part
+ * @param {Warning} warning
+ */
+function worded(part, { code, values }) {
+  const shown = {
+    ...values,
+    gate: values.gate && gateName(Number(values.gate)),
+    port: values.port?.toString(),
+  };
+  return lookUp(`${part}.${code}.${values.cause}`, shown) ?? lookUp(`${part}.${code}`, shown);
+}

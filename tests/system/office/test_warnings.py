@@ -1,0 +1,95 @@
+"""Real faults of a car park, as its operator and its attendant see them."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.http import fetch, json_headers
+from tests.support.polling import until
+from tests.support.ports import free_port
+from tests.system.office.attended_lot import AttendedLot, attended_lot, office_url
+from tests.system.office.browser import PROGRAM
+from tests.system.office.desk import Desk
+
+pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
+
+
+@pytest.fixture
+def lot(tmp_path: Path) -> Iterator[AttendedLot]:
+    with attended_lot(tmp_path) as running:
+        running.last.read("set", "admit", "known")
+        yield running
+
+
+@pytest.fixture
+def desk() -> Iterator[Desk]:
+    with Desk() as it:
+        it.look_like(1366, 768)
+        yield it
+        assert it.faults() == []
+
+
+def test_a_dead_machine_is_named_first_and_an_attendant_calls_the_operator(
+    lot: AttendedLot, desk: Desk
+) -> None:
+    lot.sign_in(desk, "day-desk", "attendant", office_url(lot.last))
+    for daemon in lot.daemons[:2]:
+        daemon.kill()
+    desk.sees("lane-1 is down or cut off. Tell your operator.", ".status.is-warn")
+    desk.look_like(390, 844)
+    assert desk.flaws("machine-down") == []
+
+
+def test_a_refused_camera_is_shown_at_its_device(lot: AttendedLot, desk: Desk) -> None:
+    lot.sign_in(desk, "manager", "operator")
+    fetch(lot.last.address("api"), "/v1/gates/3/plates", {"other": "A1"}, json_headers(lot.token))
+    fetch(lot.last.address("api"), "/v1/gates/3/plates", {"plate": "A1"}, json_headers("wrong"))
+    desk.go_to("devices=3")
+    desk.sees("Camera: refused", ".places [aria-current]")
+    assert desk.text().count("Camera: refused") == 1
+
+
+def test_passages_tell_misread_early_and_unknown_cars_apart(lot: AttendedLot, desk: Desk) -> None:
+    lot.last.read("list", "add", "QXAB1234")
+    lot.last.read("list", "add", "QVIS11", "--from", "2090-01-01")
+    until(lambda: lot.last.ctl("digest").status == 0, "all nodes have the list")
+    for plate, gate in (("QXA81234", 1), ("QVIS11", 3), ("QZZ987", 1)):
+        lot.arrive(plate, gate)
+    lot.last.read("list", "remove", "QVIS11")
+    lot.sign_in(desk, "manager", "operator")
+    desk.go_to("passages")
+    for text in ("resembled one on the list", "had not begun yet", "is like none on it"):
+        desk.sees(text, "table")
+    assert desk.flaws("denials") == []
+
+
+def test_the_set_up_is_explained_in_plain_words(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    lot.sign_in(desk, "manager", "operator")
+    desk.go_to("notifications")
+    desk.click("Add a recipient")
+    desk.type("name", "boss")
+    desk.fill("[name=url]", "boss@example.org")
+    desk.press("Enter")
+    desk.sees("needs a mailbox to send from", "dialog")
+    assert desk.flaws("mail-address") == []
+    desk.fill("[name=url]", f"json://127.0.0.1:{free_port()}/")
+    desk.press("Enter")
+    desk.sees("Now send a test")
+    break_first_relay(lot, tmp_path)
+    desk.go_to("gates")
+    desk.sees("manager changed the notifications to boss", ".changes")
+    desk.sees("changed the devices of North, in", ".changes")
+    assert "host" not in desk.text()
+
+
+def break_first_relay(lot: AttendedLot, root: Path) -> None:
+    file = root / "devices.toml"
+    file.write_text(re.sub(r":\d+", f":{free_port()}", file.read_text(), count=1))
+    lot.last.read("devices", "apply", str(file))
