@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT
 from parkingd.core.lot.device_tables import place_of_camera
+from parkingd.core.remarks import Coded
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import Camera
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
@@ -21,7 +22,7 @@ def camera_faults(
     in a lot with this many gates (None: no lot yet). All can change while the daemon runs."""
     faults = [fault for camera in cameras for fault in _faults(config, camera, gates)]
     if tokens is not None and not (tokens.may_cameras_post or all(it.topic for it in cameras)):
-        what = "no camera can post, because there is no token of the role lane"
+        what = Coded("no camera can post, because there is no token of the role lane", "no_token")
         faults.append(ConfigError(what, "run `parkingd-ctl token add cameras lane`"))
     return faults
 

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.plates.similarity import plate_distance
+from parkingd.core.remarks import code_of
 from parkingd.core.time.ids import Now
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.documents import to_document
@@ -148,12 +149,13 @@ def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Docume
 
 
 def _warning(it: NodeWarning) -> Document:
+    cause = code_of(str(it.values.get("reason")))
     return {
         "code": it.kind.code,
         "severity": it.kind.severity.name.lower(),
         "text": it.text,
         "remedy": it.remedy,
-        "values": it.shown_values,
+        "values": ({"cause": cause} if cause else {}) | it.shown_values,
         "device": _device(it),
     }
 

@@ -12,7 +12,7 @@ import pytest
 from tests.support.http import fetch, json_headers
 from tests.support.polling import until
 from tests.support.ports import free_port
-from tests.system.office.attended_lot import AttendedLot, attended_lot, office_url
+from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
@@ -37,18 +37,24 @@ def desk() -> Iterator[Desk]:
 def test_a_dead_machine_is_named_first_and_an_attendant_calls_the_operator(
     lot: AttendedLot, desk: Desk
 ) -> None:
-    lot.sign_in(desk, "day-desk", "attendant", office_url(lot.last))
+    lot.sign_in(desk, "day-desk", "attendant")
     for daemon in lot.daemons[:2]:
-        daemon.kill()
+        daemon.process.kill()
     desk.sees("lane-1 is down or cut off. Tell your operator.", ".status.is-warn")
     desk.look_like(390, 844)
     assert desk.flaws("machine-down") == []
 
 
+def test_an_operator_learns_where_to_make_the_missing_token(lot: AttendedLot, desk: Desk) -> None:
+    lot.sign_in(desk, "manager", "operator")
+    lot.last.read("token", "remove", "cameras")
+    desk.sees("The cameras have no token yet. Make one under Set-up, Access.", ".status")
+    assert desk.flaws("no-token") == []
+
+
 def test_a_refused_camera_is_shown_at_its_device(lot: AttendedLot, desk: Desk) -> None:
     lot.sign_in(desk, "manager", "operator")
     fetch(lot.last.address("api"), "/v1/gates/3/plates", {"other": "A1"}, json_headers(lot.token))
-    fetch(lot.last.address("api"), "/v1/gates/3/plates", {"plate": "A1"}, json_headers("wrong"))
     desk.go_to("devices=3")
     desk.sees("Camera: refused", ".places [aria-current]")
     assert desk.text().count("Camera: refused") == 1

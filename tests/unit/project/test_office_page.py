@@ -9,6 +9,7 @@ from string import Formatter
 
 from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
+from parkingd.core.remarks import Coded
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
@@ -39,7 +40,7 @@ def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
     warnings = {key: en for key, (en, _) in TEXTS.items() if key.startswith("warning.")}
     assert set(warnings) == {f"warning.{k.code}" for k in WarningKind if k.severity > Severity.INFO}
     for key, (text, _) in TEXTS.items():
-        if key.startswith(("warning.", "cause.", "remedy.", "fault.")):
+        if key.startswith(("warning.", "cause.", "remedy.", "fault.")) and ".any." not in key:
             kind = WarningKind[key.split(".")[1].upper()]
             values = placeholders(kind.template + kind.remedy)
             assert placeholders(text) <= values | ({"gate"} if "lane" in values else set()), key
@@ -64,7 +65,7 @@ def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> Non
         key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")
     }
     (hidden,) = re.findall(r"SHOWN = \[([^]]*)", SOURCES["views/plate-import.js"])
-    without_text = {"invalid_value", *re.findall(r"\w+", hidden)}
+    without_text = {"invalid_value", "no_token", *re.findall(r"\w+", hidden)}
     assert {code for code, _ in sent} == texts.keys() | without_text
     assert [code for code, values in sent if placeholders(texts.get(code, "")) - values] == []
 

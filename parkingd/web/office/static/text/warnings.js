@@ -67,5 +67,6 @@ function worded(part, { code, values }) {
     gate: values.gate && gateName(Number(values.gate)),
     port: values.port?.toString(),
   };
-  return lookUp(`${part}.${code}.${values.cause}`, shown) ?? lookUp(`${part}.${code}`, shown);
+  const keys = [`${code}.${values.cause}`, `any.${values.cause}`, code];
+  return keys.map((key) => lookUp(`${part}.${key}`, shown)).find(Boolean);
 }

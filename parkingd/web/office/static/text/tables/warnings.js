@@ -1,6 +1,7 @@
 /**
  * The texts of the node's warnings, by their codes. Everybody sees `warning` and `cause`, and only
- * an operator sees `remedy`. A third part of a key is the warning's value `cause`.
+ * an operator sees `remedy`. A third part of a key is the warning's value `cause`, and the code
+ * `any` gives a cause its text in all warnings.
  */
 
 export const WARNINGS = {
@@ -359,11 +360,11 @@ export const WARNINGS = {
     en: "Cameras reach no machine at {shared}.",
     de: "Kameras erreichen unter {shared} keinen Rechner.",
   },
-  "cause.address_unheld.no_token": {
+  "cause.any.no_token": {
     en: "The cameras have no token yet.",
     de: "Die Kameras haben noch kein Token.",
   },
-  "remedy.address_unheld.no_token": {
+  "remedy.any.no_token": {
     en: "Make one under Set-up, Access.",
     de: "Erzeugen Sie eines unter Einrichtung, Zugang.",
   },
