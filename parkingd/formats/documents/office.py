@@ -167,7 +167,7 @@ def _device(warning: NodeWarning) -> str | None:
             return barrier_name(gate)
         case WarningKind.DEVICE_FAILED, {"name": str(name)}:
             return name
-        case WarningKind.CAMERA_REFUSED, {"configured": str(name)} if name:
+        case WarningKind.CAMERA_REFUSED, {"device": str(name)} if name:
             return place_of_camera(name)
         case kind, {"name": str(name)} if kind in CAMERA_FAULTS:
             return place_of_camera(name)

@@ -188,5 +188,5 @@ def _is_stray(refused: DeviceState, reports: list[Held]) -> bool:
 def _refused(name: str, cause: Cause, node: str, sender: str) -> NodeWarning:
     camera = f"camera {name}" if name else "a camera"
     return WarningKind.CAMERA_REFUSED.of(
-        name=node, camera=camera, sender=sender, reason=cause.text, hint=cause.hint
+        name=node, camera=camera, device=name, sender=sender, reason=cause.text, hint=cause.hint
     )

@@ -34,12 +34,37 @@ def desk() -> Iterator[Desk]:
         assert it.faults() == []
 
 
+def test_a_waiting_driver_does_not_hide_a_lane_that_is_down(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    lot.sign_in(desk, "manager", "operator")
+    lot.arrive("QX 71", 3)
+    desk.sees("Waiting at River, in", ".status")
+    break_first_relay(lot, tmp_path)
+    for text in ("North, in: no car gets through.", "cable of its relay", "Driver waits"):
+        desk.sees(text, ".status.is-critical")
+    for text in ("North, in", "Out of service", "The barrier cannot be operated."):
+        desk.sees(text, ".gate.is-down")
+    assert desk.evaluate("document.title").startswith("(!) North, in: no car gets through.")
+    assert desk.flaws("lane-down") == []
+    desk.click("Account")
+    desk.click("Deutsch")
+    desk.press("Escape")
+    desk.look_like(390, 844, dark=True)
+    desk.sees("North, in: keine Durchfahrt.", ".status")
+    assert desk.flaws("lane-down") == []
+    desk.evaluate("document.querySelector('.status button').click()")
+    desk.sees("Kritisch", "dialog .banner.is-bad")
+    assert "Betreiber" not in desk.text()
+    assert desk.flaws("warnings") == []
+
+
 def test_a_dead_machine_is_named_first_and_an_attendant_calls_the_operator(
     lot: AttendedLot, desk: Desk
 ) -> None:
     lot.sign_in(desk, "day-desk", "attendant")
     for daemon in lot.daemons[:2]:
-        daemon.process.kill()
+        daemon.end()
     desk.sees("lane-1 is down or cut off. Tell your operator.", ".status.is-warn")
     desk.look_like(390, 844)
     assert desk.flaws("machine-down") == []

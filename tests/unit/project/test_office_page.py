@@ -9,7 +9,6 @@ from string import Formatter
 
 from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
-from parkingd.core.remarks import Coded
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind

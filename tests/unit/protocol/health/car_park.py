@@ -7,7 +7,6 @@ The model never reads a warning, so a car meets only what is really broken.
 
 from __future__ import annotations
 
-
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.protocol.api import facts
