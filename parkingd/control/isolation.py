@@ -57,10 +57,11 @@ class IsolationSwitch:
         if verdict is not None and verdict.state != CRITICAL:
             text = f"`isolate` cuts this node off from its peers for another {ceil(remaining_s)} s"
             verdict = Verdict(WAITING if verdict.state == OK else verdict.state, text)
-        remedies = tuple(
-            WarningKind.ISOLATION_STARTED.of().remedy if code in _CONSEQUENCES else remedy
-            for code, remedy in zip(status.warning_codes, status.warning_remedies, strict=True)
-        )
+        # A lane that is down has the remedy of its cause.
+        pairs = zip(status.warning_codes, status.warning_remedies, strict=True)
+        useless = {remedy for code, remedy in pairs if code in _CONSEQUENCES}
+        undo = WarningKind.ISOLATION_STARTED.of().remedy
+        remedies = tuple(undo if it in useless else it for it in status.warning_remedies)
         return replace(
             status, verdict=verdict, warning_remedies=remedies, isolated_s=round(remaining_s, 1)
         )
