@@ -257,14 +257,14 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
 
     site.destroy(one)
     site.opens_for(token, "MTX42")
-    are_told("parkingd: lane-1 is missing")
-    assert "lane-1 is missing" in two.type("sudo journalctl -p warning")
+    are_told("Station North: lane-1 is down or cut off")
+    assert "lane-1 is down or cut off" in two.type("sudo journalctl -p warning")
     until(
         lambda: "alive" not in two.type("sudo parkingd-ctl members | grep lane-1"), "dead", START_S
     )
     new = site.machine()
     new.type(two.ask("invite lane-1")["command"])
-    are_told("parkingd: lane-1 is missing", "parkingd: resolved: lane-1 is missing")
+    are_told("Station North: lane-1 is down or cut off", "Station North: resolved: lane-1 is back")
     site.destroy(two)
     site.opens_for(token, "HB9876")
     assert plates(new) == {"KAPI314", "MTX42", "HB9876"}
