@@ -184,7 +184,7 @@ def test_forget_clears_the_texts_everywhere_also_of_a_report_in_flight() -> None
 def test_a_heartbeat_ends_a_refusal_of_access_but_only_a_car_one_of_content() -> None:
     (a,) = with_camera("a")
     post(a, Cause.WRONG_TOKEN)
-    assert warns(a, WarningKind.CAMERA_REFUSED, camera=f"camera north at {CAMERA_HOST}")
+    assert warns(a, WarningKind.CAMERA_REFUSED, camera="camera north", sender=CAMERA_HOST)
     post(a, Content.HEARTBEAT)
     assert faults(a) == []
     post(a, Cause.NOT_UNDERSTOOD, message="odd")

@@ -7,18 +7,28 @@ import pytest
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT, RECIPIENTS_MAX
 from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.effects import Level
-from parkingd.protocol.api.facts import MachineWarnings, Notified, StorageFailed
+from parkingd.protocol.api.facts import (
+    Content,
+    DeviceContact,
+    DevicesConfigured,
+    MachineWarnings,
+    Notified,
+    StorageFailed,
+)
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.notify_commands import AddRecipient, CheckRecipient
 from parkingd.protocol.api.outcomes import Change, Failure
+from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.notifications import incidents
-from parkingd.protocol.notifications.notifier import BURST
+from parkingd.protocol.notifications.channel import BURST
 from tests.support.scripted import Stage
 
 pytestmark = pytest.mark.slow
 
 FULL_DISK = WarningKind.DISK_ALMOST_FULL.of(folder="/data", size_mb=200)
+DISK_REPAIRED = "Resolved: on a, the disk has free space again."
 
 
 class Site:
@@ -33,7 +43,7 @@ class Site:
     def _deliver(self, box, order) -> None:
         self.attempts.append(box.name)
         if box.name not in self.offline:
-            self.sent.append(" | ".join(" / ".join(filter(None, it)) for it in order.paragraphs))
+            self.sent.append(" | ".join(map(" / ".join, order.paragraphs)))
         box.observe(Notified(order.number, "no route" * (box.name in self.offline)))
 
     def within(self, seconds: int) -> list[str]:
@@ -63,10 +73,13 @@ def test_a_power_cut_makes_one_message_and_its_repair_another(names, dead) -> No
     site.boxes[dead].stop()
     assert site.within(65) == []
     missing = WarningKind.MEMBER_MISSING.of(name=names[dead])
-    assert site.within(25) == [f"{missing.text} / {missing.remedy}"]
+    assert site.within(25) == [
+        "Cars still get through, as far as parkingd can see. | "
+        f"{missing.text}. / Since 14:30 UTC on 21 Sep. / {missing.remedy}"
+    ]
     assert site.within(60) == []
     site.boxes[dead].start(knows=[names[1 - dead]])
-    assert site.within(40) == [f"resolved: {missing.text}"]
+    assert site.within(40) == [f"Resolved: {names[dead]} is back."]
     assert site.within(90) == []
 
 
@@ -87,56 +100,67 @@ def test_a_short_warning_is_only_logged() -> None:
 def test_the_next_sender_repeats_nothing_and_reports_the_end() -> None:
     site = Site()
     a, b = site.boxes
-    do(a, "set_mode", gate=1, mode="closed")
+    warn(b, FULL_DISK)
     assert len(site.within(80)) == 1
     a.stop()
     (message,) = site.within(90)
-    assert "closed" not in message
-    do(b, "set_mode", gate=1, mode="auto")
-    assert site.within(40) == ["resolved: gate 1 is closed"]
+    assert "disk" not in message
+    warn(b, FULL_DISK, is_on=False)
+    assert site.within(40) == ["Resolved: on b, the disk has free space again."]
     assert site.attempts == ["a", "b", "b"]
 
 
-def test_the_warnings_of_two_gates_begin_and_end_separately() -> None:
+def test_the_warnings_of_two_cameras_begin_and_end_separately() -> None:
     site = Site("a")
-    for gate in (1, 2):
-        do(site.boxes[0], "set_mode", gate=gate, mode="closed")
+    (a := site.boxes[0]).observe(DevicesConfigured(CAMERA, ("north", "south")))
+    for name in ("north", "south"):
+        a.observe(DeviceContact(CAMERA, name, name, cause=Cause.WRONG_TOKEN))
         (message,) = site.within(80)
-        assert message.startswith(f"gate {gate} is closed")
-    for gate in (1, 2):
-        do(site.boxes[0], "set_mode", gate=gate, mode="auto")
-        assert site.within(40) == [f"resolved: gate {gate} is closed"]
+        assert f"a refuses camera {name}" in message
+    for name in ("north", "south"):
+        a.observe(DeviceContact(CAMERA, name, name, Content.CAR))
+        assert site.within(40) == [f"Resolved: camera {name} is accepted again."]
 
 
 def test_a_restart_repeats_no_warning_and_loses_no_end() -> None:
     site = Site("a")
-    do(a := site.boxes[0], "set_mode", gate=1, mode="closed")
+    warn(a := site.boxes[0], lasting := WarningKind.FEW_DESCRIPTORS.of())
     warn(a, FULL_DISK)
     assert len(site.within(80)) == 1
-    a.start()
-    assert site.within(150) == [f"resolved: a: {FULL_DISK.text}"]
+    warn(a.start(), lasting)
+    assert site.within(150) == [DISK_REPAIRED]
 
 
-def test_the_warning_of_another_machine_ends_when_it_is_forgotten_not_when_it_dies() -> None:
+def test_the_warning_of_a_machine_gets_no_all_clear_when_it_dies_or_is_forgotten() -> None:
     site = Site()
     a, b = site.boxes
     warn(b, FULL_DISK)
-    assert site.within(80) == [f"b: {FULL_DISK.text} / {FULL_DISK.remedy}"]
+    assert f"On b, {FULL_DISK.text}" in site.within(80)[0]
     b.stop()
-    assert "resolved" not in str(site.within(100))
+    assert "Resolved" not in str(site.within(100))
     do(a, "forget_member", name="b")
-    (message,) = site.within(40)
-    assert (message.count("resolved"), set(site.attempts)) == (2, {"a"})
-
-
-def test_a_warning_about_the_standby_does_not_end_while_a_member_is_absent() -> None:
-    site = Site()
-    a, b = site.boxes
-    warn(a, warning := WarningKind.CAMERA_NO_STANDBY.of(name="north", reason="x"))
-    assert len(site.within(80)) == 1
-    b.stop()
-    warn(a, warning, is_on=False)
     assert site.within(60) == []
+    assert not any(a.node.state.metadata.notified.values())
+
+
+def test_a_warning_that_gives_way_to_a_worse_one_gets_no_all_clear() -> None:
+    site = Site("a")
+    kinds = (WarningKind.CERTIFICATE_EXPIRING, WarningKind.CERTIFICATE_EXPIRED)
+    for kind in kinds:
+        site.boxes[0].observe(MachineWarnings(kinds, (kind.of(path="/a.crt", date="Monday"),)))
+        (message,) = site.within(100)
+        assert "Resolved" not in message
+
+
+def test_what_version_040_has_told_is_not_repeated_and_gets_its_all_clear() -> None:
+    site = Site("a")
+    warn(a := site.boxes[0], FULL_DISK)
+    for identity in (("disk_almost_full", "a", None), ("gate_closed", "", 1)):
+        key = tag("passwords.phone", 6) + tag(repr((*identity, None, None, None)), 9)
+        a.node._open_faults.registers.put(key, f"{tag('a', 4)} its text")
+    assert site.within(100) == []
+    warn(a, FULL_DISK, is_on=False)
+    assert site.within(40) == [DISK_REPAIRED]
 
 
 def test_a_single_node_with_a_failed_disk_says_so_once() -> None:
@@ -174,7 +198,7 @@ def test_a_node_whose_cable_was_pulled_sends_nothing_afterwards() -> None:
     assert len(site.within(200)) == 1
     site.offline.clear()
     site.stage.heal()
-    assert [it[:22] for it in site.within(150)] == ["resolved: a is missing"]
+    assert site.within(150) == ["Resolved: a is back."]
 
 
 def test_a_flapping_fault_makes_six_messages(monkeypatch) -> None:
@@ -184,7 +208,7 @@ def test_a_flapping_fault_makes_six_messages(monkeypatch) -> None:
         warn(site.boxes[0], FULL_DISK, is_on=is_on)
         site.within(80 if is_on else 40)
     assert ["keeps returning" in it for it in site.sent] == [False] * 4 + [True]
-    assert site.within(200) == [f"resolved: a: {FULL_DISK.text}"]
+    assert site.within(200) == [DISK_REPAIRED]
 
 
 def test_the_heartbeat_fails_over_and_stops_when_no_node_works() -> None:
