@@ -9,7 +9,7 @@ from __future__ import annotations
 import io
 import pickle
 from enum import Enum
-from types import CellType, FunctionType
+from types import CellType, FunctionType, GeneratorType
 from typing import Any
 
 
@@ -35,6 +35,8 @@ class Checkpoint(pickle.Pickler):
         if it is self._root or isinstance(it, (type, Enum, _Code)):
             self._shared[id(it)] = it
             return _not_copied, (id(it),)
+        if isinstance(it, GeneratorType) and it.gi_frame is None:  # It is exhausted.
+            return iter, ((),)
         if isinstance(it, CellType):
             return CellType, (), (None, {"cell_contents": it.cell_contents})
         if isinstance(it, FunctionType) and "<" in it.__qualname__:

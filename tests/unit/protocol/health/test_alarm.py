@@ -50,7 +50,7 @@ def test_a_healthy_week_sends_nothing(idle) -> None:
     for day in range(7):
         pings, plates = park.pings, [f"D{day}N{rng.randrange(10**6)}" for _ in range(20)]
         park.do("set_mode", gate=1, mode="auto")
-        assert all([park.car(read(it)) for it in plates])
+        assert all(park.car(read(it)) for it in plates)
         park.running[day % 2].observe(StorageSlow(300))
         park.running[0].observe(
             DeviceContact(CAMERA, "gate-1", CAMERA_HOST, None, Cause.BAD_REQUEST)
@@ -63,7 +63,7 @@ def test_a_healthy_week_sends_nothing(idle) -> None:
             assert not box.runs
             park.start(box)
             park.wait(20)
-        assert all([park.car(read(it), 2, "exit") for it in plates])
+        assert all(park.car(read(it), 2, "exit") for it in plates)
         idle(park, 10 * HOUR_S)
         park.do("set_mode", gate=1, mode="closed", reason="night")
         idle(park, 10 * HOUR_S)
