@@ -92,6 +92,7 @@ class MachineMonitor:
         """The body of the answer `Machine`."""
         config, times_s = self._config, self.backups.times_s if self.backups else ()
         expiries_s = view.certificate_expiries_s
+        changed_ms = view.node.state.metadata.devices_changed_ms
         return {
             "data_dir": config.data_dir and str(config.data_dir),
             "free_bytes": self._free_bytes(),
@@ -100,6 +101,7 @@ class MachineMonitor:
             "api_port": None if api is None else api.port,
             "backup_dir": config.backup_dir and str(config.backup_dir),
             "backups": [rfc3339(at_s * 1_000) for at_s in times_s],
+            "devices_changed": None if changed_ms is None else rfc3339(changed_ms),
         }
 
     def _check_cameras(self, node: Node, tokens: Tokens | None) -> None:

@@ -72,8 +72,8 @@ class Removal:
             print(f"The cars stay in {DATA}, and the cookie and the settings in {ETC}.")
             print("`parkingd install` brings the node back.")
         self.notes.append(
-            f"if {self._name} will not return, run `parkingd-ctl members forget {self._name}` on "
-            "another node"
+            f"only if no machine will join as {self._name} again, run `parkingd-ctl members forget "
+            f"{self._name}` on another node"
         )
 
     def _confirm(self) -> None:

@@ -299,6 +299,9 @@ def _notify(readings: Readings) -> Results:
         yield UNKNOWN, "old_daemon", "this daemon does not report who is told of a fault", UPGRADE
         return
     rows, add = readings["recipients"]["items"], "parkingd-ctl notify add NAME URL"
+    for it in (it for it in rows if it["state"] == "failed"):  # The warning lacks the reason.
+        text = f"{it['node'] or 'a node'} could not notify {it['name']}: {it['reason']}"
+        yield WARNING, "delivery_failed", text, "Correct that, and run `parkingd-ctl notify test`."
     if not (told := [it["name"] for it in rows if it["warnings"]]):
         remedy = f"Run `{add}` (docs/operate/notifications.md)."
         yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy

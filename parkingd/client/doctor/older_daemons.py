@@ -1,7 +1,7 @@
 """The warnings of a released daemon, completed to what this version would report.
 
 Versions 0.1.0 and 0.2.0 send only the text of a warning. Their common warnings are recognised by
-that text, which can no longer change. Versions up to 0.4.0 do not warn of four faults, which their
+that text, which can no longer change. Versions up to 0.4.0 do not warn of three faults, which their
 other answers reveal.
 """
 
@@ -52,9 +52,8 @@ def of_text(text: str) -> Finding:
 
 def unreported_faults(readings: Readings) -> Iterator[Finding]:
     """The faults of which the daemon is too old to warn."""
-    members, cameras, devices, recipients = (
-        readings.get(verb, {}).get("items", ())
-        for verb in ("members", "cameras", "devices", "recipients")
+    members, cameras, devices = (
+        readings.get(verb, {}).get("items", ()) for verb in ("members", "cameras", "devices")
     )
     version = next(
         (it["version"] for it in members if it["name"] == readings["status"]["node"]), ""
@@ -71,8 +70,3 @@ def unreported_faults(readings: Readings) -> Iterator[Finding]:
     for it in devices:
         if is_camera(it["device"]) and it["node"] is None:
             yield of_warning(WarningKind.CAMERA_UNSERVED.of(name=it["device"]))
-    for it in recipients:
-        if it["state"] == "failed":
-            text = f"{it['node']} could not notify {it['name']}: {it['reason']}"
-            remedy = "Correct that, and run `parkingd-ctl notify test`."
-            yield Finding("notify", WARNING, "delivery_failed", text, remedy)

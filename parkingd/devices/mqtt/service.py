@@ -32,6 +32,8 @@ these delays is permanent."""
 ECHO_MS: Final = 10_000
 """A broker drops a forbidden message silently. After this time a missing one is reported."""
 
+_REFUSALS: Final = (Fault.UNAUTHORIZED, Fault.REJECTED)
+"""The second is a forbidden publication, which stops no camera."""
 _HOW_TO_RETRY: Final = (
     "after a change in the broker, run `systemctl reload parkingd` on each machine"
 )
@@ -113,7 +115,7 @@ class _Session(threading.Thread):
 
     @property
     def is_refused(self) -> bool:
-        return self._reported is not None and self._reported.fault is Fault.UNAUTHORIZED
+        return self._reported is not None and self._reported.fault in _REFUSALS
 
     def run(self) -> None:
         if self.broker.password is None:
@@ -162,7 +164,7 @@ class _Session(threading.Thread):
                 online_ms = boot_ms()
                 self._report(None)
             elif boot_ms() - online_ms > ECHO_MS:
-                self._report(Fault.UNAUTHORIZED, f"it may not write and read {publisher.will[0]}")
+                self._report(Fault.REJECTED, f"it may not write and read {publisher.will[0]}")
 
     def _receive(self, message: Received) -> None:
         """No camera gets what the nodes publish, or each event would be another car."""
@@ -174,7 +176,7 @@ class _Session(threading.Thread):
                 intake.receive(message)
 
     def _report(self, fault: Fault | None, detail: str = "") -> None:
-        if fault is Fault.UNAUTHORIZED:
+        if fault in _REFUSALS:
             detail = f"{detail}; {_HOW_TO_RETRY}"
         fact = EndpointChecked(self.broker.name, fault, detail)
         if fact != self._reported and not self.ending.is_set():

@@ -41,8 +41,9 @@ _EXAMPLES: Final = (
 
 def message_of(order: Notify, car_park: str, node: str) -> dict[str, str]:
     """The texts for Apprise. Some services show no title, so the body names the car park too."""
+    sender = node if car_park == "default" else f"{node} of {car_park}"
     car_park = "parkingd" if car_park == "default" else car_park
-    paragraphs = [*order.paragraphs, (f"Sent by {node} of {car_park}.",)]
+    paragraphs = [*order.paragraphs, (f"Sent by {sender}.",)]
     return {
         "title": shorten(
             _plain(f"{car_park}: {order.title}"), TITLE_LENGTH_MAX, placeholder=" ..."

@@ -491,8 +491,6 @@ KINDS: Final = {
 
 RANKS: Final = {code: rank for rank, code in enumerate(KINDS)}
 
-SEVERITIES: Final = {kind.code: kind.severity for kind in WarningKind}
-
 BACKUP_WARNINGS: Final = (WarningKind.BACKUP_FAILED, WarningKind.BACKUP_OVERDUE)
 
 NOBODY: Final = ("",)

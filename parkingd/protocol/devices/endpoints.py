@@ -153,7 +153,8 @@ class Endpoints:
                 hint = (name == MQTT and first.detail) or fault.hint  # That one is about relays.
                 witnesses = () if is_total and first.kind == ENDPOINT else tuple(failed)
                 warning = _failure(name, failed, fault, hint)._replace(witnesses=witnesses)
-                yield name, warning, is_total
+                only_stops_publishing = name == MQTT and fault is BarrierFault.REJECTED
+                yield name, warning, is_total and not only_stops_publishing
 
     def _rejects_pulses(self, gate: int, states: Collection[DeviceState], now: Now) -> bool:
         subject = self._pulse_subject(gate)

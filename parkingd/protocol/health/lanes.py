@@ -100,7 +100,7 @@ class LaneCheck:
     def _obstacles(self, gate: int, warnings: Sequence[NodeWarning]) -> Iterator[_Obstacle]:
         name, relay = barrier_name(gate), self._devices.barrier(gate)
         attached_to = tuple(sorted(self._attached.get(name, ())))
-        if relay is not None and relay.kind == MQTT and MQTT in self._outages:
+        if relay is not None and relay.kind == MQTT and {name, MQTT} <= self._outages.keys():
             yield _Obstacle("broker", self._outages[MQTT])
         if name in self._outages:
             yield _Obstacle("barrier", self._outages[name], attached_to)

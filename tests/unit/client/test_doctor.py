@@ -85,7 +85,7 @@ def test_a_stopped_member_is_a_fault() -> None:
 @pytest.mark.parametrize(
     ("version", "codes"),
     [
-        ("0.4.0", {"camera_unserved", "camera_unreachable", "data_dir_lost", "delivery_failed"}),
+        ("0.4.0", {"camera_unserved", "camera_unreachable", "data_dir_lost"}),
         ("0.5.0", set()),
     ],
 )

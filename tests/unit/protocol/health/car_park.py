@@ -155,6 +155,8 @@ class CarPark:
         box.observe(facts.MachineChecked(hosts, box.node.is_ready(), holds, has_link, api))
         if self.route == "broker":
             fault = None if self._reaches(box, "broker") else BarrierFault.UNREACHABLE
+            if "broker rights" in self.faults:
+                fault = BarrierFault.REJECTED
             box.observe(facts.EndpointChecked("mqtt", fault))
 
     def _at(self, host: str) -> Box | None:

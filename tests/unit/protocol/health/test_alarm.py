@@ -261,3 +261,10 @@ def test_one_closed_mailbox_repeats_nothing_and_stays_on_the_screens() -> None:
     park.wait(300)
     assert (len(park.mails), park.pings > pings) == (1, True)
     assert "notification_partial" in codes(park)
+
+
+def test_a_broker_that_forbids_only_publishing_stops_no_lane() -> None:
+    park = CarPark("broker")
+    park.fail("broker rights")
+    assert park.car()
+    assert codes(park) == {"device_failed"}
