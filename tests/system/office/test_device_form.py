@@ -231,7 +231,7 @@ def test_frigate_opens_an_mqtt_relay_and_is_shown_as_offline(form: Form, tmp_pat
         until(lambda: ("parkingd/relay", '{"on": 1000}') in broker.messages, "the pulse is sent")
         desk.sees("Camera: working")
         desk.click("Test the connection")
-        desk.sees("Only the broker is tested", ".notices")
+        desk.sees("Only the connection is tested", ".notices")
     finally:
         broker.stop()
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from parkingd.core.remarks import Coded
 import ast
 import re
 from collections.abc import Iterator
@@ -36,8 +37,8 @@ def test_both_languages_have_the_same_placeholders() -> None:
 
 
 def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
-    warnings = {key: en for key, (en, _) in TEXTS.items() if key.startswith("warning.")}
-    assert set(warnings) == {f"warning.{k.code}" for k in WarningKind if k.severity > Severity.INFO}
+    warnings = {key for key in TEXTS if re.fullmatch(r"warning\.\w+", key)}
+    assert warnings == {f"warning.{k.code}" for k in WarningKind if k.severity > Severity.INFO}
     for key, (text, _) in TEXTS.items():
         if key.startswith(("warning.", "cause.", "remedy.", "fault.")) and ".any." not in key:
             kind = WarningKind[key.split(".")[1].upper()]

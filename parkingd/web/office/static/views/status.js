@@ -49,7 +49,7 @@ export function statusLine() {
   const urgent = waiting ? outage() : (outage() ?? first);
   if (urgent?.severity === "critical") {
     const links = h("div.links", {}, waitingLink(t("status.waiting.brief")), more);
-    return line("critical", [icon("cross"), message(summary(urgent)), links, live]);
+    return line("critical", [icon("warning"), message(summary(urgent)), links, live]);
   }
   if (waiting) return line("calling", [icon("gate"), message(waiting), all, live]);
   if (isSlow())
@@ -63,8 +63,8 @@ export function statusLine() {
 
 /** @param {Warning} warning */
 function summary(warning) {
-  const rest = [causeText(warning), adviceText(warning)].filter(Boolean).join(" ");
-  return [h("b", {}, warningText(warning)), h("span.wide", {}, ` ${rest}`)];
+  const [cause, advice] = [causeText(warning), adviceText(warning)].map((it) => it && ` ${it}`);
+  return [h("b", {}, warningText(warning)), cause, h("span.wide", {}, advice)];
 }
 
 /** @param {Warning} warning */

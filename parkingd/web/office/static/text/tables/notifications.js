@@ -23,8 +23,8 @@ export const NOTIFICATIONS = {
     de: "Niemand erfährt vom Ausfall aller Rechner",
   },
   "notify.heartbeat.hint": {
-    en: "The car park calls a monitor every 2 minutes. The monitor tells you when the calls stop.",
-    de: "Die Anlage ruft alle 2 Minuten einen Dienst auf. Er meldet sich, wenn die Aufrufe ausbleiben.",
+    en: "While all gates work, the car park calls a monitor every 2 minutes. The monitor tells you when the calls stop.",
+    de: "Solange alle Schranken funktionieren, ruft die Anlage alle 2 Minuten einen Dienst auf. Er meldet sich, wenn die Aufrufe ausbleiben.",
   },
   "notify.heartbeat.url": {
     en: "The https:// address from a service such as Healthchecks or Uptime Kuma.",

@@ -360,6 +360,7 @@ export const WARNINGS = {
     en: "Cameras reach no machine at {shared}.",
     de: "Kameras erreichen unter {shared} keinen Rechner.",
   },
+  "warning.any.no_token": { en: "No camera can report a car.", de: "Keine Kamera kann melden." },
   "cause.any.no_token": {
     en: "The cameras have no token yet.",
     de: "Die Kameras haben noch kein Token.",
