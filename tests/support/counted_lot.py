@@ -60,8 +60,9 @@ class CountedLot:
         return sorted(it["plate"] for it in items if it.get("probably_gone"))
 
     def warnings(self):
+        """The remedy of each warning, by code."""
         status = self.do("status")
-        return dict(zip(status.warning_codes, status.warnings, strict=True))
+        return dict(zip(status.warning_codes, status.warning_remedies, strict=True))
 
     def _leap(self, ms):
         self.stage.mono_ms += ms

@@ -286,7 +286,8 @@ class Session:
         rows = warning_rows(status["warnings"], status["warning_codes"], status["warning_remedies"])
         for remedy, group in by_remedy(rows).items():
             for row in group:
-                text = folded(f"{PROGRAM}: {row.severity}: {row.text}", "    ")
+                label = row.severity if is_terminal else "warning"  # Scripts look for this word.
+                text = folded(f"{PROGRAM}: {label}: {row.text}", "    ")
                 if is_terminal and self.wants_colour:
                     text = text.replace(row.severity, in_colour(row.severity), 1)
                 print(text, file=self.err)

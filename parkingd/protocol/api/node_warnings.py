@@ -30,7 +30,8 @@ _CRITICAL: Final = Severity.CRITICAL, True
 
 
 class WarningKind(Enum):
-    """One row of the table. The code of a row is its name in lower case."""
+    """One row of the table. The code of a row is its name in lower case. Rows of equal urgency are
+    shown in this order."""
 
     # fmt: off
     LANE_DOWN = (_CRITICAL, "barriers",
@@ -38,10 +39,17 @@ class WarningKind(Enum):
         "{hint}",
         "Every part of the lane works.",
         "{lane} works again")
+    MEMBER_MISSING = (_WARNING, "members",
+        "{name} is down or cut off",
+        "Check the power and the network cable of {name}, and that parkingd runs there. If the "
+        "machine is broken, [replace it](operate/machines.md).",
+        "The member is back, or is forgotten.",
+        "{name} is back")
     DEVICE_UNUSABLE = (_WARNING, "barriers",
         "this node cannot use a device, because {reason}",
         "{hint}.",
-        "The table is applied again, or the node restarts with what it lacked.")
+        "The table is applied again, or the node restarts with what it lacked.",
+        "the device can be used again")
     BARRIER_FAILED = (_WARNING, "barriers",
         "the barrier of gate {gate} fails at {nodes}, because {reason}",
         "For the relay of gate {gate}, {hint}. `parkingd-ctl devices test {gate}` tries it again.",
@@ -55,7 +63,8 @@ class WarningKind(Enum):
     CAMERA_MISCONFIGURED = (_WARNING, "cameras",
         "{reason}",
         "{hint}. A change of the node's own file needs a restart.",
-        "The gate or the token exists, or the table is corrected.")
+        "The gate or the token exists, or the table is corrected.",
+        "the set-up of the camera is corrected")
     CAMERA_REFUSED = (_WARNING, "cameras",
         "{name} refuses {camera}, because {reason}",
         "Check the camera at {sender}: {hint}. `parkingd-ctl cameras` shows the refusal.",
@@ -125,12 +134,6 @@ class WarningKind(Enum):
         "machines. [The installation](start/install.md) lists all ports.",
         "Another machine reaches the port.",
         "the port for cameras on {name} answers again")
-    MEMBER_MISSING = (_WARNING, "members",
-        "{name} is down or cut off",
-        "Check the power and the network cable of {name}, and that parkingd runs there. If the "
-        "machine is broken, [replace it](operate/machines.md).",
-        "The member is back, or is forgotten.",
-        "{name} is back")
     ISOLATED = (_QUIET, "members",
         "this node is isolated: it cannot reach {names}",
         "If the others run, check the network of this machine. `parkingd-ctl discover` shows the "
@@ -139,13 +142,15 @@ class WarningKind(Enum):
     NO_PEER_FOUND = (_WARNING, "members",
         "no node responds at the addresses given with --peer or --srv",
         "`parkingd-ctl discover` shows why. Correct the address, the DNS name or the cookie.",
-        "A node is reached.")
+        "A node is reached.",
+        "the node has found the others")
     INVITER_NOT_FOUND = (_WARNING, "members",
         "the node that made the invitation does not respond, so this node has not joined its car "
         "park",
         "`parkingd-ctl discover` shows why. If the address of the other node has changed, run "
         "`parkingd-ctl join HOST` here with the new one.",
-        "A node is reached.")
+        "A node is reached.",
+        "the node has joined its car park")
     PEER_REJECTED = (_QUIET, "members",
         "cannot connect to {names}: the cookie or the cluster name differs",
         "To join the nodes, run `parkingd-ctl invite` on the machine with the correct record, and "
@@ -178,17 +183,20 @@ class WarningKind(Enum):
         "a second node uses the name {name} (replica {replica})",
         "Find out which machine should keep the name; the later one stops by itself. [Add the "
         "other as a new machine](operate/machines.md) under another name.",
-        "One of the two nodes has stopped.")
+        "One of the two nodes has stopped.",
+        "the name {name} is unique again")
     NAME_TAKEN = (_CRITICAL, "members",
         "another node already has the name {name}: this node serves no gates",
         "Find out which machine should keep the name, and stop the other. [Add that one as a new "
         "machine](operate/machines.md) under another name.",
-        "The other node has stopped.")
+        "The other node has stopped.",
+        "the name {name} is unique again")
     SNAPSHOT_STALLED = (_WARNING, "members",
         "the snapshot from {name} has stalled although its heartbeats arrive: the network may "
         "drop large packets",
         "Lower the MTU on both machines: `ip link set dev INTERFACE mtu 1280`.",
-        "The snapshot continues, or its sender stops.")
+        "The snapshot continues, or its sender stops.",
+        "the snapshot from {name} no longer stalls")
     TOMBSTONES_RETAINED = (_QUIET, "members",
         "exits older than a month are kept until they reach {names}",
         "Start those nodes. Only for one that will never return, run `parkingd-ctl members forget "
@@ -256,7 +264,8 @@ class WarningKind(Enum):
     FEW_DESCRIPTORS = (_WARNING, "node",
         "too few file descriptors are left, so new clients and members have to wait",
         "Close idle connections, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd).",
-        "Enough descriptors are free.")
+        "Enough descriptors are free.",
+        "enough file descriptors are free")
     NO_QUORUM = (_CRITICAL, "node",
         "no quorum ({reason}): requests about cars are refused, except exits",
         "[Restore the quorum of etcd](operate/strong.md#when-something-fails).",
@@ -275,7 +284,8 @@ class WarningKind(Enum):
     RELOAD_FAILED = (_WARNING, "certificates",
         "{reason}; this node keeps the credentials that it could read",
         "Correct the file. The node reads it again by itself.",
-        "The file can be used.")
+        "The file can be used.",
+        "the credentials can be read again")
     CERTIFICATE_EXPIRING = (_WARNING, "certificates",
         "the certificate {path} expires on {date}",
         "Renew it, and replace the file. The node reads it again by itself.",
@@ -314,7 +324,8 @@ class WarningKind(Enum):
         "Install parkingd again on that machine; the cars and the settings stay. In a clone, run "
         "`/usr/bin/python3 -m venv --clear .venv && .venv/bin/pip install . && .venv/bin/parkingd "
         "install`.",
-        "The service runs on the system's Python.")
+        "The service runs on the system's Python.",
+        "the service runs on the system's Python")
     MEMBER_OUTDATED = (_WARNING, "versions",
         "{name} runs version {version}, which is too old to be a member",
         "Stop that node, and upgrade it. Until then its cars are missing here, and its lanes "
@@ -329,7 +340,8 @@ class WarningKind(Enum):
         "the admission mode of this lot is '{mode}', which parkingd {version} does not know: this "
         "node serves no gate",
         "Upgrade this node. Nodes that know the mode serve its gates until then.",
-        "This node is upgraded.")
+        "This node is upgraded.",
+        "the node knows the admission mode")
     CLOCK_SKEW = (_QUIET, "clocks",
         "clock {name} {offset_s:+d} s",
         "Correct the clock of that machine.",
@@ -473,7 +485,7 @@ class WarningKind(Enum):
     ) -> None:
         """``topic``: the check of `doctor` that shows the row. ``template`` and ``remedy`` have
         placeholders. ``end``: when the warning ends. ``all_clear``: the sentence that tells a
-        recipient of the end; by default, the template follows the word "resolved"."""
+        recipient of the end; a warning that can also end without a repair has none."""
         self.code, self.topic = self.name.lower(), topic
         self.severity, self.notifies = level
         self.template, self.remedy, self.end = template, remedy, end

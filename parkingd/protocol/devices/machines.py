@@ -8,6 +8,7 @@ the address that cameras use.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
@@ -105,8 +106,8 @@ class Machines:
         self._asked, self._asked_until_ms = _NO_KEEPALIVED, 0
         self.checked: MachineChecked | None = None
         """The latest check of this machine."""
-        self._answers: Mapping[str, bool] = {}
-        """The latest round of probes."""
+        self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
+        """The latest rounds of probes."""
         self._failures: dict[str, int] = {}
         """Running node -> the number of failed probes in a row."""
 
@@ -123,7 +124,7 @@ class Machines:
                 if fact.address == self.address or asked.address != self.address:  # Two may run.
                     self._asked, self._asked_until_ms = fact, now.mono_ms + ASKED_MS
             case PortsProbed(answers=answers):
-                self._answers = answers
+                self._rounds.append(answers)
                 self._failures = {
                     node: 0 if answers[node] else self._failures.get(node, 0) + 1
                     for node, machine in self.running().items()
@@ -196,7 +197,7 @@ class Machines:
     @property
     def has_unheard_holder(self) -> bool:
         """Whether the shared address answers although no running node holds it: a partition."""
-        return self._answers.get(_UNHEARD_HOLDER, False)
+        return self.answers(_UNHEARD_HOLDER)
 
     @property
     def lacks_link(self) -> bool:
@@ -204,8 +205,8 @@ class Machines:
         return self.address != NO_ADDRESS and self.checked is not None and not self.checked.has_link
 
     def answers(self, node: str) -> bool:
-        """Whether that node has answered the latest probe. An absent node may still serve."""
-        return self._answers.get(node, False)
+        """Whether that node has answered a recent probe. An absent node may still serve."""
+        return any(it.get(node) for it in self._rounds)
 
 
 def port_subject(node: str) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.core.time.zones import DAY_MS, month_and_day, offset_at
+from parkingd.protocol.api.node_warnings import KINDS
 from parkingd.protocol.notifications.incidents import Alarm, News
 from parkingd.protocol.notifications.warning_reports import WarningReport
 
@@ -50,13 +51,19 @@ def about_warnings(
         paragraphs.append(tuple(f"Resolved: {it}." for it in repaired))
     if critical and critical[0].key not in news.entries:
         paragraphs.insert(0, (f"Not repaired yet: {critical[0].sentence}.",))
-    elif news.alarms and lanes_work:
+    elif news.alarms and lanes_work and not any(map(_may_stop_cars, news.alarms)):
         paragraphs.insert(0, (_LANES_WORK,))
     if not news.alarms:
         return Message("success", f"resolved: {repaired[0]}", tuple(paragraphs))
     worst = news.alarms[0]
     headline = f"reminder: {worst.report.sentence}" if worst.is_reminder else worst.report.sentence
     return Message("warning", _title(headline, len(groups)), tuple(paragraphs))
+
+
+def _may_stop_cars(alarm: Alarm) -> bool:
+    """A blind camera or a wrong count turns drivers away at a lane that works."""
+    kind = KINDS.get(alarm.report.code)
+    return kind is None or kind.topic in ("cameras", "lot")
 
 
 def _fault_lines(alarms: Sequence[Alarm], zone: str) -> Iterator[str]:

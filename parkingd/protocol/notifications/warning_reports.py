@@ -13,16 +13,6 @@ from parkingd.protocol.wire.messages import DeviceState
 
 _WITNESSES_MAX: Final = 8
 
-_END_WITHOUT_EVIDENCE: Final = (
-    WarningKind.ACCESS_MERGED,
-    WarningKind.AWAITING_REPAIR,
-    WarningKind.DAMAGE_REPEATED,
-    WarningKind.LOT_MISMATCH,
-    WarningKind.MEMBER_OUTDATED,
-    WarningKind.RECORD_INCOMPLETE,
-)
-"""These can also end by a restart, a stop or the passing of time, so they get no all-clear."""
-
 _MARKED_KEYS: Final = (
     WarningKind.CAMERA_NO_STANDBY,
     WarningKind.ADDRESS_NO_STANDBY,
@@ -50,8 +40,8 @@ class WarningReport(NamedTuple):
         if kind in _MARKED_KEYS:
             key = "a" + key[1:]
         sentence = " ".join(warning.text.removeprefix(f"{kind.code}: ").split())
-        all_clear = kind.all_clear.format_map(warning.shown_values) or sentence
-        witnesses = NOBODY if kind in _END_WITHOUT_EVIDENCE else warning.witnesses
+        all_clear = kind.all_clear.format_map(warning.shown_values)
+        witnesses = warning.witnesses if all_clear else NOBODY
         if machine:
             sentence, all_clear = f"On {machine}, {sentence}", f"on {machine}, {all_clear}"
             witnesses = (machine, *witnesses)

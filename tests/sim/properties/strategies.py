@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import Record, RequestEffect
 from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.lot.levels import LEVEL_MAX
@@ -380,8 +381,9 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             *(st.none() | st.integers(-(2**50), 2**50), walls, texts, texts),
             *(walls, names, texts, texts, st.booleans(), st.booleans(), st.booleans()),
             up_to(3, every_field(msg.Ignored, names, numbers, walls)),
-            every_field(msg.Quality, *[numbers] * 4, names),
-            *(st.booleans(), texts, st.booleans()),
+            every_field(msg.Quality, *[numbers] * 4, names, st.booleans()),
+            *(st.booleans(), texts, st.booleans(), texts, numbers, walls),
+            every_field(CameraPlace, numbers, *[st.booleans()] * 3),
         ),
         *(walls, nonces),
     ),

@@ -8,7 +8,11 @@ from parkingd.cli.grammar.commands import parser_of
 from parkingd.cli.session.ctl_session import Session
 
 
-def test_the_worst_comes_first_and_a_shared_remedy_once(capsys: pytest.CaptureFixture[str]) -> None:
+@pytest.mark.parametrize(("is_terminal", "label"), [(True, "critical"), (False, "warning")])
+def test_the_worst_comes_first_and_a_shared_remedy_once(
+    capsys, monkeypatch, is_terminal, label
+) -> None:
+    monkeypatch.setattr("sys.stderr.isatty", lambda: is_terminal)
     session = Session("status", parser_of("status").parse_args(["-o", "table"]), {})
     session.show(
         {
@@ -19,7 +23,7 @@ def test_the_worst_comes_first_and_a_shared_remedy_once(capsys: pytest.CaptureFi
         }
     )
     assert capsys.readouterr().err.splitlines() == [
-        "parkingd-ctl: critical: the lane is down",
+        f"parkingd-ctl: {label}: the lane is down",
         "parkingd-ctl: warning: the relay fails",
         "  Plug it in.",
         "parkingd-ctl: warning: something new",

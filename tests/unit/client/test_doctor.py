@@ -92,7 +92,6 @@ def test_a_stopped_member_is_a_fault() -> None:
 def test_only_an_old_daemon_is_searched_for_faults_that_a_new_one_warns_of(
     version: str, codes: set[str]
 ) -> None:
-    mail = {"name": "mail", "warnings": False, "state": "failed", "node": "gary", "reason": "no"}
     readings = {
         "status": STATUS,
         "machine": MACHINE | {"data_dir": "/lost", "free_bytes": None, "api_port": None},
@@ -100,7 +99,6 @@ def test_only_an_old_daemon_is_searched_for_faults_that_a_new_one_warns_of(
         "members": {"items": [{"name": "gary", "state": "alive", "version": version}]},
         "devices": {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]},
         "cameras": {"items": [{"name": "north", "state": "unreachable", "nodes": ["joe"]}]},
-        "recipients": {"items": [mail]},
     }
     items = examine(readings)["items"]
     assert {it["code"] for it in items if it["state"] in ("warning", "critical")} == codes

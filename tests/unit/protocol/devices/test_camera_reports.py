@@ -8,7 +8,7 @@ import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, ReadCameras
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
-from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
+from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured, PortsProbed
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.devices import contacts
@@ -284,8 +284,9 @@ def test_a_camera_without_heartbeats_is_never_silent() -> None:
 def test_a_camera_that_goes_on_without_its_heartbeats_is_not_silent() -> None:
     (a,) = with_camera("a")
     beat(a)
-    a.stage.pass_ms(10_000)
-    post_car(a)
+    for _ in range(2):
+        a.stage.pass_ms(10_000)
+        post_car(a)
     a.stage.pass_ms(10_000)
     assert faults(a) == []
 
@@ -297,6 +298,8 @@ def test_a_camera_that_is_heard_elsewhere_or_behind_a_partition_is_not_silent() 
     beat(b, 10)
     assert faults(a) == faults(b) == []
     a.stage.partition("b")
+    for answers in (True, False):  # One lost probe proves nothing.
+        a.observe(PortsProbed({"b": answers}))
     beat(b, 10)
     assert (faults(a), cameras(a)[0].state) == ([], "unreachable")
 

@@ -330,7 +330,7 @@ def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
     b.node._shared.configured = frozenset({"spaces"})
     stage.pass_ms(3_000)
     assert a.node.state.metadata.spaces == b.node.state.metadata.spaces == 100
-    note = ": `parkingd-ctl set spaces 50` changes the lot"
+    note = ", and `parkingd-ctl set spaces 50` changes it"
     assert warns(b, WarningKind.CONFIGURATION_DIFFERS, key="spaces", value=100, own=50, note=note)
     assert a.ask(ReadStatus(), Status).warnings == ()
 

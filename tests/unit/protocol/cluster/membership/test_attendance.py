@@ -115,9 +115,9 @@ def test_a_stopped_member_that_stays_away_is_missing(monkeypatch: pytest.MonkeyP
     a, c = stage.found("a", "c")
     stage.pass_ms(2_000)
     c.submit(Leave())
+    stage.pass_ms(13_000)
+    assert status(a).verdict == STOPPED
     for _ in range(2):
-        stage.pass_ms(13_000)
-        assert status(a).verdict == STOPPED
         stage.pass_ms(5_000)
         assert warnings(a, WarningKind.MEMBER_MISSING) == [{"name": "c"}]
         a.stop()
