@@ -150,7 +150,7 @@ class Endpoints:
             elif failed:
                 first = next(iter(failed.values()))
                 fault = BARRIER_FAULTS[first.cause]
-                hint = (name == MQTT and first.detail) or fault.hint  # That one is about relays.
+                hint = _broker_hint(first.detail) if name == MQTT else fault.hint
                 witnesses = () if is_total and first.kind == ENDPOINT else tuple(failed)
                 warning = _failure(name, failed, fault, hint)._replace(witnesses=witnesses)
                 only_stops_publishing = name == MQTT and fault is BarrierFault.REJECTED
@@ -160,6 +160,11 @@ class Endpoints:
         subject = self._pulse_subject(gate)
         self._faults.close_if_older(subject, max(it.accepted_ms for it in states), now)
         return bool(self._faults.get(subject))
+
+
+def _broker_hint(detail: str) -> str:
+    hint = "check that the broker runs, and that it admits the machines"
+    return f"{hint} ({detail})" if detail else hint
 
 
 def _failure(name: str, nodes: Collection[str], fault: BarrierFault, hint: str) -> NodeWarning:

@@ -97,6 +97,16 @@ class LaneCheck:
             )
             yield warning._replace(witnesses=obstacle.witnesses, age_ms=obstacle.warning.age_ms)
 
+    def demote_consequences(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
+        """The same warnings, but the silence of a camera is minor while its way is broken."""
+        places = {name: it for cameras in self._places.values() for name, it in cameras.items()}
+        for warning in warnings:
+            obstacle, name = None, str(warning.values.get("name"))
+            if warning.kind is WarningKind.CAMERA_SILENT and name in places:
+                obstacle = self._camera_obstacle(name, places[name], warnings)
+            is_consequence = obstacle is not None and obstacle.cause != "camera"
+            yield warning._replace(is_minor=True) if is_consequence else warning
+
     def _obstacles(self, gate: int, warnings: Sequence[NodeWarning]) -> Iterator[_Obstacle]:
         name, relay = barrier_name(gate), self._devices.barrier(gate)
         attached_to = tuple(sorted(self._attached.get(name, ())))

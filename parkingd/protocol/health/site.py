@@ -72,7 +72,8 @@ class SiteHealth:
             is_checking |= len(list(lanes.down([*warnings, *mistakes]))) > len(down)
         stopped = [*down, *(it for it in warnings if it.kind is WarningKind.GATES_UNOWNED)]
         failover = failover_verdict([Risk(NO, it.text) for it in stopped[:1]] or risks)
-        return Assessment([*down, *warnings, *settled], is_checking, failover)
+        causes = lanes.demote_consequences([*warnings, *settled])
+        return Assessment([*down, *causes], is_checking, failover)
 
     def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
         """The mistakes that have lasted. A blocked port has already failed several probes."""

@@ -192,11 +192,13 @@ class Notifier:
 
     def _needs_retry(self, channel: Channel, now: Now) -> bool:
         """Whether to try a recipient of warnings without any news: only a delivery ends its fault,
-        and lets the heartbeat go on."""
+        and lets the heartbeat go on. A young warning will soon be that delivery."""
+        key = _failure_key(channel)
         return (
             channel.recipient.warnings
             and self._faults.get(channel.subject) == _TEMPORARY
-            and self._incidents.has_lasted(_failure_key(channel), now)
+            and self._incidents.has_lasted(key, now)
+            and self._incidents.active.keys() <= {key, *self._ledger.read(channel.recipient)}
         )
 
     def _do_lanes_work(self, channel: Channel, site: Assessment) -> bool:

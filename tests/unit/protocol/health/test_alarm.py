@@ -268,3 +268,13 @@ def test_a_broker_that_forbids_only_publishing_stops_no_lane() -> None:
     park.fail("broker rights")
     assert park.car()
     assert codes(park) == {"device_failed"}
+
+
+def test_an_undelivered_warning_is_the_first_message_after_a_restart() -> None:
+    park = CarPark()
+    park.fail("mail server", f"power of {B}")
+    park.wait(100)
+    park.faults.remove("mail server")
+    park.restart(*park.running)
+    park.wait(120)
+    assert titles(park) == ["lane-2 is down or cut off"]

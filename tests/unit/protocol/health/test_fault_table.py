@@ -90,6 +90,7 @@ def assert_fault_is_reported(park: CarPark, row: Row) -> None:
     assert_alarm_agrees(park, opens=row.opens)
     assert {status(it).failover.state for it in park.connected} == {row.failover}
     assert row.told in park.text
+    assert ("stopped sending heartbeats" in park.text) == (row.faults == "camera")
     assert bool(park.mails) == bool(row.told)
     assert "Resolved" not in park.text
     assert row.opens != (LANE_DOWN in park.text)
