@@ -41,8 +41,8 @@ class WarningKind(Enum):
         "{lane} works again")
     MEMBER_MISSING = (_WARNING, "members",
         "{name} is down or cut off",
-        "Check the power and the network cable of {name}, and that parkingd runs there. If the "
-        "machine is broken, [replace it](operate/machines.md).",
+        "Check the power, the network cable and the firewall of {name}, and that parkingd runs "
+        "there. If the machine is broken, [replace it](operate/machines.md).",
         "The member is back, or is forgotten.",
         "{name} is back")
     DEVICE_UNUSABLE = (_WARNING, "barriers",
