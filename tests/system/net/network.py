@@ -222,12 +222,17 @@ def run(*words: str, stdin: str = "") -> str:
     return ended.stdout
 
 
+def kill_processes(namespace: str) -> None:
+    """End everything that runs in this namespace."""
+    for pid in _quietly("ip", "netns", "pids", namespace).split():
+        with suppress(ProcessLookupError):
+            os.kill(int(pid), signal.SIGKILL)
+
+
 def _remove(namespaces: Iterable[str]) -> None:
     """Remove namespaces, ignoring those that another process has already removed."""
     for name in namespaces:
-        for pid in _quietly("ip", "netns", "pids", name).split():
-            with suppress(ProcessLookupError):
-                os.kill(int(pid), signal.SIGKILL)
+        kill_processes(name)
         _quietly("ip", "netns", "delete", name)
 
 
