@@ -125,9 +125,7 @@ class Channel:
         return max(self.reports.items(), key=lambda it: it[1].attempted_ms)
 
     def back_off(self, now_ms: int) -> None:
-        """Plan the next attempt after a failure. A refused heartbeat waits for the next one."""
-        if self.is_heartbeat and self.report.is_permanent:
-            self.retry_ms = HEARTBEAT_MS
+        """Plan the next attempt after a failure."""
         self.next_ms = now_ms + self.retry_ms
         self.retry_ms = min(2 * self.retry_ms, HEARTBEAT_MS if self.is_heartbeat else RETRY_MS_MAX)
 

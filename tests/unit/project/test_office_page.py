@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from parkingd.core.remarks import Coded
 import ast
 import re
 from collections.abc import Iterator
