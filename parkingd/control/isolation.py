@@ -60,7 +60,7 @@ class IsolationSwitch:
         # A lane that is down has the remedy of its cause.
         pairs = zip(status.warning_codes, status.warning_remedies, strict=True)
         useless = {remedy for code, remedy in pairs if code in _CONSEQUENCES}
-        undo = WarningKind.ISOLATION_STARTED.of().remedy
+        undo = WarningKind.ISOLATION_STARTED.of(duration_s=ceil(remaining_s)).remedy
         remedies = tuple(undo if it in useless else it for it in status.warning_remedies)
         return replace(
             status, verdict=verdict, warning_remedies=remedies, isolated_s=round(remaining_s, 1)

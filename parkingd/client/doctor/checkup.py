@@ -46,7 +46,7 @@ Result: TypeAlias = tuple[str, str, str, str]
 """The state, code, text and remedy of a `Finding`."""
 Results: TypeAlias = Iterator[Result]
 
-_END_ISOLATION: Final = WarningKind.ISOLATION_STARTED.of().remedy
+_END_ISOLATION: Final = WarningKind.ISOLATION_STARTED.of(duration_s=0).remedy
 
 _OLD_DAEMON: Final = UNKNOWN, "old_daemon", "this version of the daemon does not report it", UPGRADE
 _UNDECIDED: Final = UNKNOWN, "undecided", "the node cannot tell yet", "Run this check again."

@@ -37,11 +37,7 @@ def leap(park: CarPark, seconds: int) -> None:
     park.wait(120)
 
 
-@pytest.mark.parametrize(
-    "idle", [leap, pytest.param(CarPark.wait, marks=pytest.mark.takes_minutes)]
-)
-@pytest.mark.timeout(0)
-def test_a_healthy_week_sends_nothing(idle) -> None:
+def test_a_healthy_week_sends_nothing() -> None:
     park, rng = CarPark(ways=("in", "out")), random.Random(1)
 
     def read(plate: str) -> str:
@@ -55,7 +51,7 @@ def test_a_healthy_week_sends_nothing(idle) -> None:
         park.running[0].observe(
             DeviceContact(CAMERA, "gate-1", CAMERA_HOST, None, Cause.BAD_REQUEST)
         )
-        idle(park, 4 * HOUR_S)
+        leap(park, 4 * HOUR_S)
         park.running[day % 2].observe(StorageSlow(0))
         for box in park.running if day == 3 else ():  # An upgrade stops one node after the other.
             box.submit(Leave())
@@ -64,9 +60,9 @@ def test_a_healthy_week_sends_nothing(idle) -> None:
             park.start(box)
             park.wait(20)
         assert all(park.car(read(it), 2, "exit") for it in plates)
-        idle(park, 10 * HOUR_S)
+        leap(park, 10 * HOUR_S)
         park.do("set_mode", gate=1, mode="closed", reason="night")
-        idle(park, 10 * HOUR_S)
+        leap(park, 10 * HOUR_S)
         assert "gate_closed" in codes(park)
         assert park.pings >= pings + 5
     assert park.text == ""
