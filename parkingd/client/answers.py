@@ -153,6 +153,19 @@ class GroupSpaces:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class CountParts:
+    """The parts of the count: ``inside`` is ``recorded - probably_gone + without_plate``."""
+
+    recorded: int = 0
+    probably_gone: int = 0
+    without_plate: int = 0
+    reserved: int = 0
+    counted_by_hand: int | None = None
+    counted_at: datetime | None = None
+    loop_errors_add_up: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class LotCounts:
     """The occupancy of the lot, and the state that signs show."""
 
@@ -175,6 +188,7 @@ class LotCounts:
     admit: str = "all"
     time_zone: str | None = None
     time_zone_rule: str | None = None
+    parts: CountParts | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,6 +10,15 @@ from parkingd.protocol.api.outcomes import DeviceChangeList, Failure, Lot
 
 ENTRANCE = '[gates.1]\ndirection = "in"\nplates = { format = "hikvision" }\n'
 BOTH_WAYS = ENTRANCE + '[gates.2]\ndirection = "out"\nplates = { format = "hikvision" }\n'
+LOOP_OUT = ENTRANCE + '[gates.2]\ndirection = "out"\nplates = { format = "loop" }\n'
+
+UNREAD = "NO_PLATE"
+PLATES = ("KAPI314", "OLXY77", "ULAB99", "HHVW20", "MZT4711", "BNE808")
+
+
+def unlike_plates(count):
+    """Plates of which no two are similar."""
+    return [f"W{number:03}X{number:03}Y{number:03}" for number in range(count)]
 
 
 class CountedLot:
@@ -43,6 +52,23 @@ class CountedLot:
             dots.append(self.b.exit(plate, gate=2))
             self._leap(20_000)
         return dots
+
+    def learn_short_stays(self):
+        """A day of short visits, after which a stay of over a day is unusual."""
+        self.stay_for(unlike_plates(40), hours=1)
+        self.after(days=1)
+
+    def stay_for(self, plates, *, hours):
+        for plate in plates:
+            self.a.track(plate)
+        self.after(hours=hours)
+        for plate in plates:
+            self.b.exit(plate, gate=2)
+
+    def parts(self):
+        """The recorded stays, those that are probably gone, and the cars without a plate."""
+        parts = self.do("lot").parts
+        return parts.recorded, parts.probably_gone, parts.without_plate
 
     def after(self, *, days=0, hours=0):
         """The number of cars after this time, on which all nodes must agree."""

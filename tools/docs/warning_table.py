@@ -10,7 +10,6 @@ from typing import Final
 from parkingd.protocol.api.node_warnings import KINDS, NodeWarning, Severity, Value, WarningKind
 
 EXAMPLES: Final[dict[str, Value]] = {
-    "change": "stay-hours 96",
     "hours": 24,
     "address": "10.0.0.2:7744",
     "addresses": "10.0.0.2:7744 and 10.0.0.2:7745",
@@ -59,6 +58,10 @@ EXAMPLES: Final[dict[str, Value]] = {
 _OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
     "camera_refused": {"name": "lane-2"},
     "camera_port_": {},
+    "no_exits": {
+        "reason": "gate 2 has recorded no exit for unusually long",
+        "hint": "If the exit has no device, set `stay-hours`.",
+    },
     "lane_": {"hint": "The remedy is that of the cause, which has a warning of its own."},
     "barrier_": {"hint": "check its power, its cable and its address"},
     "configuration_": {"note": ""},

@@ -264,7 +264,9 @@ def _cell(field: str, value: object) -> str:
 def _object_table(document: Document, colour: bool) -> Iterator[str]:
     fields = [
         (field, _formatted(field, value))
-        for field, value in _flat(document, whole=("thresholds", "gate_names", "kept", "failover"))
+        for field, value in _flat(
+            document, whole=("thresholds", "gate_names", "kept", "failover", "parts")
+        )
         if _is_shown(field, value) and (field, value) != ("listed", document.get("inside"))
     ]
     if verdict := document.get("verdict"):
@@ -274,7 +276,9 @@ def _object_table(document: Document, colour: bool) -> Iterator[str]:
     width = max((len(field) for field, _ in fields), default=0)
     for field, text in fields:
         shown = in_colour(text) if colour and field.endswith("state") else text
-        yield f"{field:<{width}}  {shown}"
+        first, *further = shown.split("\n")
+        yield f"{field:<{width}}  {first}"
+        yield from (f"{'':<{width}}  {line}" for line in further)
 
 
 def _formatted(field: str, value: object) -> str:
@@ -289,6 +293,8 @@ def _is_shown(field: str, value: object) -> bool:
         return False
     if field == "versions" and isinstance(value, list):
         return len(value) > 1
+    if field.endswith("parts") and isinstance(value, dict):
+        return any(value[it] for it in ("probably_gone", "without_plate", "reserved", "counted_at"))
     if field.endswith(("gate_names", "kept", "groups", "failover")):
         return bool(value)
     if field.endswith(("free_for_all", "time_zone", "isolated_s")):
@@ -374,6 +380,17 @@ def _groups(groups: Sequence[Document]) -> str:
     )
 
 
+def _parts(parts: Document) -> str:
+    """The sum, and in a second line the last count by hand."""
+    text = "{recorded} recorded - {probably_gone} probably gone + {without_plate} without a plate"
+    notes = [f"free but reserved: {parts['reserved']}"] if parts["reserved"] else []
+    if parts["counted_at"]:
+        notes.append(
+            f"counted by hand: {parts['counted_by_hand']} at {local_time(parts['counted_at'])}"
+        )
+    return f"{text.format_map(parts)}\n{'; '.join(notes)}".rstrip()
+
+
 def _gate_names(names: Mapping[str, str]) -> str:
     return ", ".join(f"{gate} {printable(name)}" for gate, name in names.items())
 
@@ -401,6 +418,7 @@ _FORMATTERS: Final[Mapping[str, Callable[[Any], str]]] = {
     "thresholds": _thresholds,
     "kept": _kept,
     "groups": _groups,
+    "parts": _parts,
     "gate_names": _gate_names,
     "versions": _versions,
 }

@@ -20,6 +20,7 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Mapping, Sequence, Set
 from hashlib import blake2b
+from itertools import chain
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
@@ -294,6 +295,21 @@ class PlateList:
         """Whether the entry in effect denies a car with this key."""
         entry = self.find(key, now_ms)
         return entry is not None and is_denied(entry)
+
+    def validity(self, key: str, now_ms: int) -> Phase:
+        """Whether a car with this key has a ticket that has begun and not ended, whatever its days
+        and hours, and for how long that is sure to hold."""
+        limits = [
+            (terms_of(it).from_ms or 0, it[UNTIL] or NEVER_MS) for it in self.entries_matching(key)
+        ]
+        changes = [0, *chain.from_iterable(limits), NEVER_MS]
+        begun = (it for it in self.candidates(key, now_ms) if (terms_of(it).from_ms or 0) <= now_ms)
+        entry = next((it for it in begun if not is_over(it, now_ms)), None)
+        return Phase(
+            entry is not None and not is_denied(entry),
+            max(it for it in changes if it <= now_ms),
+            min(it for it in changes if it > now_ms),
+        )
 
     def candidates(self, key: str, now_ms: int) -> list[Listed]:
         """The entries of which `find` returns the first that applies."""

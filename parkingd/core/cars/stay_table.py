@@ -228,6 +228,10 @@ class StayTable:
         """Every plate with a stay or a mark."""
         return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
 
+    def keys_with_several_marks(self) -> list[str]:
+        """The keys of the slots that have more than one mark."""
+        return [key for key, entry in self._marks.items() if not isinstance(entry[SEQ], int)]
+
     def entry_plates(self) -> list[str]:
         """A cheap, consistent copy of all plates that have a stay, visible or hidden."""
         if not self.erased:

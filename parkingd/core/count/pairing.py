@@ -1,6 +1,6 @@
-"""Pairs each unmatched exit with the visit that it has probably ended.
+"""Pairs each unmatched exit with a visit whose plate is similar.
 
-Exits choose in time order. Each takes the visit with the most similar plate that counted at its
+Exits choose in time order. Each takes the visit with the most similar plate that was open at its
 time and is not taken, and among equals the latest. A change can affect only the exits that are
 connected to it by shared candidates, so only those choose again.
 
@@ -9,10 +9,15 @@ Invariant: the pairs depend on the sets of visits and exits, and not on the orde
 
 from __future__ import annotations
 
+from typing import TypeAlias
+
 from parkingd.core.count.visits import UnmatchedExit, Visit
 from parkingd.core.events.erased import is_erased
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import CompactIndex
+from parkingd.core.time.ids import HYBRID_MAX
+
+Pair: TypeAlias = tuple[Visit, UnmatchedExit]
 
 
 class Pairing:
@@ -20,13 +25,14 @@ class Pairing:
 
     def __init__(self) -> None:
         self.exit_of: dict[Visit, UnmatchedExit] = {}
-        self.visit_of: dict[UnmatchedExit, Visit] = {}
-        """Both are read only, and valid after `update`."""
+        """Read only, and valid after `update`."""
         self._visits, self._exits = CompactIndex[Visit](), CompactIndex[UnmatchedExit]()
         self._distances: dict[Visit | UnmatchedExit, dict[Visit | UnmatchedExit, int]] = {}
         """The graph of candidates. Each edge connects an exit and a visit."""
         self._changed: set[Visit | UnmatchedExit] = set()
         self._latest_exit = 0
+        self.searches = 0
+        """The number of searches for similar plates so far, which are the slow step; read only."""
 
     def add(self, item: Visit | UnmatchedExit) -> None:
         """Add a visit or an exit."""
@@ -34,17 +40,19 @@ class Pairing:
             return
         if isinstance(item, UnmatchedExit):
             self._exits.add(item.plate, item)
-            self._latest_exit = max(self._latest_exit, item.time)
+            self._latest_exit = max(self._latest_exit, item.end)
+            self.searches += 1
             for visit, distance in self._visits.like(item.plate):
                 self._connect(item, visit, distance)
-        elif not item.has_exit or item.until < item.end:  # A late exit may belong to a later visit.
-            self._visits.add(item.plate, item)
-            if item.start < self._latest_exit:
-                for exit_, distance in self._exits.like(item.plate):
-                    self._connect(exit_, item, distance)
+            return
+        self._visits.add(item.plate, item)
+        if item.start < self._latest_exit:
+            self.searches += 1
+            for exit_, distance in self._exits.like(item.plate):
+                self._connect(exit_, item, distance)
 
     def _connect(self, exit_: UnmatchedExit, visit: Visit, distance: int) -> None:
-        if visit.start < exit_.time < min(visit.until, visit.end or visit.until):
+        if visit.start < exit_.end <= (visit.end or HYBRID_MAX):
             self._distances.setdefault(exit_, {})[visit] = distance
             self._distances.setdefault(visit, {})[exit_] = distance
             self._changed.add(exit_)
@@ -56,18 +64,17 @@ class Pairing:
             del self._distances[other][item]
             self._changed |= {item, other}
 
-    def update(self) -> list[Visit]:
-        """Choose the pairs that the changes may affect. Returns their visits."""
+    def update(self) -> tuple[set[Pair], set[Pair]]:
+        """Choose the pairs that the changes may affect. Returns the lost and the new pairs."""
         affected, self._changed = self._changed, set()
         queue = list(affected)
         for item in queue:
             connected = self._distances.get(item, {}).keys() - affected
             affected |= connected
             queue.extend(connected)
-        visits = [it for it in affected if isinstance(it, Visit)]
-        for visit in visits:
-            if visit in self.exit_of:
-                del self.visit_of[self.exit_of.pop(visit)]
+        visits = (it for it in affected if isinstance(it, Visit))
+        old = {(it, self.exit_of.pop(it)) for it in visits if it in self.exit_of}
+        new: set[Pair] = set()
         for exit_ in sorted(it for it in affected if isinstance(it, UnmatchedExit)):
             free = [
                 (distance, -it.start, it)
@@ -76,5 +83,6 @@ class Pairing:
             ]
             if free:
                 *_, visit = min(free)
-                self.visit_of[exit_], self.exit_of[visit] = visit, exit_
-        return visits
+                self.exit_of[visit] = exit_
+                new.add((visit, exit_))
+        return old - new, new - old

@@ -23,6 +23,8 @@ HTTP: Final = "http"
 MQTT: Final = "mqtt"
 LOOP: Final = "loop"
 """The format of an induction loop or a light beam. It has a camera table, and reads no plates."""
+TAG_READER: Final = "tag"
+"""The format of a reader of radio tags."""
 
 PULSE_MS: Final = 1_000
 """The default length of a pulse."""
@@ -229,6 +231,28 @@ class Devices:
         directions += [it.direction for it in self.gates.values()]
         return not self.cameras or any(it != IN for it in directions)
 
+    @property
+    def counts_with_loop(self) -> bool:
+        """Whether a loop counts the cars at some gate."""
+        return bool(self.counting_loops(is_entry=True) or self.counting_loops(is_entry=False))
+
+    def loops(self, *, is_entry: bool) -> list[int]:
+        """The gates at which a loop reports the cars in this direction."""
+        other_way = OUT if is_entry else IN
+        loops = (it for it in self.cameras.values() if it.get("format") == LOOP)
+        gates = {it.get("gate") for it in loops if it.get("direction") != other_way}
+        return sorted(it for it in gates if isinstance(it, int))
+
+    def counting_loops(self, *, is_entry: bool) -> list[int]:
+        """Those of the `loops` that count cars. A loop beside a camera does not."""
+        gates = self.loops(is_entry=is_entry)
+        return [it for it in gates if not self.reads_plates(it, is_entry=is_entry)]
+
+    def reads_plates(self, gate: int, *, is_entry: bool) -> bool:
+        """Whether a camera sees all cars of this gate in this direction. A tag reader does not."""
+        names = self._readers_at(gate, is_entry=is_entry)
+        return any(self.cameras[it].get("format") != TAG_READER for it in names)
+
     def barrier(self, gate: int) -> Relay | None:
         """The barrier of this gate, if it has one."""
         lane = self.gates.get(gate)
@@ -237,11 +261,13 @@ class Devices:
 
     def camera_at(self, gate: int, *, is_entry: bool) -> str | None:
         """The name of the first camera that reads the cars of this gate in this direction."""
+        return next(self._readers_at(gate, is_entry=is_entry), None)
+
+    def _readers_at(self, gate: int, *, is_entry: bool) -> Iterator[str]:
         for name, table in self.cameras.items():
             is_here = table.get("gate") == gate and table.get("format") != LOOP
             if is_here and table.get("direction") != (OUT if is_entry else IN):
-                return name
-        return None
+                yield name
 
     def endpoints(self) -> Iterator[Endpoint]:
         """The barriers, the broker and the signs."""

@@ -6,6 +6,9 @@ letters, so the register key holds a hash of the name, and the value holds the n
 A car that is inside counts for its group, however it came in. It takes a space of its group if one
 is free, and otherwise an unreserved space. Other cars cannot take the free spaces of a group. So
 the cars of a group that is full, or has no spaces, are treated like any other car.
+
+The group of a car that only a count by hand has found is unknown. Such a car takes an unused
+reserved space first, so that the tenants of a new site do not shut out its visitors.
 """
 
 from __future__ import annotations
@@ -112,6 +115,8 @@ class GroupSpaces:
         """Read only. It includes the groups without reserved spaces."""
         self.free = 0
         """The free spaces of the whole lot, which the owner keeps current."""
+        self.plateless = 0
+        """The cars that only a count by hand has found, which the owner keeps current."""
         self.reserved = sum(spaces for _, spaces in groups.values())
         self._left: dict[str, int] = {}
         """The free spaces of the groups that have any."""
@@ -139,14 +144,17 @@ class GroupSpaces:
         """The free spaces that a car of this group may not take, if there are any. An empty name
         means a car of no group."""
         own = group_key(name)
-        first = next((key for key in self._left if key != own), None)
-        if first is None:
+        if not (spaces := self._kept_for_others(own)):
             return None
-        spaces = self._left_total - self._left.get(own, 0)
+        first = next(key for key in self._left if key != own)
         return KeptSpaces(spaces, len(self._left) - (own in self._left), self._groups[first][0])
 
     def room(self, name: str = "") -> int:
         """How many of the free spaces a car of this group may take."""
-        own = self._left.get(group_key(name), 0)
-        unreserved = self.free - (self._left_total - own)
-        return min(self.free, max(own, unreserved))
+        own = group_key(name)
+        unreserved = self.free - self._kept_for_others(own)
+        return min(self.free, max(self._left.get(own, 0), unreserved))
+
+    def _kept_for_others(self, key: str) -> int:
+        """The free reserved spaces of all groups but this one."""
+        return max(0, self._left_total - self._left.get(key, 0) - self.plateless)

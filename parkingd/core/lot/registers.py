@@ -133,7 +133,7 @@ RULES: Final = {rule.key: rule for rule in (
          {"listed": "all cars that are recorded as inside",
           LIKELY: "an estimate, without the cars that have probably left"},
          default="listed"),
-    Rule(STAY_HOURS, "stay-hours", "how long a stay counts under `count likely`",
+    Rule(STAY_HOURS, "stay-hours", "how long a stay is sure to count under `count likely`",
          range(1, STAY_HOURS_MAX + 1), default=24, about_value="Hours"),
     Rule(ADDRESS, ADDRESS, "the address that the nodes share; `parkingd install` applies it",
          HostAddresses(), default=NO_ADDRESS, about_value="A free IPv4 address, or none"),

@@ -8,12 +8,15 @@ that share a permit, only the one that came first counts for its group.
 The view exists only while a group has reserved spaces or an entry names a permit. It is built by a
 full count, and again if the clock is set back across the beginning or end of an entry.
 
-Invariant: `current` equals a full count of the counted stays at the same time.
+Under `count likely`, a change that marks thousands of slots leaves the view *behind* until
+`catch_up` has recounted them in slices. An exact count is never behind.
+
+Invariant: unless it is behind, `current` equals a full count of the counted stays at that time.
 """
 
 from __future__ import annotations
 
-from heapq import heappop, heappush
+from heapq import heappop, heappush, nsmallest
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.plate_list import PlateList, is_over, permit_of, phase_of
@@ -29,6 +32,10 @@ from parkingd.core.time.ids import HybridTime
 
 STALE_EXPIRIES_MAX: Final = 1_024
 """The heap is rebuilt when it has this many items more than twice the entries of the list."""
+
+READ_SLOTS_MAX: Final = 2_000
+SLICE_SLOTS: Final = 300
+"""The slots that a read and a `catch_up` recount. One takes about 50 microseconds."""
 
 
 class _User(NamedTuple):
@@ -68,6 +75,10 @@ class GroupCounts:
         """The items of that heap."""
         self._valid_from_ms = 0
         """The latest beginning or end of an entry that the counts include."""
+        self._is_estimate = False
+        """Whether the counts were last complete under `count likely`."""
+        self.is_behind = False
+        """Read only."""
 
     def current(self, now_ms: int) -> GroupSpaces:
         """The spaces of the groups and their use at these wall milliseconds."""
@@ -80,7 +91,7 @@ class GroupCounts:
             self._reset()
         if not is_needed:
             return self._spaces
-        self._view.refresh()
+        self._view.current()
         is_bloated = len(self._expiries) > 2 * len(self._plates.entries) + STALE_EXPIRIES_MAX
         if is_bloated or now_ms < self._valid_from_ms:
             self._reset()
@@ -91,11 +102,21 @@ class GroupCounts:
         if self._has_list_changed:  # The key of an erased slot does not show its plate.
             self._has_list_changed = False
             self._marked |= self._stays.occupied(self._stays.erased.keys())
-        if self._marked:
+        may_lag = self._is_estimate or metadata.is_likely
+        self.is_behind = may_lag and len(self._marked) > READ_SLOTS_MAX
+        if not self.is_behind:
+            self._is_estimate = metadata.is_likely
             marked, self._marked = self._marked, set()
             for slot in sorted(marked):
                 self._recount(slot, now_ms)
         return self._spaces
+
+    def catch_up(self, now_ms: int) -> None:
+        """Do one slice of the outstanding work."""
+        self.current(now_ms)
+        for slot in nsmallest(SLICE_SLOTS, self._marked):
+            self._marked.remove(slot)
+            self._recount(slot, now_ms)
 
     def permit_users(self, permit: str, now_ms: int) -> list[str]:
         """The plates inside that have the permit with this key, in the order of their arrival."""
@@ -111,6 +132,7 @@ class GroupCounts:
         self._spaces = GroupSpaces(self._metadata.groups, {})
         self._counted, self._permits, self._users, self._marked = {}, {}, {}, set()
         self._expiries, self._scheduled, self._valid_from_ms = [], set(), 0
+        self.is_behind = False
         change = set.add if self._is_needed else set.discard
         change(self._stays.watchers, self._mark_slot)
         change(self._view.watchers, self._mark_slot)

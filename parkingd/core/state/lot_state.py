@@ -22,7 +22,7 @@ from parkingd.core.cars.stays import (
     VERB_SET,
     Stays,
 )
-from parkingd.core.count.view import CountView
+from parkingd.core.count.view import Corrections, CountView
 from parkingd.core.events.erased import (
     erased_by,
     erased_key,
@@ -62,6 +62,7 @@ from parkingd.core.events.records import (
     stay_cause,
 )
 from parkingd.core.lot.groups import GroupSpaces
+from parkingd.core.lot.hand_count import HandCount
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
@@ -69,7 +70,7 @@ from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.group_counts import GroupCounts
 from parkingd.core.state.unknown_events import UnknownEvents
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.hybrid import HybridClock, physical_ms
+from parkingd.core.time.hybrid import HybridClock, end_of_ms, from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, dot_cause
 
 
@@ -125,13 +126,44 @@ class LotState:
     def inside(self) -> int:
         """The number of cars inside, by the setting ``count`` and the last count by hand."""
         if self.metadata.is_likely:
-            return self.count.cars()
+            gone, plateless = self.count.corrections()
+            return self.stays.visible_count - gone + plateless
         return max(0, self.recorded + self.metadata.hand_count.difference)
+
+    @property
+    def corrections(self) -> Corrections:
+        """The differences between the visible stays and `inside`."""
+        if self.metadata.is_likely:
+            return self.count.corrections()
+        difference = self.inside - self.stays.visible_count
+        return Corrections(gone=max(0, -difference), plateless=max(0, difference))
+
+    def hand_count_of(self, cars: int, now_ms: int) -> HandCount:
+        """The register value for a count by hand at these wall milliseconds. A mark has only the
+        millisecond in which its stay began, so the clock skips the rest of that millisecond."""
+        self.clock.limit(now_ms)
+        time = end_of_ms(max(self.clock.last, from_ms(now_ms)))
+        self.clock.merge(time)
+        if not self.metadata.is_likely:
+            return HandCount(cars, time, cars - self.recorded, cars - self.recorded)
+        return HandCount(cars, time, cars - (self.stays.visible_count - self.corrections.gone))
 
     @property
     def free(self) -> int:
         """Spaces left in this replica; negative when more cars are inside than there are spaces."""
         return self.metadata.spaces - self.inside
+
+    @property
+    def is_count_behind(self) -> bool:
+        """Whether `catch_up_count` has work to do."""
+        return self.count.is_behind or self._group_counts.is_behind
+
+    def catch_up_count(self, now_ms: int) -> None:
+        """Apply one slice of a large change to the counts."""
+        if self._group_counts.is_behind:
+            self._group_counts.catch_up(now_ms)
+        else:
+            self.count.catch_up()
 
     def permit_users(self, permit: str, now_ms: int) -> list[str]:
         """See `GroupCounts.permit_users`."""
@@ -330,7 +362,7 @@ class LotState:
         """The reserved spaces of the groups and their use, at these wall milliseconds. The result
         is valid until the state changes."""
         groups = self._group_counts.current(now_ms)
-        groups.free = self.free
+        groups.free, groups.plateless = self.free, self.corrections.plateless
         return groups
 
     @property

@@ -19,6 +19,10 @@ from parkingd.core.time.ids import HYBRID_MAX, HybridTime
 COUNTER_BITS: Final = 16
 """65,536 events a millisecond before the time runs ahead of the wall clock."""
 
+MINUTE: Final = 60_000 << COUNTER_BITS
+HOUR: Final = 60 * MINUTE
+DAY: Final = 24 * HOUR
+"""Durations, as differences of hybrid times."""
 
 AHEAD_MS_MAX: Final = 5_000
 """The clock ignores a time that is further ahead of the cluster time than this. If halved, fewer
@@ -83,6 +87,11 @@ def physical_ms(time: HybridTime) -> int:
 def from_ms(ms: int) -> HybridTime:
     """The first hybrid time of this millisecond: the inverse of `physical_ms`."""
     return ms << COUNTER_BITS
+
+
+def end_of_ms(time: HybridTime) -> HybridTime:
+    """The last hybrid time in the millisecond of this time."""
+    return time | ((1 << COUNTER_BITS) - 1)
 
 
 def latest_of(physical_ms: int) -> HybridTime:

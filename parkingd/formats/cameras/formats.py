@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from parkingd.core.lot.devices import LOOP
+from parkingd.core.lot.devices import LOOP, TAG_READER
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -206,7 +206,7 @@ FORMATS: Final = {
         motion=_in("data", "results.direction"),
         has_angles=True,
     ),
-    "tag": Format(
+    TAG_READER: Format(
         about="A reader of [radio tags](#tags): the number alone, or JSON such as Tasmota's.",
         signature=f"{_TAG}|Time",
         only={_TAG: "*"},

@@ -64,6 +64,7 @@ IGNORED: Final = {
     "opposite_direction": "the gate had just seen this car in the other direction",
     "standing": "the barrier had already opened for this car, which stayed in view",
     "occupied": "the loop had not been free since its last car",
+    "beside_camera": "the camera of this lane counts the cars, and the loop does not",
     "superseded": "a later message about this car had arrived first",
     "passage_ended": "the car had since backed out, or passed a gate again",
 }

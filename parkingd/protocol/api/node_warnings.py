@@ -357,16 +357,12 @@ class WarningKind(Enum):
         "[misread and missed exits](office/count.md) do no lasting harm. If the count is right, "
         "`parkingd-ctl set count listed` confirms the exact count.",
         "An operator sets `count`, or the stays are removed.")
-    LONG_STAYS = (_QUIET, "lot",
-        "many cars stay longer than the {hours} hours for which they count",
-        "Run `parkingd-ctl set {change}`. Until then, the signs may show too many free spaces.",
-        "In the last week, such cars had less than a tenth of the spaces and of the exits.")
     NO_EXITS = (_WARNING, "lot",
-        "the car park counts as full, and no exit was recorded, so each car counts for {hours} "
-        "hours",
-        "Check the camera at the exit. If there is none, set the length of a usual stay, such as "
-        "`parkingd-ctl set stay-hours 9`.",
-        "An exit is recorded, a space is free, or an operator sets `stay-hours`.")
+        "{reason}, so cars that have left may still count",
+        "Check the camera or the loop at the exit. When it works again, enter a count by hand: "
+        "`parkingd-ctl set inside N`. {hint}",
+        "The gate records an exit, or is closed. If there never was an exit: a space is free, or "
+        "an operator sets `stay-hours`.")
     PLATE_CONFLICT = (_QUIET, "lot",
         "{count} {plates_are} inside more than once",
         "`parkingd-ctl conflicts` shows the stays, and how to remove the wrong one.",
@@ -500,6 +496,9 @@ KINDS: Final = {
     kind.code: kind for kind in sorted(WarningKind, key=lambda it: (-it.severity, not it.notifies))
 }
 """The rows by code, the worst first."""
+
+RESERVED_CODES: Final = ("long_stays",)
+"""Released codes that only older nodes raise. No row may use them."""
 
 RANKS: Final = {code: rank for rank, code in enumerate(KINDS)}
 

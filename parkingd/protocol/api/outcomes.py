@@ -115,6 +115,25 @@ class Exit:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class CountParts:
+    """The parts of the count: ``inside`` is ``recorded - probably_gone + without_plate``."""
+
+    recorded: int = 0
+    """The stays that `vehicles` lists."""
+    probably_gone: int = 0
+    """The number of those that do not count."""
+    without_plate: int = 0
+    """The further cars that a count by hand has found."""
+    reserved: int = 0
+    """The free spaces that only the cars of groups may take."""
+    counted_by_hand: int | None = None
+    counted_at_ms: Annotated[WallMs | None, Key("counted_at")] = None
+    """The number and the time of the last count by hand, if there was one."""
+    loop_errors_add_up: bool = False
+    """Whether a loop counts the cars, and only a count by hand ends its errors."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Lot:
     """The occupancy of the lot, and the state that signs show."""
 
@@ -149,6 +168,8 @@ class Lot:
     conflicts: Annotated[tuple[str, ...], Key("conflicts", is_count=True), Key("conflict_plates")]
     """Plates that are inside more than once."""
     warnings: tuple[str, ...] = ()
+    parts: CountParts = CountParts()
+    """How ``inside`` comes about."""
 
 
 VehicleRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, bool]

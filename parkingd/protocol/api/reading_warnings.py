@@ -26,6 +26,8 @@ WARNING_STANDING: Final = "standing"
 """The barrier has opened for this car, which is still in view. It gets no further pulse."""
 WARNING_GONE: Final = "out_of_sight"
 """The camera no longer sees the car, so the message opens nothing."""
+WARNING_BESIDE_CAMERA: Final = "beside_camera"
+"""A loop has reported a car that the camera of its lane counts, so nothing was recorded."""
 
 NOT_AT_BARRIER: Final = frozenset(
     {WARNING_SUPERSEDED, WARNING_PASSAGE_ENDED, WARNING_LEFT_LATER, WARNING_CAME_AGAIN}

@@ -73,6 +73,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.context.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
 from parkingd.protocol.members import Member
 from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.replica.saved_count import save_corrections
 from parkingd.protocol.values.lines import (
     AFTER,
     AHEAD,
@@ -417,7 +418,7 @@ class Journal:
         """Advance the time of the count, and add a line if the count has changed without a car."""
         state, wall_ms = self._replica.state, self._wall_ms(now)
         state.count.advance(wall_ms)
-        state.count.refresh()
+        state.count.current()
         more = state.inside - self._inside
         if more and state.metadata.is_likely and not self._replica.has_minted:
             self.peak(wall_ms)
@@ -474,7 +475,8 @@ class Journal:
         return -state.free
 
     def _check_occupancy(self, now: Now) -> None:
-        """Add lines for conflicts and overbooking that have started or ended."""
+        """Save the count, and add lines for conflicts and overbooking that have begun or ended."""
+        save_corrections(self._replica)
         stays = self._replica.state.stays
         conflicts = stays.conflicts.keys()
         if conflicts != self._conflicts:

@@ -28,7 +28,7 @@ from parkingd.protocol.api.denials import UNDECIDED, Denial
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.quality import ReadingQuality
-from parkingd.protocol.lanes import approaches
+from parkingd.protocol.lanes import approaches, uncounted_loops
 from parkingd.protocol.lanes.pulses import LIVE_MS, OPENED, SKIPPED
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.readings.car_events.near_matches import counted_key
@@ -81,7 +81,11 @@ class CameraLanes:
         """The request as it is to be decided; None if it has been answered here."""
         shared, state = self._shared, self._shared.replica.state
         if command.plate == NO_READING and command.view is not None:
-            return self._screen_loop(command, command.view, now)
+            command = self._screen_loop(command, command.view, now)
+            if isinstance(command, Track) and uncounted_loops.is_uncounted(shared, command):
+                shared.outbox.reply(handle, uncounted_loops.response(shared, command, now))
+                return None
+            return command
         if (view := self._view(command)) is None:
             return command
         effect = command.request and state.stays.request_effect(command.request)

@@ -31,7 +31,9 @@ Opener: TypeAlias = AskToEnter | RecordExit | PulseGate | LetIn
 
 PENDING: Final = "pending"
 
-_AGAIN: Final = frozenset({said.WARNING_READ_AGAIN, said.WARNING_CORRECTED})
+_AGAIN: Final = frozenset(
+    {said.WARNING_READ_AGAIN, said.WARNING_CORRECTED, said.WARNING_BESIDE_CAMERA}
+)
 
 
 class Reading(NamedTuple):

@@ -94,11 +94,13 @@ from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.late_requests import IsLate, LateRequests
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.context.outbox import NOTHING
+from parkingd.protocol.lanes import uncounted_loops
 from parkingd.protocol.lanes.pulses import LIVE_MS
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node.schedule import Schedule
 from parkingd.protocol.node.wiring import wire
 from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.replica.saved_count import start_count
 from parkingd.protocol.routing.delegated_forms import LaneCommand
 from parkingd.protocol.wire.messages import (
     ApproachSeen,
@@ -166,7 +168,7 @@ class Node:
         that were set explicitly; the node warns if the lot differs from them."""
         self.settings = settings
         replica = Replica(settings, stored)
-        replica.state.count.advance(max(now.wall_ms, physical_ms(replica.state.clock.last)))
+        start_count(replica, max(now.wall_ms, physical_ms(replica.state.clock.last)))
         self._shared = shared = NodeContext(
             settings, replica, stored.incarnation, Random(seed), stored.journal_seq
         )
@@ -541,6 +543,12 @@ class Node:
             if (screened := cameras.screen(handle, command, now)) is None:
                 return
             command = screened
+            if uncounted_loops.is_uncounted(self._shared, command):
+                self._lanes.requests.watch(handle, command, until_ms, arrived_ms, now)
+                self._shared.outbox.reply(
+                    handle, uncounted_loops.response(self._shared, command, now)
+                )
+                return
             if cameras.is_shut(handle):  # No node pulses for a reading of this age.
                 arrived_ms = now.mono_ms - LIVE_MS
         self._dispatch(handle, command, until_ms, now, arrived_ms)
@@ -769,6 +777,7 @@ class Node:
         if now.mono_ms >= self._next_housekeeping_ms:
             self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
             self._housekeep(now)
+        self._catch_up_count(now)
         if self._intake.pages:
             self._intake.send_pages()
         self._access.revocations.tick(now)
@@ -810,6 +819,11 @@ class Node:
         self._entering.should_retry |= self._gates.has_changed
         self._gates.has_changed = False
         self._entering.query_owners(now)
+
+    def _catch_up_count(self, now: Now) -> None:
+        if self.state.is_count_behind and not self._snapshots.is_joining:
+            self.state.catch_up_count(self._shared.clock.cluster_time_ms(now))
+            self._shared.journal.recount(now)
 
     def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:

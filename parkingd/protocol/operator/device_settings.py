@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 
+from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.device_tables import (
     PASSWORDS,
@@ -23,6 +24,7 @@ from parkingd.core.lot.device_tables import (
 )
 from parkingd.core.lot.devices import Devices, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
@@ -60,7 +62,10 @@ def apply_devices(
     removed = tuple(sorted(_names(metadata.devices) - _names(devices)))
     if devices.has_cameras and not has_cameras:
         warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
+    warnings += tuple(_loop_advice(metadata, devices))
     if not command.dry_run:
+        if devices.counts_with_loop and not metadata.devices.counts_with_loop:
+            estimating.before_first_loop(shared, now)
         for name, sealed in content.passwords.items():
             write_text(shared, name, sealed, "", now)
         for name, _, what in changes:
@@ -105,6 +110,26 @@ def _set_camera_defaults(
             )
         )
     return tuple(said)
+
+
+def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
+    """What the operator must know about the loops among these devices."""
+    for is_entry in (True, False):
+        for gate in devices.loops(is_entry=is_entry):
+            if devices.reads_plates(gate, is_entry=is_entry):
+                text = f"gates.{gate}: the camera counts the cars, and the loop does not"
+                yield Coded(text, "loop_beside_camera", gate=gate)
+            elif devices.camera_at(gate, is_entry=is_entry):
+                text = f"gates.{gate}: the loop and the tag reader may both count a car with a tag"
+                yield Coded(text, "loop_beside_reader", gate=gate)
+    if loop_errors_add_up(metadata, devices):
+        estimate = "" if metadata.is_likely else "`parkingd-ctl set count likely` with "
+        yield Coded(
+            "the errors of a loop add up until a count by hand, `parkingd-ctl set inside N`. "
+            f"Where the car park empties at night, {estimate}`parkingd-ctl set stay-hours 24` "
+            "ends each error after a day",
+            "loop_errors_add_up",
+        )
 
 
 def erase_unused_passwords(shared: NodeContext, now: Now) -> None:

@@ -17,7 +17,7 @@ from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.events.records import PLATE, UNTIL, Listed
 from parkingd.core.lot.groups import group_register, group_value, shown_group
-from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
@@ -34,7 +34,7 @@ from parkingd.core.lot.registers import (
     pulse_key,
 )
 from parkingd.core.remarks import Coded
-from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, Now
 from parkingd.core.time.zones import DAY_MS, NO_ZONE, offset_at, zone_name, zone_rule
 from parkingd.protocol.api.commands import (
@@ -166,11 +166,7 @@ class LotSettings:
 
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
-        time = max(state.clock.last, from_ms(self._shared.event_time_ms(now)))
-        first = difference = command.inside - state.recorded
-        if state.metadata.is_likely:
-            first, difference = command.inside - len([*state.count.oldest_plates()]), 0
-        value = HandCount(command.inside, time, first, difference).value
+        value = state.hand_count_of(command.inside, self._shared.event_time_ms(now)).value
         change = SettingChange(INSIDE, state.inside, command.inside)
         outcome = self._set(command, ((COUNTED, value),), command.current, now, (change,))
         is_apart = self._may_lack_events() and not state.metadata.is_likely

@@ -277,6 +277,7 @@ class Recording:
             return again
         physical_ms = self._shared.event_time_ms(now)
         doubtful = self._doubtful_records(command, plate, at, now)
+        left_earlier = self._shared.replica.state.count.left_as_similar(plate)
         event, body = mint_exit(
             self._shared.replica,
             plate,
@@ -296,6 +297,8 @@ class Recording:
         if alike is not None and (alike[MATCHED] == MATCHED_NONE or is_unreadable(alike[PLATE])):
             self._waiting_cars.withdraw(alike, now)  # The first reading was wrong.
             warnings += (WARNING_CORRECTED, same_car(alike[PLATE]))
+        elif left_earlier and body.matched != MATCHED_NONE:
+            self._shared.replica.mint(removals.left_earlier_note(plate, left_earlier), physical_ms)
         if body.matched == MATCHED_NONE:
             warnings.append(WARNING_UNMATCHED)
             self._shared.replies.when_decided(self._count_unmatched)

@@ -3,17 +3,18 @@
 A lot can become full or cease to be, because stays and the entries of known plates expire. Exits at
 two nodes can together take a count by hand below zero. And a stay that has long been probably gone
 is removed, because its plate is personal data. The live node with the lowest replica id checks all
-this once a second, and writes the events for all.
+this once a second, and writes the events for all. It also advances the horizon of the count.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from itertools import islice
 from typing import Final
 
 from parkingd.core.events.kinds import Removal, Setting
-from parkingd.core.events.records import dot_of
 from parkingd.core.lot.hand_count import ESTIMATING
+from parkingd.core.lot.levels import LEVEL_OF_HORIZON, level_of
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
@@ -22,11 +23,14 @@ from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events.entries import ended_without_exit
+from parkingd.protocol.reconcile import count_horizon
 from parkingd.protocol.values import removals
 
 ATTEMPT_MS: Final = 3_000
 """Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
+
+START_MS: Final = 60_000
+"""How long after its start a node waits for absent members before it advances the horizon."""
 
 REMOVALS_MAX: Final = 100
 """The stays that are removed in one second."""
@@ -46,6 +50,7 @@ class DerivedEvents:
         self._consensus = consensus
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
+        self._first_tick_ms: int | None = None
 
     def tick(self, now: Now) -> None:
         """Write the events that are due. Call this once a second."""
@@ -57,9 +62,9 @@ class DerivedEvents:
             or state.metadata.hand_count.difference
         ):
             return
-        own = shared.replica_id
-        is_lowest = all(member.replica > own for member in shared.peers_in_lot())
-        if not is_lowest or not self._may_mint(now) or self._consensus.refusal() is not None:
+        if self._first_tick_ms is None:
+            self._first_tick_ms = now.mono_ms
+        if not self._may_mint(now) or self._consensus.refusal() is not None:
             return
         if not self._changes(now):
             return
@@ -70,6 +75,23 @@ class DerivedEvents:
             self._write(now)
 
     def _changes(self, now: Now) -> list[Setting | Removal]:
+        shared, metadata = self._shared, self._shared.replica.state.metadata
+        lower = [it.replica for it in shared.peers_in_lot() if it.replica <= shared.replica_id]
+        changes = [] if lower else self._occupancy_changes(now)
+        leads_horizon = all(level_of(metadata, it) < LEVEL_OF_HORIZON for it in lower)
+        if metadata.is_likely and leads_horizon and self._has_heard_members(now):
+            changes += count_horizon.next_step(shared, now)
+        return changes
+
+    def _has_heard_members(self, now: Now) -> bool:
+        """Whether this node has the events of all members, or of those that it can reach. A node
+        that was switched off for days must not overwrite the horizon with an older one."""
+        if not self._may_lack_events():
+            return True
+        has_waited = now.mono_ms - (self._first_tick_ms or 0) >= START_MS
+        return has_waited and all(it.is_synced_since(0) for it in self._shared.peers_in_lot())
+
+    def _occupancy_changes(self, now: Now) -> list[Setting | Removal]:
         state = self._shared.replica.state
         floor = state.metadata.hand_count.floor(state.recorded)
         changes: list[Setting | Removal] = [] if floor is None else [floor]
@@ -89,13 +111,9 @@ class DerivedEvents:
         """The removals of the stays that have not counted for as long as the journal is kept."""
         shared, state = self._shared, self._shared.replica.state
         before = from_ms(max(0, shared.clock.expiry_time_ms(now) - shared.settings.journal_ms))
-        gone = state.count.gone_before(before)
-        if not gone or before < _counting_since(state.metadata):
-            return
-        for visit in gone[:REMOVALS_MAX]:
-            known = tuple(it for it in state.stays.stays_of(visit.plate) if dot_of(it) == visit.dot)
-            causes = ended_without_exit(state, known)
-            yield removals.expiry(visit.plate, visit.dot, causes)
+        if before >= _counting_since(state.metadata):
+            for visit in islice(state.count.gone_before(before), REMOVALS_MAX):
+                yield removals.expiry(visit.plate, visit.dot)
 
     def _write(self, now: Now) -> None:
         shared = self._shared

@@ -35,6 +35,8 @@ META_ADDRESS_BOOK = "address_book"
 """The last known address of each member: see `membership.address_book`."""
 META_ABSENCES = "absences"
 """Since when each member is away: see `absences`."""
+META_CORRECTIONS = "count_corrections"
+"""The last result of the estimate: see `saved_count`."""
 META_KEPT_SPACES = "kept_spaces"
 """The spaces reserved for unreachable members: see `admission.fair_shares`."""
 META_AWAITS_SHARE = "awaits_share"
@@ -82,6 +84,7 @@ OPAQUE_KEYS = (
     META_ABANDONED_ID,
     META_POSTPONED,
     META_ABSENCES,
+    META_CORRECTIONS,
 )
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""

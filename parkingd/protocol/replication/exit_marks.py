@@ -4,7 +4,7 @@ A mark hides every earlier entry of its plate, however late that entry arrives: 
 away, a lot that was founded separately, a disk that was rolled back, or an import. So a mark is
 kept for `MARKS_MS`, and until every disk that is waited for has it and the earlier events from
 those disks have arrived here. Beyond `ABSENT_MARKS_MAX`, only the pinned marks wait for an absent
-member: see `replica.absences`.
+member: see `replica.absences`. Under `count likely`, a mark also waits for `core.lot.horizon`.
 
 A mark is dropped only when it hides nothing. Any stay that it still hides is first closed by an
 ordinary `Removal`, which reaches every node, so replicas never diverge because one collected
@@ -24,9 +24,10 @@ from typing import Final
 
 from parkingd.core.cars.mark_collection import hidden_by, marks_of_origin, oldest_marks
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
+from parkingd.core.lot.horizon import horizon_of
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
-from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
+from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, HybridTime, Now, ReplicaId
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.absences import absences, is_pinned
 from parkingd.protocol.replica.saved_values import META_ABSENCES
@@ -75,7 +76,15 @@ def _retained_since_ms(shared: NodeContext, now: Now) -> int:
 
 
 def _expired_before_ms(shared: NodeContext, now: Now) -> int:
-    return max(0, min(shared.clock.expiry_time_ms(now) - MARKS_MS, _retained_since_ms(shared, now)))
+    by_age_ms = min(shared.clock.expiry_time_ms(now) - MARKS_MS, _retained_since_ms(shared, now))
+    return max(0, min(by_age_ms, physical_ms(_needed_since(shared))))
+
+
+def _needed_since(shared: NodeContext) -> HybridTime:
+    """The time of the first mark that the count may read: see `core.lot.horizon`."""
+    metadata = shared.replica.state.metadata
+    horizon = horizon_of(metadata) if metadata.is_likely else None
+    return HYBRID_MAX if horizon is None else horizon.time + 1
 
 
 class ExitMarks:
@@ -136,7 +145,7 @@ class ExitMarks:
         excess = state.stays.mark_count - MARKS_MAX
         before_ms = expiry_time_ms - MARKS_MS
         if excess > 0:
-            marks = oldest_marks(state.stays, HYBRID_MAX, min(excess, SLICE_MAX))
+            marks = oldest_marks(state.stays, _needed_since(shared), min(excess, SLICE_MAX))
         else:
             before = from_ms(_expired_before_ms(shared, now))
             latest = latest_of(shared.clock.cluster_time_ms(now))

@@ -332,6 +332,8 @@ class Snapshots:
             raise WireError("malformed", "the snapshot does not match its root")
         self._shared.replica.raise_floors(context)
         self._shared.replica.apply_unknown_events()
+        while receiving.streams and state.count.catch_up():
+            yield  # A new node has no earlier estimate with which it could serve gates.
 
     def _merged(
         self, receiving: Receiving, header: SnapshotHeader, context: CausalContext

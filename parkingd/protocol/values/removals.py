@@ -13,7 +13,7 @@ from hashlib import blake2b
 
 from parkingd.core.cars.stays import VERB_REREAD, Stays
 from parkingd.core.cars.unmatched import settling_request
-from parkingd.core.count.visits import since_note
+from parkingd.core.count.notes import LEFT_EARLIER_NOTE, since_note
 from parkingd.core.events.kinds import WITHDRAWN_ENTRY, WITHDRAWN_EXIT, Removal
 from parkingd.core.events.records import (
     CAUSES,
@@ -45,9 +45,9 @@ def by_operator(
     return Removal(plate, request, dots, causes, reason)
 
 
-def expiry(plate: str, dot: Dot, causes: tuple[bytes, ...]) -> Removal:
-    """Ends a stay that has not counted for as long as the journal is kept."""
-    return Removal(plate, None, (dot,), causes, "probably gone")
+def expiry(plate: str, dot: Dot) -> Removal:
+    """Ends a stay that has long been probably gone. Its request is too old to be retried."""
+    return Removal(plate, None, (dot,), (), "probably gone")
 
 
 def settlement(
@@ -117,8 +117,13 @@ def remembered_revision(revision: int, request: bytes) -> Removal:
 
 
 def visit_note(plate: str, ended: Sequence[Stay]) -> Removal:
-    """Gives the unmatched exit of this plate the start of its stay: see `core.count.visits`."""
+    """Gives the unmatched exit of this plate the start of its stay: see `core.count.notes`."""
     return Removal(plate, None, (), (since_note(ended),))
+
+
+def left_earlier_note(plate: str, ended: Sequence[Stay]) -> Removal:
+    """Says that the exit of these stays belongs to a later visit: see `core.count.notes`."""
+    return Removal(plate, None, (), (LEFT_EARLIER_NOTE, since_note(ended)))
 
 
 def fence() -> Removal:

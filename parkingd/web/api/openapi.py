@@ -7,7 +7,7 @@ from typing import Any, Final
 from parkingd import __version__
 from parkingd.formats.documents.document_values import ENVELOPE
 from parkingd.protocol.api.commands import LANE, Verb
-from parkingd.protocol.api.node_warnings import KINDS
+from parkingd.protocol.api.node_warnings import KINDS, RESERVED_CODES
 from parkingd.web.api.answer_schemas import AnswerSchemas, reference
 from parkingd.web.api.arguments import Parameter, parameters_of
 from parkingd.web.api.camera_paths import CAMERAS_PATH, GATES_PATH, PLATES
@@ -82,7 +82,7 @@ def openapi() -> dict[str, Any]:
     )
     schemas.named["Status"]["properties"]["warning_codes"]["items"] = {
         "type": "string",
-        "examples": list(KINDS),
+        "examples": [*KINDS, *RESERVED_CODES],
     }
     return {
         "openapi": "3.1.0",

@@ -1,8 +1,8 @@
-"""The visits of a public car park, and what its cameras report of them.
+"""The visits of a public car park and of other sites, and what its cameras report of them.
 
-The traffic is invented: commuters on weekdays, residents who stay for up to two weeks, a fleet with
-consecutive plates, and visitors who fill the lot on Saturdays. Times are seconds since a Monday,
-00:00. Nothing here depends on the product.
+The traffic is invented. The public car park has commuters on weekdays, residents who stay for up to
+two weeks, a fleet with consecutive plates, and visitors who fill the lot on Saturdays. Times are
+seconds since a Monday, 00:00. Nothing here depends on the product.
 """
 
 from __future__ import annotations
@@ -30,6 +30,7 @@ class Cameras(NamedTuple):
 
 
 CAMERAS = {
+    "perfect": Cameras(0, 0, 0, 0),
     "good": Cameras(0.014, 0.004, 0.002, 0.01),
     "usual": Cameras(0.035, 0.01, 0.005, 0.02),
     "poor": Cameras(0.07, 0.02, 0.01, 0.04),
@@ -50,12 +51,14 @@ def gates_for(spaces: int) -> int:
     return 2 * max(2, spaces // 150)
 
 
-def passages(seed: int, spaces: int, days: int, cameras: Cameras) -> list[Passage]:
+def passages(
+    seed: int, spaces: int, days: int, cameras: Cameras, site: str = "public"
+) -> list[Passage]:
     """All arrivals and departures, in time order."""
     rng = Random(seed)
     wishes = sorted(
         (time, visit, is_exit, plate)
-        for visit, (plate, *times) in enumerate(_visits(rng, spaces, days))
+        for visit, (plate, *times) in enumerate(SITES[site](rng, spaces, days))
         for is_exit, time in enumerate(times)
     )
     found, last = [], {}
@@ -68,7 +71,7 @@ def passages(seed: int, spaces: int, days: int, cameras: Cameras) -> list[Passag
     return sorted(it for it in found if it.time < days * DAY)
 
 
-def _visits(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
+def _public(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
     numbers = iter(rng.sample(range(26 * 26 * 3_000), spaces * (10 + 4 * days)))
 
     def new_plate() -> str:
@@ -100,6 +103,40 @@ def _visits(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, f
             if plate != customer and rng.random() < 0.003:
                 hours = rng.uniform(24, 120)
             yield plate, comes, comes + hours * HOUR
+
+
+def _random_plate(rng: Random) -> str:
+    return "".join(rng.choices(ascii_uppercase, k=4)) + str(rng.randrange(10, 9_999))
+
+
+def _hotel(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
+    """Guests who come once, for up to twelve nights, and more often on Fridays."""
+    for day in range(days):
+        for _ in range(round(spaces * rng.uniform(0.1, 0.3) * (2 if day % 7 == 4 else 1))):
+            leaves = day + min(12, 1 + int(rng.expovariate(1 / 3)))
+            comes = day * DAY + rng.triangular(13, 23) * HOUR
+            yield _random_plate(rng), comes, leaves * DAY + rng.triangular(7, 12) * HOUR
+
+
+def _staff(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
+    """The same cars on most weekdays."""
+    for plate in [_random_plate(rng) for _ in range(spaces)]:
+        for day in (it for it in range(days) if it % 7 < 5 and rng.random() < 0.85):
+            comes = day * DAY + rng.triangular(6, 10) * HOUR
+            yield plate, comes, comes + rng.uniform(7, 10) * HOUR
+
+
+def _residents(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
+    """The same cars for one to three nights. Some are away for days."""
+    for plate in [_random_plate(rng) for _ in range(spaces)]:
+        day = 0
+        while day < days:
+            comes, day = day * DAY + rng.uniform(15, 18) * HOUR, day + rng.randint(1, 3)
+            yield plate, comes, day * DAY + rng.uniform(7, 10) * HOUR
+            day += rng.choice((0, 0, 0, 1, 6))
+
+
+SITES = {"public": _public, "hotel": _hotel, "staff": _staff, "residents": _residents}
 
 
 def _reading(rng: Random, plate: str, cameras: Cameras) -> str:

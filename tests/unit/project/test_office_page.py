@@ -42,7 +42,8 @@ def test_every_warning_is_translated_with_the_values_of_its_kind() -> None:
         if key.startswith(("warning.", "cause.", "remedy.", "fault.")) and ".any." not in key:
             kind = WarningKind[key.split(".")[1].upper()]
             values = placeholders(kind.template + kind.remedy)
-            assert placeholders(text) <= values | ({"gate"} if "lane" in values else set()), key
+            has_gate = "lane" in values or key == "warning.no_exits.silent"
+            assert placeholders(text) <= values | ({"gate"} if has_gate else set()), key
             assert "operator" not in text, key
 
 

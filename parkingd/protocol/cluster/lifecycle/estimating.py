@@ -1,24 +1,48 @@
-"""The event with which a lot starts to estimate its count: see `hand_count.ESTIMATING`."""
+"""The events with which a lot starts to estimate its count: see `hand_count.ESTIMATING`."""
 
 from __future__ import annotations
 
+from typing import Final
+
 from parkingd.core.events.kinds import Setting
-from parkingd.core.lot.hand_count import ESTIMATING, HandCount
+from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
+from parkingd.core.lot.horizon import HISTORY, Horizon, horizon_of
 from parkingd.core.lot.registers import COUNT, LIKELY
-from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.hybrid import DAY, from_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
+
+PAUSE_MAX: Final = 2 * DAY
+"""If the horizon has stood still for longer under `count listed`, later marks may be gone."""
 
 
 def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) -> None:
     """Start the estimate if this setting asks for it. Call this before minting the setting."""
-    if (key, value) == (COUNT, LIKELY) and _may_start(shared):
-        shared.replica.mint(_start(HandCount()), shared.event_time_ms(now))
+    replica, now_ms = shared.replica, shared.event_time_ms(now)
+    metadata = replica.state.metadata
+    if (key, value) != (COUNT, LIKELY) or metadata.is_likely:
+        return
+    horizon = horizon_of(metadata)
+    if horizon is None or horizon.time < from_ms(now_ms) - HISTORY - PAUSE_MAX:
+        replica.mint(Horizon.first(from_ms(now_ms)).setting(), now_ms)
+    if _may_start(shared):
+        replica.mint(_start(HandCount()), now_ms)
+
+
+def before_first_loop(shared: NodeContext, now: Now) -> None:
+    """Record the estimate as a count by hand. With a loop no stay expires, so the stays that are
+    probably gone would otherwise count again."""
+    state, now_ms = shared.replica.state, shared.event_time_ms(now)
+    if state.metadata.is_likely and state.corrections.gone:
+        count = state.hand_count_of(state.inside, now_ms)
+        shared.replica.mint(
+            Setting(COUNTED, count.value, None, "the first loop", count.cars), now_ms
+        )
 
 
 def after_upgrade(shared: NodeContext, now: Now) -> list[Setting]:
-    """The migration of a lot that had `count likely` under an older version. Its count lasts like a
-    count by hand, so the operator has a day to set `stay-hours`."""
+    """The migration of a lot that had `count likely` under version 0.3.0. For a day, its count has
+    the effect of a count by hand."""
     state = shared.replica.state
     if state.metadata.rule(COUNT) != LIKELY or not _may_start(shared):
         return []

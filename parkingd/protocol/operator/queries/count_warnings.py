@@ -1,4 +1,4 @@
-"""The warnings that say that the settings of the count do not fit the lot's own traffic."""
+"""The warnings that say that the count may be wrong."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.cars.stays import OLDEST_MIN, stay_since_ms
-from parkingd.core.count.visits import DAY, WEEK
-from parkingd.core.lot.registers import COUNT, STAY_HOURS, STAY_HOURS_MAX
+from parkingd.core.count.history import History
+from parkingd.core.count.silent_exits import is_silent
+from parkingd.core.lot.devices import IN
+from parkingd.core.lot.registers import CLOSED, COUNT, STAY_HOURS
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.hybrid import from_ms
-from parkingd.core.time.ids import Now
+from parkingd.core.time.hybrid import DAY, from_ms
+from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 
 CHECK_MS: Final = 5_000
@@ -22,10 +24,6 @@ CARS_MIN: Final = 5
 DRIFT_SHARE: Final = 0.05
 """A count has drifted if it is wrong by this share of the spaces, or by `OLDEST_MIN` cars."""
 
-OVERDUE_SHARE: Final = 0.1
-"""The share of the spaces, or of the exits, that overdue cars may have. If halved, a public car
-park with some residents is warned. If doubled, a half-empty hotel is not."""
-
 
 class CountWarnings:
     """Caches the warnings."""
@@ -33,14 +31,42 @@ class CountWarnings:
     def __init__(self) -> None:
         self._found: list[NodeWarning] = []
         self._key = (0, 0)
+        self._silences: dict[int, tuple[tuple[HybridTime, ...], bool]] = {}
+        """Gate -> the minute and its last exit when it was checked, and whether it was silent."""
 
     def current(self, state: LotState, now: Now, *, has_cameras: bool) -> list[NodeWarning]:
         """The warnings, which may be some seconds old."""
         key = now.mono_ms // CHECK_MS, state.metadata.settings_changed
         if key != self._key:
-            found = _stay_hours(state) if state.metadata.is_likely else _drift(state, has_cameras)
-            self._key, self._found = key, list(found)
+            if not state.metadata.is_likely:
+                self._found = list(_drift(state, has_cameras))
+            elif (selection := state.count.current()) is not None:
+                self._found = [
+                    *_no_exit_at_all(state),
+                    *self._silent_exits(state, selection.history),
+                ]
+            self._key = key
         return self._found
+
+    def _silent_exits(self, state: LotState, history: History) -> Iterator[NodeWarning]:
+        metadata, now = state.metadata, state.count.now
+        for gate, exits in sorted(history.exit_times.items()):
+            lane = metadata.devices.gates.get(gate)
+            is_exit = 1 <= gate <= metadata.gates and (lane is None or lane.direction != IN)
+            if not (exits and is_exit) or metadata.mode(gate) == CLOSED:
+                continue
+            checked, was_silent = self._silences.get(gate, ((), False))
+            if checked != (now, exits[-1]):
+                was_silent = is_silent(history, gate, now)
+                self._silences[gate] = (now, exits[-1]), was_silent
+            if was_silent:
+                yield WarningKind.NO_EXITS.of(
+                    cause="silent",
+                    gate=gate,
+                    hours=metadata.rule(STAY_HOURS),
+                    reason=f"gate {gate} has recorded no exit for unusually long",
+                    hint="If the gate is out of use, close it.",
+                )
 
 
 def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
@@ -55,15 +81,14 @@ def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
             yield WarningKind.COUNT_DRIFTING.of()
 
 
-def _stay_hours(state: LotState) -> Iterator[NodeWarning]:
-    metadata, exits, overdue = state.metadata, state.stays.exit_count, state.count.overdue()
+def _no_exit_at_all(state: LotState) -> Iterator[NodeWarning]:
+    metadata, exits = state.metadata, state.stays.exit_count
     is_full = state.inside >= max(CARS_MIN, metadata.spaces)
     if is_full and not exits and not metadata.setting_event(STAY_HOURS):
-        yield WarningKind.NO_EXITS.of(hours=metadata.rule(STAY_HOURS))
-    cars = sum(min(WEEK, it.end - it.until) for it in overdue) / WEEK
-    are_many = cars > OVERDUE_SHARE * metadata.spaces or len(overdue) > OVERDUE_SHARE * exits
-    if are_many and len(overdue) >= CARS_MIN:
-        lengths = sorted(it.end - it.start for it in overdue)
-        hours = 24 * (lengths[len(lengths) * 9 // 10] // DAY + 1)
-        change = f"stay-hours {hours}" if hours <= STAY_HOURS_MAX else "count listed"
-        yield WarningKind.LONG_STAYS.of(hours=metadata.rule(STAY_HOURS), change=change)
+        yield WarningKind.NO_EXITS.of(
+            cause="never",
+            hours=metadata.rule(STAY_HOURS),
+            reason="the car park counts as full, and no exit was recorded",
+            hint="If the exit has no device, set the length of a usual stay, such as "
+            "`parkingd-ctl set stay-hours 9`.",
+        )

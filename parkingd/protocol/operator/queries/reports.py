@@ -9,6 +9,7 @@ from typing import Final, Protocol
 
 from parkingd.core.cars.mark_collection import oldest_marks
 from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import (
     Event,
     Setting,
@@ -21,7 +22,7 @@ from parkingd.core.plates.normalization import (
     normalise_plate,
     without_region,
 )
-from parkingd.core.time.hybrid import COUNTER_BITS, from_ms
+from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.core.time.zones import zone_name, zone_rule
 from parkingd.protocol.api.commands import (
@@ -35,6 +36,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind, worst_first
 from parkingd.protocol.api.outcomes import (
+    CountParts,
     DeviceFile,
     Failure,
     GateList,
@@ -208,6 +210,8 @@ class Reports:
         word = record.state_word(inside)
         if groups.reserved:
             word = record.word_of(shared.replica.state.open_fullness(groups))
+        gone, plateless = shared.replica.state.corrections
+        by_hand = record.hand_count
         return Lot(
             lot=shared.lot.hex(),
             spaces=record.spaces,
@@ -227,6 +231,15 @@ class Reports:
             groups=groups.rows,
             free_for_all=groups.room() if groups.reserved else None,
             listed=stays.visible_count,
+            parts=CountParts(
+                recorded=stays.visible_count,
+                probably_gone=gone,
+                without_plate=plateless,
+                reserved=max(0, free) - max(0, groups.room()),
+                counted_by_hand=by_hand.cars if by_hand.time else None,
+                counted_at_ms=physical_ms(by_hand.time) or None,
+                loop_errors_add_up=loop_errors_add_up(record, record.devices),
+            ),
         )
 
     def vehicle_pages(self) -> Iterator[VehicleList]:
@@ -242,8 +255,8 @@ class Reports:
         """The ``count`` oldest counted stays on one page, oldest first. All stays of a plate that
         is inside more than once are listed together."""
         state = self._shared.replica.state
-        if state.metadata.is_likely:
-            plates = list(islice(state.count.oldest_plates(), count))
+        if (selection := state.count.current()) is not None:
+            plates = [it.plate for it in islice(selection.oldest_first(), count)]
         else:
             plates = [stay[PLATE] for stay in state.stays.oldest(count)]
         rows, texts = self._rows_and_texts(list(dict.fromkeys(plates)))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
-from parkingd.core.count.visits import MARKS_KEPT, earlier_marks, since_note
+from parkingd.core.count.notes import COUNTED_NOTE, earlier_marks, kept_marks, since_note
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -183,8 +183,9 @@ def mint_exit(
     for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
         causes.update(dict.fromkeys(known_causes))
     if replica.state.metadata.is_likely:
-        kept = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))[-MARKS_KEPT:]
-        marks = [it for it in marks if it not in kept]
+        earlier = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
+        needed = kept_marks(earlier, replica.state.metadata.hand_count.time)
+        marks = [it for it in marks if it not in needed]
     for other in other_keys(stays, plate):
         twins = filter(is_ended, stays.visible(other))
         causes.update(dict.fromkeys(map(stay_cause, twins)))
@@ -217,8 +218,10 @@ def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
 
 
 def ended_without_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """`requests_of` for the stays of a car whose exit was missed: see `core.count.visits`."""
-    notes = (since_note(known),) if known and state.metadata.is_likely else ()
+    """`requests_of` for the stays of a car whose exit was missed: see `core.count.notes`."""
+    notes = [since_note(known)] if known and state.metadata.is_likely else []
+    if any(map(state.count.is_counted_by_hand, known)):
+        notes.insert(0, COUNTED_NOTE)
     return (*notes, *requests_of(state.stays, known))[:CAUSES_MAX]
 
 

@@ -42,6 +42,7 @@ def test_a_plate_that_has_just_come_in_is_denied_only_at_another_gate(lot):
 
 def test_a_stay_that_no_longer_counts_holds_no_space(stage):
     lot = CountedLot(stage, spaces=1, has_cameras=True)
+    lot.learn_short_stays()
     lot.come("KAPI314")
     lot.after(days=2)
     assert [lot.enter(it).reason for it in ("OLXY77", "KAPI314")] == ["ok", "full"]

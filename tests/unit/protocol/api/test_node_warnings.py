@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.protocol.api.node_warnings import Severity, WarningKind
+from parkingd.protocol.api.node_warnings import RESERVED_CODES, Severity, WarningKind
 from tools.docs.warning_table import placeholders
 
 PACKAGE = Path(parkingd.__file__).parent
@@ -50,6 +50,11 @@ def raised() -> list[tuple[WarningKind, ast.Call]]:
         if isinstance(call, ast.Call) and isinstance(call.func, ast.Attribute)
         if call.func.attr == "of" and (kind := kind_of(call.func.value))
     ]
+
+
+def test_no_row_uses_a_reserved_code() -> None:
+    assert "long_stays" in RESERVED_CODES
+    assert {kind.code for kind in WarningKind}.isdisjoint(RESERVED_CODES)
 
 
 def test_no_published_code_is_renamed_or_removed() -> None:

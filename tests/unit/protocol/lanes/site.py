@@ -60,13 +60,15 @@ class Site:
     ) -> None:
         self.stage = Stage()
         self.boxes = self.stage.found(*names, **settings)
-        self.relay, self._format, self._posts = Relay(self.stage), format_, posts
+        self.relay, self._posts = Relay(self.stage), posts
         self._ids = count(1)
         least = {} if format_ == "loop" else {"confidence_min": 70}
         plates, tables = {"format": format_, **least}, {}
         for gate, way in enumerate(("in", "out", "both"), 1):
             barrier = {"kind": "shelly", "host": "relay", "relay": gate, "input": "open-only"}
-            cameras = [plates | it for it in both] if way == "both" else plates
+            cameras = (
+                [it if "format" in it else plates | it for it in both] if way == "both" else plates
+            )
             table = {"direction": way, "plates": cameras, "barrier": barrier}
             tables[f"gates.{gate}"] = text_of(table)
         self.box.submit(ApplyDevices(DeviceTables(tables)))
@@ -110,7 +112,8 @@ class Site:
         self.stage.pass_ms(pause_ms - leap_ms)
         number, boxes = next(self._ids), [it for it in self.boxes if it.runs]
         at_ms, asked = self.box.now.wall_ms, []
-        sent = message(self._format, plate, id_ or 1_000 + number, at_ms, **more)
+        format_ = str(self.cameras[boxes[0].name].readers[camera].camera.given["format"])
+        sent = message(format_, plate, id_ or 1_000 + number, at_ms, **more)
         self.stage.auto_deliver = number % 2 == 0  # Copies come at once, or one after the other.
         for box in boxes if self._posts == "all" else [boxes[number % len(boxes)]]:
             reader = self.cameras[box.name].readers[camera]

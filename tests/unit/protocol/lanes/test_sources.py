@@ -8,7 +8,7 @@ from parkingd.core.plates.normalization import legacy_key, normalise_plate
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Change, Decision
-from tests.unit.protocol.lanes.site import IN, OUT, Site
+from tests.unit.protocol.lanes.site import IN, OUT, STREET, YARD, Site
 
 UHF = "E2801160600002054CC2096"
 neighbours = pytest.mark.parametrize(
@@ -70,3 +70,44 @@ def test_each_car_of_a_loop_counts_once_and_gets_one_pulse(posts: str) -> None:
     assert (len(site.inside), site.pulses) == (1, 5)
     row = site.camera(IN)
     assert (row.state, row.cars, row.unreadable_share) == ("ok", 3, 0)
+
+
+def with_camera_and_loop(direction: str, **loop: object) -> Site:
+    """`STREET` is the camera, and `YARD` is the loop."""
+    return Site(both=({"direction": direction}, {"direction": direction, "format": "loop", **loop}))
+
+
+@pytest.mark.parametrize("order", [(STREET, YARD), (YARD, STREET)])
+@pytest.mark.parametrize("asks", [True, False])
+def test_a_loop_and_a_camera_count_an_entry_once(order: tuple[str, str], asks: bool) -> None:
+    site = with_camera_and_loop("in", ask=asks)
+    for source in order:
+        site.read(source, "KAPI314", 3)
+    assert (site.inside, site.story) == (["KAPI314"], ["admitted"])
+    assert [it.cause for it in site.camera(YARD).ignored] == ["beside_camera"]
+
+
+def test_a_loop_beside_a_camera_records_no_exit_and_opens_for_a_car_that_was_missed() -> None:
+    site = with_camera_and_loop("out")
+    site.read(IN, "KAPI314")
+    site.read(STREET, "KAPI314", 600)
+    site.read(YARD, "", 2)
+    assert site.pulses == 2
+    assert site.read(YARD, "", 600).barrier == "opened"
+    assert (site.story, site.pulses) == (["admitted", "exited"], 3)
+
+
+@pytest.mark.parametrize(
+    ("verb", "arguments", "reason"),
+    [
+        ("set_admit", {"admit": "all"}, "ok"),
+        ("set_admit", {"admit": "known"}, "unknown_plate"),
+        ("set_inside", {"inside": 100_000}, "full"),
+        ("set_mode", {"gate": 3, "mode": "closed"}, "gate_closed"),
+    ],
+)
+def test_a_loop_beside_a_camera_opens_an_entrance_by_the_rules(verb, arguments, reason) -> None:
+    site = with_camera_and_loop("in")
+    site.box.ask(parse_command(verb, arguments), Change)
+    assert site.read(YARD, "", 1).reason == reason
+    assert site.pulses == (1 if reason == "ok" else 0)

@@ -98,7 +98,10 @@ function sections({ gates, lot }) {
   return h(
     "div.columns",
     {},
-    card(t("settings.general"), null, general),
+    card(t("settings.general"), null, [
+      general,
+      lot?.parts.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
+    ]),
     h(
       "div.stack",
       {},

@@ -5,7 +5,7 @@ import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
-import { number } from "../text/format.js";
+import { moment, number } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { button, field, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -15,9 +15,9 @@ import { banner } from "../widgets/panels.js";
 
 /** @param {Lot} lot */
 export function countCard(lot) {
-  const { inside, spaces } = lot;
+  const { inside, spaces, parts } = lot;
   const free = lot.free_for_all ?? lot.free;
-  const reserved = lot.free - free;
+  const { reserved } = parts;
   const share = (/** @type {number} */ cars) => `${Math.min(100, (100 * cars) / spaces)}%`;
   return h(
     "section.card.stack.count",
@@ -33,10 +33,22 @@ export function countCard(lot) {
       "div",
       {},
       h("a", { href: href("inside") }, t("count.inside", { count: inside, spaces })),
+      sum(parts),
       reserved > 0 && h("p.soft", {}, t("count.reserved", { count: reserved })),
     ),
     button(t("count.set"), () => openCountDialog(lot)),
   );
+}
+
+/** @param {Lot["parts"]} parts Nothing is shown while all recorded cars count. */
+function sum({ recorded, probably_gone, without_plate, counted_by_hand, counted_at }) {
+  if (!probably_gone && !without_plate && !counted_at) return null;
+  const byHand =
+    counted_at && t("count.by_hand", { cars: counted_by_hand ?? 0, time: moment(counted_at) });
+  return [
+    h("p.soft.small", {}, t("count.sum", { recorded, probably_gone, without_plate })),
+    byHand && h("p.soft.small", {}, byHand),
+  ];
 }
 
 /** @param {Lot} lot */
@@ -58,6 +70,8 @@ function openCountDialog(lot) {
           ? t("count.effect", { old: office().value?.lot?.inside, new: Number(inside) })
           : t("count.hint"),
       ),
+      lot.groups.length > 0 && h("p.soft", {}, t("count.groups")),
+      lot.parts.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
       Number(inside) > lot.spaces && banner("warn", t("count.too_many", { spaces: lot.spaces })),
       reasonField(),
     ],

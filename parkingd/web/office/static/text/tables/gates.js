@@ -229,6 +229,18 @@ export const GATES = {
     en: "{count} more space is kept for a group|{count} more spaces are kept for groups",
     de: "{count} weiterer Platz ist reserviert|{count} weitere Plätze sind reserviert",
   },
+  "count.sum": {
+    en: "{recorded} recorded − {probably_gone} probably gone + {without_plate} without a plate",
+    de: "{recorded} erfasst − {probably_gone} wohl ausgefahren + {without_plate} ohne Kennzeichen",
+  },
+  "count.by_hand": {
+    en: "Last count by hand: {cars} ({time})",
+    de: "Zuletzt von Hand gezählt: {cars} ({time})",
+  },
+  "count.groups": {
+    en: "Cars without a recorded plate take unused reserved spaces first.",
+    de: "Fahrzeuge ohne erfasstes Kennzeichen belegen zuerst freie reservierte Plätze.",
+  },
   "count.set": { en: "Set the count", de: "Zähler korrigieren" },
   "count.question": {
     en: "How many cars are inside now?",

@@ -114,6 +114,18 @@ export const REMARKS = {
     en: "The last day is before the first.",
     de: "Der letzte Tag liegt vor dem ersten.",
   },
+  "remark.loop_beside_camera": {
+    en: "At gate {gate} the camera counts the cars, and the loop does not.",
+    de: "An Schranke {gate} zählt die Kamera die Fahrzeuge, nicht die Schleife.",
+  },
+  "remark.loop_beside_reader": {
+    en: "At gate {gate} the loop and the tag reader may both count a car with a tag.",
+    de: "An Schranke {gate} zählen Schleife und Leser ein Fahrzeug mit Transponder womöglich doppelt.",
+  },
+  "remark.loop_errors_add_up": {
+    en: "The errors of a loop add up until you set the count. If the car park empties at night, choose the estimate under “Counting”, and save “Longest usual stay” as 24: each error then ends after a day.",
+    de: "Die Fehler einer Schleife summieren sich, bis Sie den Zähler korrigieren. Leert sich die Anlage nachts, wählen Sie unter „Zählweise“ die Schätzung und speichern Sie „Längste übliche Parkdauer“ mit 24: Jeder Fehler endet dann nach einem Tag.",
+  },
   "remark.no_exit_camera": {
     en: "Without an exit camera, each car counts for {hours} hours. Change that under Settings.",
     de: "Ohne Ausfahrtkamera zählt jedes Fahrzeug {hours} Stunden. Das ändern Sie unter Einstellungen.",

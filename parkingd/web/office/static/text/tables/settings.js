@@ -74,8 +74,8 @@ export const SETTINGS = {
     de: "Längste übliche Parkdauer (Stunden)",
   },
   "setting.stay-hours.hint": {
-    en: "After this time a visitor is probably gone. It has no effect if all recorded cars count.",
-    de: "Danach gilt ein Besucher als wohl ausgefahren. Ohne Wirkung, wenn alle erfassten Fahrzeuge zählen.",
+    en: "The estimate counts a stay for at least this long. Below 24, without an exit device, or once saved for a loop, it is also the limit.",
+    de: "So lange zählt die Schätzung ein Fahrzeug mindestens. Unter 24, ohne Gerät an der Ausfahrt oder, einmal gespeichert, mit einer Schleife ist es auch die Höchstdauer.",
   },
   "setting.count": { en: "Counting", de: "Zählweise" },
   "setting.count.hint": {

@@ -63,6 +63,7 @@ export const SETUP = {
     de: "Heckkennzeichen oder Rückwärtsfahrt",
   },
   "device.ignored.standing": { en: "Car stays in view", de: "Fahrzeug bleibt im Bild" },
+  "device.ignored.beside_camera": { en: "The camera counts", de: "Die Kamera zählt" },
   "device.ignored.occupied": { en: "Loop still occupied", de: "Schleife noch belegt" },
   "device.ignored.superseded": { en: "Outdated message", de: "Überholte Meldung" },
   "device.ignored.passage_ended": { en: "Car has driven on", de: "Fahrzeug ist weitergefahren" },

@@ -102,9 +102,9 @@ export const WARNINGS = {
     en: "Cars that have left still seem to count. Change the settings “Counting” and “Missed exits”.",
     de: "Ausgefahrene Fahrzeuge zählen wohl noch. Ändern Sie die Einstellungen „Zählweise“ und „Fehlende Ausfahrten“.",
   },
-  "warning.long_stays": {
-    en: "Many cars stay longer than {hours} hours. Raise the setting “Longest usual stay”.",
-    de: "Viele Fahrzeuge parken länger als {hours} Stunden. Erhöhen Sie die Einstellung „Längste übliche Parkdauer“.",
+  "warning.no_exits.silent": {
+    en: "{gate} has recorded no exit for unusually long. Check its camera or loop. Then count the cars by hand, and press “Set the count”.",
+    de: "{gate} hat ungewöhnlich lange keine Ausfahrt erfasst. Prüfen Sie Kamera oder Schleife. Zählen Sie dann die Fahrzeuge, und wählen Sie „Zähler korrigieren“.",
   },
   "warning.no_exits": {
     en: "The car park counts as full, and no exit was recorded. Check the exit camera, or the setting “Longest usual stay”.",

@@ -1,0 +1,176 @@
+"""Decides which car each anonymous exit has taken.
+
+The order of choice is: a replaced stay (`claims`), a car without a plate from the count by hand,
+the latest earlier visitor (`stack`), and a visitor of the count by hand.
+
+A count by hand divides the visitors into two stacks. The exits before the count only decide which
+plates its cars probably have.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect, insort
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple
+
+from parkingd.core.count.claims import Claim, ExitClaims
+from parkingd.core.count.history import History
+from parkingd.core.count.rules import NO_COUNT, Rules
+from parkingd.core.count.sorted_lists import contains, first_after, remove
+from parkingd.core.count.stack import VisitStack
+from parkingd.core.count.visits import Evidence, FinishedVisit, Kind, UnmatchedExit, Visit
+from parkingd.core.lot.horizon import Horizon
+from parkingd.core.time.ids import HybridTime
+
+CHANGES_MAX: Final = 1_000
+"""Beyond this number of changes or undone choices, a new computation is faster than an update."""
+
+
+class Settlement(NamedTuple):
+    """What must be recorded when the horizon advances, so that the count stays the same."""
+
+    horizon: Horizon
+    ended: list[Visit]
+    """The open visits that exits before the new horizon have ended."""
+    departed: int
+    """The cars of the count by hand that left between the two horizons."""
+
+
+class AnonymousExits:
+    """The choices for one horizon and one count by hand."""
+
+    def __init__(self, history: History, rules: Rules) -> None:
+        horizon, count_time = rules.horizon, rules.hand_count.time
+        self._history, self._horizon, self._count_time = history, horizon, count_time
+        self._first_time = horizon.first_time
+        replaced = [visit for _, visit in history.replaced]
+        claims = sorted(filter(None, map(self._claim, replaced)))
+        self._claims = ExitClaims(claims, [it.end for it in history.anonymous], horizon)
+        visitors, exits = history.open[Kind.VISITOR], self._claims.free
+        earlier_visitors, earlier_exits = (
+            first_after(visitors, count_time),
+            bisect(exits, count_time),
+        )
+        self.before_count = VisitStack(visitors[:earlier_visitors], exits[:earlier_exits])
+        self.after_count = VisitStack(visitors[earlier_visitors:], exits[earlier_exits:])
+        self._plateless_exits: list[HybridTime] = []
+        """The first free exits after the count, which its cars without a plate have taken."""
+        self.known_departures = self._departures(history.finished) + self._departures(replaced)
+        """The number of cars of the count by hand that have left under a plate; read only."""
+
+    @property
+    def plateless_departures(self) -> int:
+        """The number of exits that have taken a car without a plate."""
+        return len(self._plateless_exits)
+
+    def _stack_at(self, time: HybridTime) -> VisitStack:
+        """The stack for a visit or an exit with this time."""
+        return self.after_count if time > self._count_time else self.before_count
+
+    def has_free_exit_after(self, time: HybridTime) -> bool:
+        """Whether a visit that began at this time would get an exit if it were replaced now."""
+        return bool(self._claims.free) and self._claims.free[-1] > time
+
+    def take_changed(self) -> list[Visit]:
+        """The visits that may have been ended or revived since the last call."""
+        changed = self.before_count.changed + self.after_count.changed
+        self.before_count.changed, self.after_count.changed = [], []
+        return changed
+
+    def can_update(self, rules: Rules, changed: Sequence[Evidence]) -> bool:
+        """Whether `update` is valid under these rules, and faster than a new computation."""
+        if (rules.horizon, rules.hand_count.time) != (self._horizon, self._count_time):
+            return False
+        ends = [it.end for it in changed if it.end and not isinstance(it, FinishedVisit)]
+        undone = self._claims.claims_since(min(ends)) if ends else 0
+        return max(len(changed), undone) <= CHANGES_MAX
+
+    def update(self, lost: Sequence[Evidence], gained: Sequence[Evidence]) -> None:
+        """Follow a change of the history."""
+        self.known_departures += self._departures(gained) - self._departures(lost)
+        for item in lost:
+            match item:
+                case UnmatchedExit():
+                    self._claims.remove_exit(item.end)
+                case Visit(end=0, kind=Kind.VISITOR):
+                    self._stack_at(item.start).remove_visit(item)
+                case Visit() if claim := self._claim(item):
+                    self._claims.remove_claim(claim)
+        for item in gained:
+            match item:
+                case UnmatchedExit():
+                    self._claims.add_exit(item.end)
+                case Visit(end=0, kind=Kind.VISITOR):
+                    self._stack_at(item.start).add_visit(item)
+                case Visit() if claim := self._claim(item):
+                    self._claims.add_claim(claim)
+        self._follow_claims()
+
+    def _follow_claims(self) -> None:
+        taken, freed = self._claims.update()
+        plateless = self._plateless_exits
+        for time in taken:
+            if contains(plateless, time):
+                remove(plateless, time)
+            else:
+                self._stack_at(time).remove_exit(time)
+        for time in freed:
+            if plateless and self._count_time < time < plateless[-1]:
+                insort(plateless, time)
+            else:
+                self._stack_at(time).add_exit(time)
+
+    def set_plateless(self, cars: int, until: HybridTime) -> None:
+        """Give the first free exits after the count, up to this time, to this number of cars."""
+        free, stack, taken = self._claims.free, self.after_count, self._plateless_exits
+        first = bisect(free, self._count_time)
+        wanted = min(cars, bisect(free, until) - first)
+        if abs(wanted - len(taken)) > CHANGES_MAX:
+            self._plateless_exits = free[first : first + wanted]
+            self.after_count = VisitStack(stack.visits, free[first + wanted :])
+            self.after_count.changed += stack.visits
+            return
+        while len(taken) > wanted:
+            stack.add_exit(taken.pop())
+        while len(taken) < wanted:
+            taken.append(stack.exits[0])
+            stack.remove_exit(taken[-1])
+
+    def settlement(self, time: HybridTime, visitors_taken: int) -> Settlement:
+        """The settlement for a new horizon at this time. ``visitors_taken``: the visitors of the
+        count by hand that surplus exits have taken."""
+        history = self._history
+        before_count, after_count = self.before_count.until(time), self.after_count.until(time)
+        paired = [visit for visit, exit_ in history.pairing.exit_of.items() if exit_.end <= time]
+        ended = [*before_count.ended(), *after_count.ended(), *(it for it in paired if not it.end)]
+        deadlines = [deadline for _, _, deadline in filter(None, map(self._claim, paired))]
+        claimed = self._claims.claimed_across(time) + len([it for it in deadlines if it > time])
+        replaced = history.replaced[: first_after(history.replaced, time)]
+        departed = (
+            self._departures(history.finished[: first_after(history.finished, time)])
+            + self._departures(visit for _, visit in replaced)
+            + bisect(self._plateless_exits, time)
+            + min(after_count.surplus_exits, visitors_taken)
+        )
+        return Settlement(Horizon(time, self._horizon.began, claimed), sorted(ended), departed)
+
+    def _claim(self, visit: Visit) -> Claim | None:
+        """The claim of a replaced visit, unless the exit of its car is not in the history."""
+        start, _, _, _, end, was_counted_by_hand = visit
+        deadline = end
+        if not was_counted_by_hand:
+            if start <= self._first_time:
+                return None
+            if start <= self._count_time < end:
+                deadline = self._count_time
+        return (end, start, deadline) if deadline > self._horizon.time else None
+
+    def _departures(self, items: Iterable[Evidence]) -> int:
+        """The number of these visits that were part of the count by hand, and have ended since."""
+        if (time := self._count_time) == NO_COUNT.time:
+            return 0
+        visits = (it for it in items if it.end > time and not isinstance(it, UnmatchedExit))
+        spanning = (it for it in visits if it.start <= time)
+        return len(
+            [it for it in spanning if isinstance(it, FinishedVisit) or it.was_counted_by_hand]
+        )

@@ -1,0 +1,146 @@
+"""Keeps the history equal to the record, by reading the slots that have changed.
+
+The stays and the list of known plates report each change, which marks a slot. `read_marked` does a
+bounded amount of work, so a large change takes several calls.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from itertools import takewhile
+from typing import Final
+
+from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.stays import Stays
+from parkingd.core.count.history import History
+from parkingd.core.count.visits import Evidence, Reading, UnmatchedExit, Visit, evidence_of
+from parkingd.core.events.records import PLATE, time_of
+from parkingd.core.events.terms import Phase
+from parkingd.core.plates.normalization import without_region
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import HybridTime
+
+SLOT_COST: Final = 3
+SEARCH_COST: Final = 20
+"""The cost of reading a slot, and of a search for similar plates. Each visit or exit costs 1, which
+stands for about 10 microseconds."""
+
+
+class EvidenceTable:
+    """The evidence of each slot."""
+
+    def __init__(self, stays: Stays, plates: PlateList, reading: Reading) -> None:
+        self._stays, self._plates, self._reading = stays, plates, reading
+        self.history = History()
+        self.tickets: dict[str, Phase] = {}
+        """The validity of each known plate that is inside, by slot key; read only."""
+        self._now_ms = 0
+        self._evidence: dict[str, tuple[Evidence, ...]] = {}
+        self._queue = deque(stays.plates())
+        """The marked slots in order. An erasure moves records, and marks their old slot first."""
+        self._marked = set(self._queue)
+        self._waiting_exits: dict[UnmatchedExit, None] = {}
+        """These enter the history after all visits, because a visit needs no search for similar
+        plates while there is no later exit."""
+        stays.watchers.add(self._mark)
+        plates.watchers.add(self._mark_text)
+
+    def close(self) -> None:
+        """Stop following the record."""
+        self._stays.watchers.remove(self._mark)
+        self._plates.watchers.remove(self._mark_text)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the history has every change of the record."""
+        return not (self._queue or self._waiting_exits)
+
+    @property
+    def cost_min(self) -> int:
+        """A lower bound of the cost of reading all marked slots."""
+        return SLOT_COST * len(self._queue)
+
+    def open_visits(self, plate: str) -> list[Visit]:
+        """The open visits of this plate."""
+        found = self._evidence.get(self._stays.slot_key(plate), ())
+        return [it for it in found if not it.end and isinstance(it, Visit)]
+
+    def configure(self, reading: Reading, now: HybridTime) -> None:
+        """Mark the slots whose evidence these settings or this time may change."""
+        stays, old, self._reading = self._stays, self._reading, reading
+        if reading.horizon < old.horizon:
+            self._mark_all(stays.plates())
+        elif reading.horizon > old.horizon:
+            passed = takewhile(lambda it: it.end <= reading.horizon, self.history.ended())
+            self._mark_all(stays.slot_key(it.plate) for it in (*passed, *self._waiting_exits))
+        if reading.reread != old.reread:
+            self._mark_all(stays.keys_with_several_marks())
+        if reading.has_kinds != old.has_kinds:
+            self._mark_all(slot for slot, found in self._evidence.items() if len(found) > 1)
+            self._mark_all(self.tickets)
+        if (now_ms := physical_ms(now)) != self._now_ms:
+            self._now_ms, tickets = now_ms, self.tickets.items()
+            self._mark_all(slot for slot, it in tickets if not it.since_ms <= now_ms < it.until_ms)
+
+    def read_marked(self, budget: int) -> tuple[list[Evidence], list[Evidence]]:
+        """Read marked slots up to this cost. Returns what the history has lost and gained."""
+        history, pairing = self.history, self.history.pairing
+        cost, searches = 0, pairing.searches
+        while not self.is_current and cost + SEARCH_COST * (pairing.searches - searches) < budget:
+            cost += SLOT_COST
+            if self._queue:
+                cost += self._read(self._queue.popleft())
+            else:
+                exit_, _ = self._waiting_exits.popitem()
+                history.add(exit_)
+        if not self._queue:
+            self._marked.clear()  # An empty set keeps its memory until it is cleared.
+        return history.commit()
+
+    def _read(self, slot: str) -> int:
+        """Replace the evidence of this slot. Returns the number of its items."""
+        self._marked.remove(slot)
+        self.tickets.pop(slot, None)
+        old, new = set(self._evidence.pop(slot, ())), set[Evidence]()
+        if self._stays.slot_key(slot) == slot:
+            has_ticket = self._read_ticket(slot)
+            new.update(evidence_of(self._stays, slot, self._reading, has_ticket=has_ticket))
+        added = new - old
+        for item in old - new:
+            old.remove(item)
+            if isinstance(item, UnmatchedExit) and item in self._waiting_exits:
+                del self._waiting_exits[item]
+            else:
+                self.history.remove(item)
+        for item in added:
+            if isinstance(item, UnmatchedExit):
+                self._waiting_exits[item] = None
+            else:
+                self.history.add(item)
+        if new:
+            self._evidence[slot] = (*old, *added)  # The history shares these very objects.
+        return len(new)
+
+    def _read_ticket(self, slot: str) -> bool:
+        """Whether the car in this slot has a valid ticket."""
+        if without_region(slot) not in self._plates.texts and slot not in self._stays.erased:
+            return False
+        if not (inside := self._stays.seen(slot)):
+            return False
+        latest = max(inside, key=time_of)
+        self.tickets[slot] = phase = self._plates.validity(latest[PLATE], self._now_ms)
+        return phase.applies
+
+    def _mark(self, slot: str) -> None:
+        if slot not in self._marked:
+            self._marked.add(slot)
+            self._queue.append(slot)
+
+    def _mark_all(self, slots: Iterable[str]) -> None:
+        for slot in slots:
+            self._mark(slot)
+
+    def _mark_text(self, text: str) -> None:
+        slots = set(map(self._stays.slot_key, (text, *self._stays.spellings(text))))
+        self._mark_all(sorted(self._stays.occupied(slots)))

@@ -1,0 +1,75 @@
+"""Learns from the finished stays when an open stay is probably gone.
+
+A stay counts while, among the cars of its kind,
+
+    listed / came  <  TOLERANCE * as_long / finished
+
+Of the ``came`` stays that began on its UTC day, ``listed`` are open. Of the ``finished`` stays
+since the horizon, ``as_long`` lasted longer than its age divided by `STRETCH`. A stay that is
+younger than `HISTORY` adds itself to ``as_long``, so a lot without history drops no stay.
+"""
+
+from __future__ import annotations
+
+from bisect import insort
+from collections import Counter
+from typing import Final
+
+from parkingd.core.count.sorted_lists import remove
+from parkingd.core.count.visits import FinishedVisit, Visit
+from parkingd.core.lot.horizon import HISTORY
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.time.hybrid import DAY
+from parkingd.core.time.ids import HybridTime
+
+TOLERANCE: Final = 6
+"""The factor by which the open stays of a day may exceed the usual share. A lower value drops real
+cars on unusual days. A higher value keeps missed exits for longer."""
+
+STRETCH: Final = 3
+"""A finished stay explains stays up to this many times as long. That lets a new site keep the long
+stays of which none has ended yet."""
+
+
+class StayLengths:
+    """The statistics of one kind of car."""
+
+    def __init__(self) -> None:
+        self._lengths: list[HybridTime] = []
+        """Those of the finished stays, sorted. A stay without a plate has no known length."""
+        self._came: Counter[int] = Counter()
+        self._listed: Counter[int] = Counter()
+        """Both are by the day on which the stays began."""
+
+    def add(self, visit: Visit | FinishedVisit) -> None:
+        """Add an open or a finished visit."""
+        day = visit.start // DAY
+        self._came[day] += 1
+        if not visit.end:
+            self._listed[day] += 1
+        elif not is_unreadable(visit.plate):
+            insort(self._lengths, visit.end - visit.start)
+
+    def remove(self, visit: Visit | FinishedVisit) -> None:
+        """The inverse of `add`."""
+        day = visit.start // DAY
+        self._came[day] -= 1
+        if not visit.end:
+            self._listed[day] -= 1
+        elif not is_unreadable(visit.plate):
+            remove(self._lengths, visit.end - visit.start)
+        if not self._came[day]:
+            del self._came[day], self._listed[day]
+
+    def limit(self, day: int) -> HybridTime:
+        """The age at which the stays of this day stop counting. One of them must be open."""
+        lengths = self._lengths
+        needed = self._listed[day] * len(lengths) // (TOLERANCE * self._came[day]) + 1
+        if needed == 1:
+            return self.limit_max()
+        with_itself = min(HISTORY, STRETCH * lengths[-(needed - 1)])
+        return max(with_itself, STRETCH * lengths[-needed])
+
+    def limit_max(self) -> HybridTime:
+        """An upper bound of `limit` for all days."""
+        return max(HISTORY, STRETCH * self._lengths[-1]) if self._lengths else HISTORY

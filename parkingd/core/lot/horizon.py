@@ -1,0 +1,78 @@
+"""The horizon: the replicated time before which `count likely` ignores all marks.
+
+Each node drops old marks at its own pace. So the count reads only the marks after the horizon, and
+no node drops one of those. One node advances the horizon (`protocol.reconcile.count_horizon`). Two
+registers keep what the marks before it still mean for the count.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.time.hybrid import DAY, end_of_ms
+from parkingd.core.time.ids import HybridTime
+
+HORIZON: Final = "horizon"
+DEPARTED: Final = "counteddeparted"
+
+HISTORY: Final = 28 * DAY
+"""The usual age of the horizon. It is below the retention of marks, and spans whole weeks."""
+
+
+class Horizon(NamedTuple):
+    """The value of the register `HORIZON`."""
+
+    time: HybridTime
+    began: HybridTime
+    """When the lot got its first horizon."""
+    claimed_exits: int = 0
+    """The exits before ``time`` that belong to stays which were replaced after it."""
+
+    @classmethod
+    def first(cls, now: HybridTime) -> Horizon:
+        """The horizon of a lot that begins to estimate now."""
+        return cls(end_of_ms(max(0, now - HISTORY)), now)
+
+    @property
+    def first_time(self) -> HybridTime:
+        """The time of the first horizon. The count has seen every exit since then."""
+        return self.first(self.began).time
+
+    def setting(self) -> Setting:
+        """The write of this value."""
+        return Setting(HORIZON, "/".join(map(str, self)), None)
+
+
+def horizon_of(metadata: LotMetadata) -> Horizon | None:
+    """The horizon of this lot, if it has one."""
+    match _numbers(metadata, HORIZON):
+        case [time, began, claimed_exits, *_]:
+            return Horizon(time, began, claimed_exits)
+        case _:
+            return None
+
+
+def departed_cars(metadata: LotMetadata, count_time: HybridTime) -> int:
+    """The number of cars of this count by hand that left before the horizon."""
+    match _numbers(metadata, DEPARTED):
+        case [time, cars, *_] if time == count_time:
+            return cars
+        case _:
+            return 0
+
+
+def departed_setting(count_time: HybridTime, cars: int) -> Setting:
+    """The write that `departed_cars` reads. It is not part of the horizon, because an isolated node
+    that has seen no exit advances the horizon too, and must not overwrite this number."""
+    return Setting(DEPARTED, f"{count_time}/{cars}", None)
+
+
+def _numbers(metadata: LotMetadata, key: str) -> list[int]:
+    """The numbers in this register; empty if it is unset or invalid."""
+    event = metadata.setting_event(key)
+    if event is None or not isinstance(event.body, Setting):
+        return []
+    parts = str(event.body.value).split("/")
+    return list(map(int, parts)) if all(map(str.isdecimal, parts)) else []

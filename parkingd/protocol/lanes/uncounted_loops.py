@@ -1,0 +1,51 @@
+"""A loop beside a camera records nothing, because the camera counts the same cars.
+
+The loop still opens the barrier, which may depend on it: at an exit always, and at an entrance if a
+car without a plate would be admitted. The node that has the client decides that alone, because the
+report takes no space.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.lot.registers import CLOSED, OPEN
+from parkingd.core.plates.normalization import NO_READING, UNREADABLE
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import AskToEnter, RecordExit, Track
+from parkingd.protocol.api.denials import Denial
+from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
+from parkingd.protocol.api.reading_warnings import WARNING_BESIDE_CAMERA
+from parkingd.protocol.context.node_context import NodeContext
+
+
+def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) -> bool:
+    """Whether this is the report of a loop in a lane that has a camera."""
+    if command.plate != NO_READING or command.view is None:
+        return False
+    is_entry = not isinstance(command, RecordExit)
+    return shared.replica.state.metadata.devices.reads_plates(command.gate, is_entry=is_entry)
+
+
+def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now: Now) -> Outcome:
+    """The response to such a report."""
+    gate, no_event, warnings = command.gate, (shared.replica_id, 0), (WARNING_BESIDE_CAMERA,)
+    if isinstance(command, RecordExit):
+        return Exit(UNREADABLE, gate, "none", None, no_event, warnings)
+    if isinstance(command, Track):
+        return Entry(UNREADABLE, gate, no_event, shared.event_time_ms(now), warnings)
+    denial, free = _denial(shared, gate, now), shared.replica.state.free
+    decision = "admitted" if denial is None else "denied"
+    return Decision(decision, denial or "ok", UNREADABLE, gate, None, None, free, None, warnings)
+
+
+def _denial(shared: NodeContext, gate: int, now: Now) -> Denial | None:
+    state = shared.replica.state
+    mode = state.metadata.mode(gate)
+    if mode == OPEN:
+        return None
+    if mode == CLOSED:
+        return Denial.GATE_CLOSED
+    if state.metadata.admits_only_known:
+        return Denial.UNKNOWN_PLATE
+    return (
+        Denial.FULL if state.group_spaces(shared.clock.cluster_time_ms(now)).room() <= 0 else None
+    )

@@ -1,0 +1,70 @@
+"""The events that advance the horizon of the count: see `core.lot.horizon`.
+
+The horizon moves by one day each day, and further if the record has too many marks. An exit that it
+passes is forgotten, so the stay that this exit has ended is removed in the same batch.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import Final
+
+from parkingd.core.cars.mark_collection import oldest_marks
+from parkingd.core.count.history import History
+from parkingd.core.count.selection import Selection
+from parkingd.core.events.kinds import Removal, Setting
+from parkingd.core.events.records import marked_at
+from parkingd.core.lot.horizon import Horizon, departed_setting, horizon_of
+from parkingd.core.time.hybrid import DAY, end_of_ms, from_ms
+from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.values import removals
+
+STEP_MARKS_MAX: Final = 2_000
+STEP_REMOVALS_MAX: Final = 200
+"""The marks that one step passes, and the stays that it removes. One step is taken each second."""
+
+
+def next_step(shared: NodeContext, now: Now) -> list[Setting | Removal]:
+    """The events of the next step, if one is due. The lot must have `count likely`."""
+    state = shared.replica.state
+    present = max(state.clock.last, from_ms(shared.event_time_ms(now)))
+    horizon = horizon_of(state.metadata)
+    if horizon is None or max(horizon.time, horizon.began) > present + DAY:  # A clock was fast.
+        return [Horizon.first(present).setting()]
+    target = min(_target(shared, horizon, now), present)
+    if target <= horizon.time or (selection := state.count.current()) is None:
+        return []
+    return _settle(selection, end_of_ms(min(target, _step_limit(selection.history))))
+
+
+def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:
+    days = (from_ms(shared.clock.expiry_time_ms(now)) - horizon.began) // DAY
+    by_age = horizon.first_time + days * DAY
+    stays = shared.replica.state.stays
+    if stays.mark_count <= exit_marks.MARKS_MAX:
+        return by_age
+    oldest = oldest_marks(stays, HYBRID_MAX, exit_marks.SLICE_MAX)
+    if marked_at(oldest[0]) <= horizon.time:
+        return by_age  # Some marks can be dropped already.
+    return max(by_age, marked_at(oldest[-1]))
+
+
+def _step_limit(history: History) -> HybridTime:
+    """The time up to which one step may go."""
+    marks = (it.end for it in history.ended())
+    unmatched = [*history.anonymous[:STEP_REMOVALS_MAX], *history.pairing.exit_of.values()]
+    return min(
+        next(islice(marks, STEP_MARKS_MAX - 1, None), HYBRID_MAX),
+        next(islice(sorted(it.end for it in unmatched), STEP_REMOVALS_MAX - 1, None), HYBRID_MAX),
+    )
+
+
+def _settle(selection: Selection, time: HybridTime) -> list[Setting | Removal]:
+    horizon, ended, departed = selection.settlement(time)
+    events: list[Setting | Removal] = [removals.expiry(it.plate, it.dot) for it in ended]
+    count, departed_before = selection.rules.hand_count, selection.rules.departed
+    if departed and departed_before < count.cars:
+        events.append(departed_setting(count.time, departed_before + departed))
+    return [*events, horizon.setting()]

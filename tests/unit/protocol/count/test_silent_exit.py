@@ -1,0 +1,47 @@
+"""The warning `no_exits` compares an exit with its own habit."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.count.history import History
+from parkingd.core.count.silent_exits import is_silent
+from parkingd.core.time.hybrid import HOUR, from_ms
+from tests.sim.month.traffic import CAMERAS, SITES, passages
+from tests.support.counted_lot import PLATES
+
+
+@pytest.mark.parametrize("end", ["exit", "closed"])
+def test_staff_who_leave_unseen_are_reported_on_that_evening(lot, end):
+    for _ in range(3):
+        lot.stay_for(PLATES, hours=9)
+        lot.after(hours=15)
+    lot.come(*PLATES)
+    lot.after(hours=10)
+    assert lot.warnings() == {}
+    for hours in (2, 96):
+        lot.after(hours=hours)
+        assert "`parkingd-ctl set inside N`" in lot.warnings()["no_exits"]
+    (warning,) = lot.a.node.office.view(lot.a.now).warnings
+    assert "gate 2 has recorded no exit" in warning.text
+    if end == "exit":
+        lot.leave(PLATES[0])
+    else:
+        lot.do("set_mode", gate=2, mode="closed")
+    assert "no_exits" not in lot.warnings()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("site", SITES)
+def test_only_the_failed_one_of_two_exits_is_reported_and_on_the_same_day(site):
+    fails_at, history, reported = 24 * 24, History(), []
+    cars = passages(1, 60, 25, CAMERAS["usual"], site)[::-1]
+    for hour in range(25 * 24):
+        while cars and (time := from_ms(int(cars[-1].time * 1_000))) < hour * HOUR:
+            gate = cars.pop().gate
+            if gate % 2:
+                history.entry_times.append(time)
+            elif gate == 4 or hour < fails_at:
+                history.exit_times[gate].append(time)
+        reported += [(hour, gate) for gate in (2, 4) if is_silent(history, gate, hour * HOUR)]
+    assert {(hour > fails_at, gate) for hour, gate in reported} == {(True, 2)}
