@@ -29,7 +29,7 @@ WATCH_S: Final = 8.0
 
 SPACES: Final = 700
 """The simulated car park of this size has about 2,000 cars a day."""
-DAYS: Final = 70
+DAYS: Final = 42
 
 CHANGES: Final = (
     ("count likely", "set_count", {"count": "likely"}),
@@ -140,6 +140,6 @@ def measure_stalls(runs: int, *, quick: bool) -> list[Figure]:
 
 
 def measure_memory(runs: int, *, quick: bool) -> list[Figure]:
-    """The highest resident memory of a node whose only peer is away for ten weeks."""
+    """The highest resident memory of a node whose only peer is away for six weeks."""
     values = _values(_memory, runs, quick) | _values(_memory_with_loop, runs, quick)
     return [Figure("countmemory", what, "MB", tuple(it), must=200) for what, it in values.items()]

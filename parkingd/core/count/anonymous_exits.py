@@ -156,9 +156,9 @@ class AnonymousExits:
 
     def _claim(self, visit: Visit) -> Claim | None:
         """The claim of a replaced visit, unless the exit of its car is not in the history."""
-        start, _, _, _, end, was_counted_by_hand = visit
+        start, end = visit.start, visit.end
         deadline = end
-        if not was_counted_by_hand:
+        if not visit.was_counted_by_hand:
             if start <= self._first_time:
                 return None
             if start <= self._count_time < end:

@@ -27,6 +27,10 @@ SEARCH_COST: Final = 20
 stands for about 10 microseconds."""
 
 
+def _items(stored: Evidence | list[Evidence]) -> list[Evidence]:
+    return stored if isinstance(stored, list) else [stored]
+
+
 class EvidenceTable:
     """The evidence of each slot."""
 
@@ -36,7 +40,8 @@ class EvidenceTable:
         self.tickets: dict[str, Phase] = {}
         """The validity of each known plate that is inside, by slot key; read only."""
         self._now_ms = 0
-        self._evidence: dict[str, tuple[Evidence, ...]] = {}
+        self._evidence: dict[str, Evidence | list[Evidence]] = {}
+        """Most slots have one item, which is stored without a list to save memory."""
         self._queue = deque(stays.plates())
         """The marked slots in order. An erasure moves records, and marks their old slot first."""
         self._marked = set(self._queue)
@@ -63,7 +68,7 @@ class EvidenceTable:
 
     def open_visits(self, plate: str) -> list[Visit]:
         """The open visits of this plate."""
-        found = self._evidence.get(self._stays.slot_key(plate), ())
+        found = _items(self._evidence.get(self._stays.slot_key(plate), []))
         return [it for it in found if not it.end and isinstance(it, Visit)]
 
     def configure(self, reading: Reading, now: HybridTime) -> None:
@@ -77,7 +82,9 @@ class EvidenceTable:
         if reading.reread != old.reread:
             self._mark_all(stays.keys_with_several_marks())
         if reading.has_kinds != old.has_kinds:
-            self._mark_all(slot for slot, found in self._evidence.items() if len(found) > 1)
+            self._mark_all(
+                slot for slot, found in self._evidence.items() if isinstance(found, list)
+            )
             self._mark_all(self.tickets)
         if (now_ms := physical_ms(now)) != self._now_ms:
             self._now_ms, tickets = now_ms, self.tickets.items()
@@ -102,7 +109,7 @@ class EvidenceTable:
         """Replace the evidence of this slot. Returns the number of its items."""
         self._marked.remove(slot)
         self.tickets.pop(slot, None)
-        old, new = set(self._evidence.pop(slot, ())), set[Evidence]()
+        old, new = set(_items(self._evidence.pop(slot, []))), set[Evidence]()
         if self._stays.slot_key(slot) == slot:
             has_ticket = self._read_ticket(slot)
             new.update(evidence_of(self._stays, slot, self._reading, has_ticket=has_ticket))
@@ -118,8 +125,8 @@ class EvidenceTable:
                 self._waiting_exits[item] = None
             else:
                 self.history.add(item)
-        if new:
-            self._evidence[slot] = (*old, *added)  # The history shares these very objects.
+        if items := [*old, *added]:  # The history shares these very objects.
+            self._evidence[slot] = items if len(items) > 1 else items[0]
         return len(new)
 
     def _read_ticket(self, slot: str) -> bool:

@@ -12,6 +12,7 @@ from parkingd.core.count.expiry import StayLengths
 from parkingd.core.count.pairing import Pair, Pairing
 from parkingd.core.count.sorted_lists import remove
 from parkingd.core.count.visits import Evidence, FinishedVisit, Kind, UnmatchedExit, Visit
+from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
 
 
@@ -21,6 +22,8 @@ class History:
     def __init__(self) -> None:
         self.pairing = Pairing()
         self.open: dict[Kind, list[Visit]] = {kind: [] for kind in Kind}
+        self.unreadable: list[Visit] = []
+        """The open visits whose plate could not be read."""
         self.replaced: list[tuple[HybridTime, Visit]] = []
         """Each visit with its end."""
         self.anonymous: list[UnmatchedExit] = []
@@ -84,6 +87,8 @@ class History:
                 self.lengths[item.kind].add(item)
             case Visit(end=0):
                 insort(self.open[item.kind], item)
+                if is_unreadable(item.plate):
+                    insort(self.unreadable, item)
                 self.lengths[item.kind].add(item)
             case Visit():
                 insort(self.replaced, (item.end, item))
@@ -101,6 +106,8 @@ class History:
                 self.lengths[item.kind].remove(item)
             case Visit(end=0):
                 remove(self.open[item.kind], item)
+                if is_unreadable(item.plate):
+                    remove(self.unreadable, item)
                 self.lengths[item.kind].remove(item)
             case Visit():
                 remove(self.replaced, (item.end, item))

@@ -39,13 +39,13 @@ class Pairing:
         if is_unreadable(item.plate) or is_erased(item.plate):
             return
         if isinstance(item, UnmatchedExit):
-            self._exits.add(item.plate, item)
+            self._exits.add(item)
             self._latest_exit = max(self._latest_exit, item.end)
             self.searches += 1
             for visit, distance in self._visits.like(item.plate):
                 self._connect(item, visit, distance)
             return
-        self._visits.add(item.plate, item)
+        self._visits.add(item)
         if item.start < self._latest_exit:
             self.searches += 1
             for exit_, distance in self._exits.like(item.plate):
@@ -59,7 +59,7 @@ class Pairing:
 
     def remove(self, item: Visit | UnmatchedExit) -> None:
         """Remove a visit or an exit."""
-        (self._visits if isinstance(item, Visit) else self._exits).discard(item.plate, item)
+        (self._visits if isinstance(item, Visit) else self._exits).discard(item)
         for other in self._distances.pop(item, ()):
             del self._distances[other][item]
             self._changed |= {item, other}

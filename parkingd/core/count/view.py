@@ -26,7 +26,7 @@ from parkingd.core.count.evidence_table import EvidenceTable
 from parkingd.core.count.rules import Rules, rules_of
 from parkingd.core.count.selection import Selection
 from parkingd.core.count.visits import Visit
-from parkingd.core.events.records import PLATE, Stay, dot_of
+from parkingd.core.events.records import PLATE, Stay, dot_of, time_of
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.hybrid import MINUTE, from_ms
 from parkingd.core.time.ids import HybridTime
@@ -98,6 +98,16 @@ class CountView:
             return False
         visits = self._open_visits(stay[PLATE])
         return any(it.dot == dot_of(stay) and selection.is_counted_by_hand(it) for it in visits)
+
+    def unreadable_to_leave(self) -> str | None:
+        """The key of the stay that an unreadable exit ends: the oldest unreadable one. The estimate
+        takes the latest that counts, so that a surplus stay grows old and stops counting."""
+        if (selection := self.current()) is not None:
+            counted = filter(selection.counts, reversed(selection.history.unreadable))
+            return next((it.plate for it in counted), None)
+        stays = [it for key in self._stays.unreadable_plates() for it in self._stays.seen(key)]
+        choose = max if self._metadata.is_likely else min
+        return choose(stays, key=time_of)[PLATE] if stays else None
 
     def left_as_similar(self, plate: str) -> list[Stay]:
         """The visible stays of this plate for which a similar plate has left."""

@@ -21,7 +21,7 @@ from parkingd.core.events.records import (
     marked_at,
 )
 from parkingd.core.time.hybrid import HOUR, end_of_ms, from_ms, physical_ms
-from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, dot_cause
+from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
 
 NIGHT: Final = 12 * HOUR
 """A longer stay makes its car an overnighter."""
@@ -41,13 +41,19 @@ class Visit(NamedTuple):
     """A stay that has no exit under its own plate."""
 
     start: HybridTime
-    dot: Dot
+    origin: ReplicaId
+    seq: int
     plate: str
     kind: Kind
     end: HybridTime = 0
     """When the next entry of its car or a removal *replaced* it; 0: it is open."""
     was_counted_by_hand: bool = False
     """Whether it was one of the cars of a count by hand when it was replaced."""
+
+    @property
+    def dot(self) -> Dot:
+        """The dot of the stay, or of the removal that has replaced it."""
+        return self.origin, self.seq
 
 
 class FinishedVisit(NamedTuple):
@@ -64,7 +70,6 @@ class UnmatchedExit(NamedTuple):
     """An exit whose plate had no stay."""
 
     end: HybridTime
-    dot: Dot
     plate: str
     gate: int
 
@@ -99,7 +104,7 @@ def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) 
         for mark, start in _distinct_exits(exits, starts, reading.reread):
             end = mark[TIME]
             if start is None or start in left_earlier:
-                found.append(UnmatchedExit(end, dot_of(mark), mark[PLATE], mark[GATE]))
+                found.append(UnmatchedExit(end, mark[PLATE], mark[GATE]))
                 continue
             found.append(FinishedVisit(end, start, mark[PLATE], kind_at(start), mark[GATE]))
             left.append(end)
@@ -111,11 +116,11 @@ def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) 
             end = end_of_ms(marked_at(mark))  # A removal has only the millisecond.
             if physical_ms(start) not in restored and not any(start < it <= end for it in left):
                 by_hand = COUNTED_NOTE in mark[CAUSES]
-                found.append(Visit(start, dot_of(mark), mark[PLATE], kind_at(start), end, by_hand))
+                found.append(Visit(start, *dot_of(mark), mark[PLATE], kind_at(start), end, by_hand))
     for stay in inside:
         start = _start(stay)
         kind = Kind.TICKET if has_ticket and reading.has_kinds else kind_at(start)
-        found.append(Visit(start, dot_of(stay), stay[PLATE], kind))
+        found.append(Visit(start, *dot_of(stay), stay[PLATE], kind))
     return found
 
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from operator import ne
-from typing import Final, Generic, TypeAlias, TypeVar
+from typing import Final, Generic, Protocol, TypeAlias, TypeVar
 
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX, TAG, is_tag
 
@@ -31,7 +31,13 @@ _DIGITS: Final = "".join(each[0] * (len(each) - 1) for each in CLASSES)
 _LETTERS: Final = "".join(each[1:] for each in CLASSES)
 _FOLDED_BYTES: Final = bytes.maketrans(_LETTERS.encode(), _DIGITS.encode())
 
-_T = TypeVar("_T")
+
+class _HasPlate(Protocol):
+    @property
+    def plate(self) -> str: ...
+
+
+_T = TypeVar("_T", bound=_HasPlate)
 
 Index: TypeAlias = dict[str, dict[str, None]]
 """Folded form, whole or with one character missing -> the plates that have this form."""
@@ -174,19 +180,19 @@ class CompactIndex(Generic[_T]):
     edit. That suits many plates that change often and are rarely searched."""
 
     def __init__(self) -> None:
-        self._items: dict[str, tuple[tuple[str, _T], ...]] = {}
+        self._items: dict[str, tuple[_T, ...]] = {}
         self._characters = {""}
 
-    def add(self, plate: str, item: _T) -> None:
+    def add(self, item: _T) -> None:
         """Add an item."""
-        form = folded(plate)
-        self._items[form] = (*self._items.get(form, ()), (plate, item))
+        form = folded(item.plate)
+        self._items[form] = (*self._items.get(form, ()), item)
         self._characters.update(form)
 
-    def discard(self, plate: str, item: object) -> None:
+    def discard(self, item: _HasPlate) -> None:
         """Remove an item, if it is there."""
-        form = folded(plate)
-        if rest := tuple([it for it in self._items.pop(form, ()) if it[1] != item]):
+        form = folded(item.plate)
+        if rest := tuple([it for it in self._items.pop(form, ()) if it != item]):
             self._items[form] = rest
 
     def like(self, plate: str) -> list[tuple[_T, int]]:
@@ -195,7 +201,7 @@ class CompactIndex(Generic[_T]):
         gaps = [(form[:at], form[at + cut :]) for at in range(len(form) + 1) for cut in (0, 1)]
         edits = [head + it + tail for head, tail in gaps for it in self._characters]
         found = (it for each in self._items.keys() & edits for it in self._items[each])
-        return [(item, cost) for other, item in found if (cost := plate_distance(plate, other))]
+        return [(item, cost) for item in found if (cost := plate_distance(plate, item.plate))]
 
 
 def _index_keys(plate: str) -> tuple[str, ...]:

@@ -386,8 +386,7 @@ class Recording:
         """The plate key of a camera reading, and a warning if the plate is unreadable.
 
         An unreadable plate gets a unique key, derived from the request id or from the event's dot.
-        An unreadable exit is matched to the unreadable car that has been inside longest. Under
-        `count likely` it takes the latest, so that a surplus stay grows old and stops counting.
+        An unreadable exit is matched to an unreadable car that is inside, if there is one.
         """
         plate = key_of(self._shared, command.plate)
         replica, came = self._shared.replica, isinstance(command, Track)
@@ -403,15 +402,8 @@ class Recording:
             again = self._rereads.recent_unreadable(command.gate, now, came=came)
             if again is not None:
                 return again, (WARNING_UNREADABLE,)
-        if not came:
-            unread = [
-                stay
-                for key in stays.unreadable_plates()
-                for stay in replica.state.count.counted(key)
-            ]
-            if unread:
-                choose = max if metadata.is_likely else min
-                return choose(unread, key=time_of)[PLATE], (WARNING_UNREADABLE,)
+        if not came and (inside := replica.state.count.unreadable_to_leave()) is not None:
+            return inside, (WARNING_UNREADABLE,)
         seed = request or dot_cause((replica.id, replica.own_seq + 1))
         return unreadable_key(seed), (WARNING_UNREADABLE,)
 

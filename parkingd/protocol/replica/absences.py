@@ -10,7 +10,8 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from parkingd.core.events.records import CAUSES, REQUEST, SINCE, Mark, is_of_removal
+from parkingd.core.events.records import CAUSES, PLATE, REQUEST, SINCE, Mark, is_of_removal
+from parkingd.core.plates.normalization import is_unreadable
 from parkingd.protocol.replica.saved_values import META_ABSENCES
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.values.removals import note_of
@@ -31,6 +32,8 @@ def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
 
 def is_pinned(mark: Mark, absent_ms: int) -> bool:
     """Whether this mark must wait for a member that has been away since this wall time."""
+    if not mark[CAUSES] and mark[SINCE] is None and is_unreadable(mark[PLATE]):
+        return False  # Such an exit has a key of its own, under which no member has an entry.
     if not mark[CAUSES]:  # An exit without a stay, or a thinned mark, which every disk has.
         return mark[SINCE] is None or mark[REQUEST] is not None
     if is_of_removal(mark) and not note_of(mark):

@@ -84,6 +84,8 @@ def test_the_eight_jobs_survive_the_death_of_a_node(tmp_path: Path) -> None:
             desk.type("inside", "17")
             desk.click("Save")
             desk.sees("17 cars on 180 spaces")
+            desk.sees("without a plate")
+            desk.sees("Last count by hand: 17")
         with job(desk):
             desk.evaluate("window.print = () => { window.printed = document.body.innerText; }")
             desk.click("Week")

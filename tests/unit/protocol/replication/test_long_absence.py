@@ -174,3 +174,12 @@ def test_forgetting_the_member_ends_its_absence() -> None:
 @pytest.mark.parametrize("value", [b"\xff", b"7", b'[["b", null]]'])
 def test_an_unreadable_value_holds_no_absence(value: bytes) -> None:
     assert absences({META_ABSENCES: value}) == {}
+
+
+def test_the_marks_of_an_exit_loop_do_not_wait_for_an_absent_member() -> None:
+    lot = Lot()
+    lot.pass_days(2)
+    for _ in range(2 * MARKS_MAX):
+        lot.a.exit("NO_PLATE")
+    lot.pass_days(31)
+    assert lot.a.node.state.stays.mark_count == MARKS_MAX

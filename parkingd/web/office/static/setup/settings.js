@@ -100,7 +100,7 @@ function sections({ gates, lot }) {
     {},
     card(t("settings.general"), null, [
       general,
-      lot?.parts.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
+      lot?.parts?.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
     ]),
     h(
       "div.stack",

@@ -230,8 +230,8 @@ export const GATES = {
     de: "{count} weiterer Platz ist reserviert|{count} weitere Plätze sind reserviert",
   },
   "count.sum": {
-    en: "{recorded} recorded − {probably_gone} probably gone + {without_plate} without a plate",
-    de: "{recorded} erfasst − {probably_gone} wohl ausgefahren + {without_plate} ohne Kennzeichen",
+    en: "{recorded} recorded −\u00a0{probably_gone}\u00a0probably gone +\u00a0{without_plate}\u00a0without a plate",
+    de: "{recorded} erfasst −\u00a0{probably_gone}\u00a0wohl ausgefahren +\u00a0{without_plate}\u00a0ohne Kennzeichen",
   },
   "count.by_hand": {
     en: "Last count by hand: {cars} ({time})",
