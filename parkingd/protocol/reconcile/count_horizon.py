@@ -15,7 +15,7 @@ from parkingd.core.count.selection import Selection
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import marked_at
 from parkingd.core.lot.horizon import Horizon, departed_setting, horizon_of
-from parkingd.core.time.hybrid import DAY, end_of_ms, from_ms
+from parkingd.core.time.hybrid import DAY, end_of_ms, from_ms, latest_of
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication import exit_marks
@@ -45,10 +45,10 @@ def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:
     stays = shared.replica.state.stays
     if stays.mark_count <= exit_marks.MARKS_MAX:
         return by_age
-    oldest = oldest_marks(stays, HYBRID_MAX, exit_marks.SLICE_MAX)
-    if marked_at(oldest[0]) <= horizon.time:
-        return by_age  # Some marks can be dropped already.
-    return max(by_age, marked_at(oldest[-1]))
+    latest = latest_of(shared.clock.cluster_time_ms(now))
+    oldest = oldest_marks(stays, HYBRID_MAX, exit_marks.SLICE_MAX, latest)
+    can_drop = bool(oldest_marks(stays, horizon.time + 1, exit_marks.SLICE_MAX, latest))
+    return by_age if can_drop or not oldest else max(by_age, marked_at(oldest[-1]))
 
 
 def _step_limit(history: History) -> HybridTime:

@@ -144,11 +144,11 @@ class ExitMarks:
         self._thin(expiry_time_ms - THIN_MS, now)
         excess = state.stays.mark_count - MARKS_MAX
         before_ms = expiry_time_ms - MARKS_MS
+        latest = latest_of(shared.clock.cluster_time_ms(now))
         if excess > 0:
-            marks = oldest_marks(state.stays, _needed_since(shared), min(excess, SLICE_MAX))
+            marks = oldest_marks(state.stays, _needed_since(shared), SLICE_MAX, latest)[:excess]
         else:
             before = from_ms(_expired_before_ms(shared, now))
-            latest = latest_of(shared.clock.cluster_time_ms(now))
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0

@@ -101,3 +101,12 @@ def test_a_horizon_from_a_fast_clock_is_replaced(lot):
     lot.do("set_inside", inside=3)
     lot.leave(UNREAD)
     assert lot.after() == 2
+
+
+def test_a_backdated_mark_does_not_stop_the_horizon_at_the_limit_of_marks(lot, monkeypatch):
+    monkeypatch.setattr(exit_marks, "MARKS_MAX", 3)
+    monkeypatch.setattr(exit_marks, "SLICE_MAX", 2)
+    for plate, days in zip(PLATES, (5, 29, 4, 3, 2, 1), strict=True):
+        lot.do("exit", plate=plate, gate=2, time_ms=lot.a.now.wall_ms - days * 86_400_000)
+    lot.stage.pass_ms(10_000)
+    assert lot.a.node.state.stays.mark_count == 3
