@@ -28,7 +28,7 @@ WATCH_S: Final = 8.0
 """The node has applied a change within this time."""
 
 SPACES: Final = 700
-"""The simulated car park of this size has about 2,000 cars a day."""
+"""The simulated car park of this size has 1,840 cars a day."""
 DAYS: Final = 42
 
 CHANGES: Final = (

@@ -4,9 +4,10 @@ A stay counts while, among the cars of its kind,
 
     listed / came  <  TOLERANCE * as_long / finished
 
-Of the ``came`` stays that began on its UTC day, ``listed`` are open. Of the ``finished`` stays
-since the horizon, ``as_long`` lasted longer than its age divided by `STRETCH`. A stay that is
-younger than `HISTORY` adds itself to ``as_long``, so a lot without history drops no stay.
+Of the ``came`` stays that began on its UTC day, ``listed`` have no exit under their own or a
+similar plate. Of the ``finished`` stays since the horizon, ``as_long`` lasted longer than its age
+divided by `STRETCH`. A stay that is younger than `HISTORY` adds itself to ``as_long``, so a lot
+without history drops no stay.
 """
 
 from __future__ import annotations
@@ -31,12 +32,18 @@ STRETCH: Final = 3
 stays of which none has ended yet."""
 
 
+def _is_listed(visit: Visit | FinishedVisit) -> bool:
+    """Whether no plate shows when this stay has ended. The exit of an unreadable stay is a guess,
+    like any anonymous exit, and guesses are no part of the statistics."""
+    return not visit.end or is_unreadable(visit.plate)
+
+
 class StayLengths:
     """The statistics of one kind of car."""
 
     def __init__(self) -> None:
         self._lengths: list[HybridTime] = []
-        """Those of the finished stays, sorted. A stay without a plate has no known length."""
+        """Those of the finished stays, sorted."""
         self._came: Counter[int] = Counter()
         self._listed: Counter[int] = Counter()
         """Both are by the day on which the stays began."""
@@ -45,18 +52,18 @@ class StayLengths:
         """Add an open or a finished visit."""
         day = visit.start // DAY
         self._came[day] += 1
-        if not visit.end:
+        if _is_listed(visit):
             self._listed[day] += 1
-        elif not is_unreadable(visit.plate):
+        else:
             insort(self._lengths, visit.end - visit.start)
 
     def remove(self, visit: Visit | FinishedVisit) -> None:
         """The inverse of `add`."""
         day = visit.start // DAY
         self._came[day] -= 1
-        if not visit.end:
+        if _is_listed(visit):
             self._listed[day] -= 1
-        elif not is_unreadable(visit.plate):
+        else:
             remove(self._lengths, visit.end - visit.start)
         if not self._came[day]:
             del self._came[day], self._listed[day]

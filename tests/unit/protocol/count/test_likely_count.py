@@ -344,3 +344,13 @@ def test_the_lot_ceases_to_be_almost_full_when_its_stays_expire(lot):
     lot.come(*PLATES[:3])
     assert lot.do("lot").state == "open"
     assert len(lot.b.lines("lot_almost_full", "lot_almost_full_ended")) == 2
+
+
+def test_stays_without_a_plate_do_not_make_a_missed_exit_look_usual(lot):
+    lot.stay_for(unlike_plates(12), hours=1)
+    lot.after(days=1)
+    lot.come("KAPI314")
+    for _ in range(4):
+        lot.come(UNREAD)
+        lot.leave(UNREAD)
+    assert lot.after(days=2) == 0
