@@ -233,8 +233,11 @@ class Devices:
 
     @property
     def counts_with_loop(self) -> bool:
-        """Whether a loop counts the cars at some gate."""
-        return bool(self.counting_loops(is_entry=True) or self.counting_loops(is_entry=False))
+        """Whether loops count the cars at some exit, or at all entrances. The lengths of stays are
+        then unknown. A loop at a further entrance only adds some cars without a plate."""
+        entrances = {it.get("format") for it in self.cameras.values() if it.get("direction") != OUT}
+        exits = self.loops(is_entry=False)
+        return entrances == {LOOP} or not all(self.reads_plates(it, is_entry=False) for it in exits)
 
     def loops(self, *, is_entry: bool) -> list[int]:
         """The gates at which a loop reports the cars in this direction."""
@@ -242,11 +245,6 @@ class Devices:
         loops = (it for it in self.cameras.values() if it.get("format") == LOOP)
         gates = {it.get("gate") for it in loops if it.get("direction") != other_way}
         return sorted(it for it in gates if isinstance(it, int))
-
-    def counting_loops(self, *, is_entry: bool) -> list[int]:
-        """Those of the `loops` that count cars. A loop beside a camera does not."""
-        gates = self.loops(is_entry=is_entry)
-        return [it for it in gates if not self.reads_plates(it, is_entry=is_entry)]
 
     def reads_plates(self, gate: int, *, is_entry: bool) -> bool:
         """Whether a camera sees all cars of this gate in this direction. A tag reader does not."""

@@ -7,8 +7,8 @@ A car that is inside counts for its group, however it came in. It takes a space 
 is free, and otherwise an unreserved space. Other cars cannot take the free spaces of a group. So
 the cars of a group that is full, or has no spaces, are treated like any other car.
 
-The group of a car that only a count by hand has found is unknown. Such a car takes an unused
-reserved space first, so that the tenants of a new site do not shut out its visitors.
+The group of a car that only a count by hand has found is unknown. Under `count likely` such a car
+takes an unused reserved space first, so that the tenants of a new site do not shut out visitors.
 """
 
 from __future__ import annotations

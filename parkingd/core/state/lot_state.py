@@ -362,7 +362,8 @@ class LotState:
         """The reserved spaces of the groups and their use, at these wall milliseconds. The result
         is valid until the state changes."""
         groups = self._group_counts.current(now_ms)
-        groups.free, groups.plateless = self.free, self.corrections.plateless
+        groups.free = self.free
+        groups.plateless = self.corrections.plateless if self.metadata.is_likely else 0
         return groups
 
     @property

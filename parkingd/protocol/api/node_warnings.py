@@ -359,8 +359,8 @@ class WarningKind(Enum):
         "An operator sets `count`, or the stays are removed.")
     NO_EXITS = (_WARNING, "lot",
         "{reason}, so cars that have left may still count",
-        "Check the camera or the loop at the exit. When it works again, enter a count by hand: "
-        "`parkingd-ctl set inside N`. {hint}",
+        "Check the camera or the loop at the exit. When it works again, enter a count by hand, "
+        "such as `parkingd-ctl set inside 63`. {hint}",
         "The gate records an exit, or is closed. If there never was an exit: a space is free, or "
         "an operator sets `stay-hours`.")
     PLATE_CONFLICT = (_QUIET, "lot",

@@ -125,7 +125,7 @@ def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
     if loop_errors_add_up(metadata, devices):
         estimate = "" if metadata.is_likely else "`parkingd-ctl set count likely` with "
         yield Coded(
-            "the errors of a loop add up until a count by hand, `parkingd-ctl set inside N`. "
+            "the errors of a loop add up until a count by hand (`set inside`). "
             f"Where the car park empties at night, {estimate}`parkingd-ctl set stay-hours 24` "
             "ends each error after a day",
             "loop_errors_add_up",

@@ -94,9 +94,13 @@ def test_a_fixed_limit_ends_the_counted_cars_too(lot):
     assert lot.after() == 0
 
 
-@pytest.mark.parametrize("count", ["likely", "listed"])
-@pytest.mark.parametrize(("cars", "for_visitors", "reserved"), [(20, 15, 25), (50, 10, 0)])
-def test_counted_cars_take_unused_reserved_spaces_first(lot, count, cars, for_visitors, reserved):
+@pytest.mark.parametrize(
+    ("count", "cars", "for_visitors", "reserved"),
+    [("likely", 20, 15, 25), ("likely", 50, 10, 0), ("listed", 10, 5, 45)],
+)
+def test_the_estimate_gives_counted_cars_the_reserved_spaces(
+    lot, count, cars, for_visitors, reserved
+):
     lot.do("set_count", count=count)
     lot.do("set_spaces", spaces=60)
     lot.do("set_group_spaces", group="tenants", spaces=45)

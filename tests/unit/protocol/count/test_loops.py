@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.support.counted_lot import LOOP_OUT, PLATES, UNREAD, CountedLot
+from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT, PLATES, UNREAD, CountedLot
 
 
 def test_a_missed_exit_counts_until_stay_hours_is_set_as_devices_apply_advises(lot):
@@ -26,6 +26,14 @@ def test_a_loop_also_ends_the_stay_of_a_car_with_a_ticket(lot):
     lot.come("KAPI314")
     lot.leave(UNREAD)
     assert lot.after() == 0
+
+
+def test_a_loop_at_a_further_entrance_leaves_the_rule_of_cameras(lot):
+    lot.apply(BOTH_WAYS + '[gates.3]\ndirection = "in"\nplates = { format = "loop" }\n')
+    lot.do("set_stay_hours", stay_hours=30)
+    lot.do("list_add", plate="KAPI314")
+    lot.come("KAPI314")
+    assert lot.after(days=3) == 1
 
 
 def test_the_first_loop_revives_no_expired_stay(lot):

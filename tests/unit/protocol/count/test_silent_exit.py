@@ -21,7 +21,7 @@ def test_staff_who_leave_unseen_are_reported_on_that_evening(lot, end):
     assert lot.warnings() == {}
     for hours in (2, 96):
         lot.after(hours=hours)
-        assert "`parkingd-ctl set inside N`" in lot.warnings()["no_exits"]
+        assert "`parkingd-ctl set inside 63`" in lot.warnings()["no_exits"]
     (warning,) = lot.a.node.office.view(lot.a.now).warnings
     assert "gate 2 has recorded no exit" in warning.text
     if end == "exit":

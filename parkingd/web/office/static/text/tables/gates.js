@@ -238,8 +238,8 @@ export const GATES = {
     de: "Zuletzt von Hand gezählt: {cars} ({time})",
   },
   "count.groups": {
-    en: "Cars without a recorded plate take unused reserved spaces first.",
-    de: "Fahrzeuge ohne erfasstes Kennzeichen belegen zuerst freie reservierte Plätze.",
+    en: "With the estimate, cars without a recorded plate take unused reserved spaces first.",
+    de: "In der Schätzung belegen Fahrzeuge ohne erfasstes Kennzeichen zuerst freie reservierte Plätze.",
   },
   "count.set": { en: "Set the count", de: "Zähler korrigieren" },
   "count.question": {
