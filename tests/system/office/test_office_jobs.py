@@ -104,7 +104,7 @@ def test_the_eight_jobs_survive_the_death_of_a_node(tmp_path: Path) -> None:
 
 def test_a_car_that_is_probably_gone_is_found_only_by_the_search(tmp_path: Path) -> None:
     with attended_lot(tmp_path) as lot, Desk() as desk:
-        lot.last.read("track", "QXLM482", 1, "--time", "12d")
+        lot.last.read("track", "QXLM482", 1, "--time", "29d")
         lot.arrive("QYT9051", 3)
         desk.look_like(1440, 900)
         lot.sign_in(desk, "day-desk", "attendant")
