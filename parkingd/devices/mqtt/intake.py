@@ -2,7 +2,8 @@
 
 Every node gets every message and records it. The passage and the request id come from the message,
 so the copies count once. A message without an id could not be recognised at another node, so only
-the owner of its gate records it.
+the owner of its gate records it. After a start or a pause the gate has no owner for a moment, and
+the message waits for one.
 
 A retained message is never a car. Any other message that has waited is a late request
 (`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival.
@@ -11,6 +12,7 @@ A retained message is never a car. Any other message that has waited is a late r
 from __future__ import annotations
 
 import threading
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from queue import SimpleQueue
@@ -29,6 +31,7 @@ from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Re
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, Fact
+from parkingd.protocol.context.late_requests import RECORD_MS
 from parkingd.system.clock import boot_ms, wall_ms
 
 SENDER: Final = "mqtt"
@@ -36,6 +39,12 @@ SENDER: Final = "mqtt"
 
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
+
+OWNER_POLL_S: Final = 0.2
+"""How often a waiting message checks its own gate, while another gate has no owner either."""
+
+_ALL_GATES_SERVED: Final = {"conditions": [["gates", 1, True]]}
+"""A node that has deferred its replica id claims its gates when a request waits for them."""
 
 _AVAILABILITY: Final = {
     b"online": Content.ONLINE,
@@ -121,15 +130,23 @@ class CameraIntake:
             return reading, Trouble("usage", reading.reason, reading.hint)
         if not isinstance(reading, Car):
             return reading, {}
-        if "request" not in reading.args and self._is_for_another_node(reading):
+        if "request" not in reading.args and not self._may_record(reading, message):
             return _NOT_OWNER, {}
         return reading, self._calls.call_from_thread(
             reading.verb, identified(reading), Arrival(message.at_ms)
         )
 
-    def _is_for_another_node(self, car: Car) -> bool:
+    def _may_record(self, car: Car, message: Received) -> bool:
+        """Wait until the car's gate has an owner, and return whether that is this node."""
+        while (gate := self._gate_of(car)) is not None:
+            if gate["owner"] is not None or boot_ms() - message.at_ms >= RECORD_MS:
+                return bool(gate["owner"] == self._calls.node)
+            reply = self._calls.call_from_thread("wait", _ALL_GATES_SERVED, timeout_s=OWNER_POLL_S)
+            if isinstance(reply, Trouble):  # A refusal comes at once.
+                time.sleep(OWNER_POLL_S)
+        return True  # The response to the car will name the fault.
+
+    def _gate_of(self, car: Car) -> Document | None:
         gates = self._calls.call_from_thread("gates", {})
         rows = () if isinstance(gates, Trouble) else gates["items"]
-        return any(
-            it["gate"] == car.args["gate"] and it["owner"] != self._calls.node for it in rows
-        )
+        return next((it for it in rows if it["gate"] == car.args["gate"]), None)

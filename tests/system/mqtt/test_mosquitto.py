@@ -171,6 +171,8 @@ def test_any_message_is_read_by_a_table_and_counts_once(
         plates = { topic = "json", plate = "car.number", time = "at" }
     """
     nodes = connected(cluster, broker, tables)
+    for node in nodes:
+        node.wait_for("balanced")  # The nodes disagree on the owner of a gate that is moving.
     for junk in (b"\xff\x00", b"{", b"[" * 100_000):
         broker.publish("json", junk)
         broker.publish("parkingd/default/events/junk", junk.decode(errors="replace"))
@@ -190,13 +192,8 @@ def test_a_camera_that_takes_every_topic_gets_nothing_that_the_nodes_publish(
     node = cluster.start("ann")
     broker.apply(node, f'discovery = "ha"\n{table}')
     until_inside(broker, 0)
-
-    def is_recorded() -> bool:
-        """A node that was paused drops a reading, so the camera repeats it."""
-        broker.publish("lane", "KA111")
-        return "KA111" in node.plates()
-
-    until(is_recorded, "the car is recorded")
+    broker.publish("lane", "KA111")
+    until_inside(broker, 1)
     assert node.plates() == ["KA111"]
 
 

@@ -1,12 +1,16 @@
-"""The retained states of Frigate and of a loop."""
+"""The states that Frigate and a loop publish."""
 
 from __future__ import annotations
 
-from tests.support.harness import Cluster
+import time
+
+from tests.support.harness import Cluster, frozen
 from tests.support.polling import until
 from tests.system.mqtt.broker import Mosquitto
 
 GATE = '[gates.1]\ndirection = "in"\n'
+LONG_PAUSE_S = 2
+"""After a pause of this length, a node serves no gate for a moment."""
 
 
 def test_frigate_is_offline_while_its_topic_says_so(cluster: Cluster, broker: Mosquitto) -> None:
@@ -38,3 +42,15 @@ def test_a_retained_state_and_its_repetition_are_no_car(
     for payload in ("OFF", "ON"):
         broker.publish("loop", payload, retain=True)
     until(node.plates, "the next car counts")
+
+
+def test_a_car_counts_although_its_node_is_paused(cluster: Cluster, broker: Mosquitto) -> None:
+    broker.start()
+    node = cluster.start("ann")
+    broker.apply(node, GATE + 'plates = { format = "loop", topic = "loop" }')
+    broker.until_latest("nodes/ann", "online")
+    with frozen(node):
+        broker.publish("loop", "ON")
+        time.sleep(LONG_PAUSE_S)
+    node.wait_for_events("gates_stopped")
+    until(node.plates, "the car counts")
