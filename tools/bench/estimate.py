@@ -12,6 +12,7 @@ from concurrent.futures import ProcessPoolExecutor
 from itertools import groupby
 from multiprocessing import get_context
 from pathlib import Path
+from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final
 
@@ -26,6 +27,9 @@ STAYS: Final = 100_000
 TICKETS: Final = 20_000
 WATCH_S: Final = 8.0
 """The node has applied a change within this time."""
+
+START_PAIRS: Final = 7
+"""Equal starts can differ by a second, so one pair says nothing about the estimate."""
 
 SPACES: Final = 700
 """The simulated car park of this size has 1,840 cars a day."""
@@ -78,12 +82,17 @@ def _stalls(site: Site, quick: bool) -> Iterator[tuple[str, float]]:
     yield "longest wait after a start", longest_wait_s("lot", then="lot")  # No gate is served yet.
     yield "longest wait after count listed", longest_wait_s("set_count", count="listed")
     site.ask("ann", "set_group_spaces", group="staff", spaces=0)
-    starts_s = []
-    for count in ("listed", "likely"):
+
+    def start_s(count: str) -> float:
         longest_wait_s("set_count", count=count)
         site.stop("ann", is_power_cut=False)
-        starts_s.append(site.start("ann"))
-    yield "processor time that the estimate adds to a start", starts_s[1] - starts_s[0]
+        begun = time.perf_counter()
+        site.start("ann")
+        site.ask("ann", "enter", plate=next(rows)[1], gate=1)
+        return time.perf_counter() - begun
+
+    delays_s = [start_s("likely") - start_s("listed") for _ in range(1 if quick else START_PAIRS)]
+    yield "delay that the estimate adds to the first car after a start", median(delays_s)
 
 
 def _memory(site: Site, quick: bool, devices: str = BOTH_WAYS) -> Iterator[tuple[str, float]]:
