@@ -14,6 +14,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import ORIGIN
+from parkingd.core.lot.horizon import HORIZON
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     AUTO,
@@ -39,6 +40,10 @@ FOUNDING_VALUES: Final[dict[Keys, Values]] = {
     THRESHOLD_KEYS[2:]: DEFAULT_THRESHOLDS[2:],
 }
 """The registers that the configuration can set at founding, with their defaults."""
+
+HORIZON_KEYS: Final = (HORIZON,)
+"""The winning lot keeps its horizon, because its count by hand and its past exits depend on it. No
+operator has chosen this value, so its loss needs no warning."""
 
 CONFIGURED_REASON: Final = "configured"
 _CONFIGURED_REASONS: Final = (CONFIGURED_REASON, "founded")
@@ -93,14 +98,26 @@ class RegisterState(NamedTuple):
 
 
 def keys_of(metadata: LotMetadata) -> list[Keys]:
-    """The registers that a merge can change: founding values, and gate modes that were ever set."""
+    """The settings that a merge can change: founding values, and gate modes that were ever set."""
     modes = [str(key) for kind, key, _ in metadata.events if kind == "setting"]
     return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
 
 
+def defended_keys(metadata: LotMetadata) -> list[Keys]:
+    """The registers that the winning lot of a merge writes again."""
+    return [*keys_of(metadata), HORIZON_KEYS]
+
+
+def _value(metadata: LotMetadata, key: str) -> int | str:
+    if key != HORIZON:
+        return value_of(metadata, key)
+    event = metadata.setting_event(key)
+    return event.body.value if event is not None and isinstance(event.body, Setting) else AUTO
+
+
 def register_state(metadata: LotMetadata, keys: Keys) -> RegisterState:
     """The current values of these registers, with their note."""
-    values = tuple(value_of(metadata, key) for key in keys)
+    values = tuple(_value(metadata, key) for key in keys)
     writes = [event for key in keys if (event := metadata.setting_event(key)) is not None]
     if writes:
         last = max(writes, key=lambda event: (event.time, event.origin))

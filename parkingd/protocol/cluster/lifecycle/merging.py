@@ -23,11 +23,12 @@ from parkingd.core.lot.registers import AUTO
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.merge_notes import (
     FOUNDING_VALUES,
+    HORIZON_KEYS,
     Dropped,
     Keys,
     Note,
     RegisterState,
-    keys_of,
+    defended_keys,
     read,
     register_state,
     size_of,
@@ -92,7 +93,7 @@ class PreMergeState:
         self._own_names = {state.metadata.name_of(it) for it in self.context.vector}
         self._dropped: dict[Keys, tuple[Dropped, ...]] = {}
         self._registers = {
-            keys: register_state(state.metadata, keys) for keys in keys_of(state.metadata)
+            keys: register_state(state.metadata, keys) for keys in defended_keys(state.metadata)
         }
         self._adopted: dict[Keys, Proposal] = {}
 
@@ -292,7 +293,7 @@ class LotMerge:
         if before is None or not before.is_own(event.origin):
             return
         key, note = event.body.key, read(event.body)
-        keys = next((keys for keys in keys_of(metadata) if key in keys), None)
+        keys = next((keys for keys in defended_keys(metadata) if key in keys), None)
         is_typed = note.source is Source.TYPED and note.behind is None
         if keys is None or not is_typed or metadata.setting_event(key) == event:
             return
@@ -313,7 +314,7 @@ class LotMerge:
         if self._is_postponed:
             return
         before.weigh()
-        for keys in keys_of(self._shared.replica.state.metadata):
+        for keys in defended_keys(self._shared.replica.state.metadata):
             self._reconcile_keys(before, keys, now)
         self._warn_of_access(before, now)
 
@@ -377,7 +378,7 @@ class LotMerge:
             is_own = holds(own, other, is_founding=is_founding, now_ms=physical)
             kept, dropped = (own, other) if is_own else (other, own)
             before.adopt(keys, kept)
-            if needs_warning(dropped, kept):
+            if keys != HORIZON_KEYS and needs_warning(dropped, kept):
                 before.note_dropped(keys, dropped)
         reported = tuple(each for each in reported if each.values not in ((), kept.values))
         known = {kept.values, *(each.values for each in reported)}
