@@ -43,7 +43,9 @@ class Rules(NamedTuple):
 
 def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:
     """The rules of a lot that has `count likely`."""
-    horizon = horizon_of(metadata) or Horizon.first(now // DAY * DAY)
+    horizon = horizon_of(metadata)
+    if horizon is None or horizon.is_ahead_of(now):
+        horizon = Horizon.first(now // DAY * DAY)
     stay, devices = int(metadata.rule(STAY_HOURS)) * HOUR, metadata.devices
     is_fixed = _is_stay_fixed(metadata, devices)
     count = _hand_count(metadata, horizon, now)

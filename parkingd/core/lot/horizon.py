@@ -40,6 +40,10 @@ class Horizon(NamedTuple):
         """The time of the first horizon. The count has seen every exit since then."""
         return self.first(self.began).time
 
+    def is_ahead_of(self, now: HybridTime) -> bool:
+        """Whether a fast clock wrote this horizon, or the present clock is slow."""
+        return max(self.time, self.began) > now + DAY
+
     def setting(self) -> Setting:
         """The write of this value."""
         return Setting(HORIZON, "/".join(map(str, self)), None)

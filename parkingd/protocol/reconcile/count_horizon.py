@@ -17,6 +17,7 @@ from parkingd.core.events.records import marked_at
 from parkingd.core.lot.horizon import Horizon, departed_setting, horizon_of
 from parkingd.core.time.hybrid import DAY, end_of_ms, from_ms, latest_of
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
+from parkingd.protocol.clock.cluster_clock import LASTING_MS
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.values import removals
@@ -26,17 +27,39 @@ STEP_REMOVALS_MAX: Final = 200
 """The marks that one step passes, and the stays that it removes. One step is taken each second."""
 
 
-def next_step(shared: NodeContext, now: Now) -> list[Setting | Removal]:
-    """The events of the next step, if one is due. The lot must have `count likely`."""
-    state = shared.replica.state
-    present = max(state.clock.last, from_ms(shared.event_time_ms(now)))
-    horizon = horizon_of(state.metadata)
-    if horizon is None or max(horizon.time, horizon.began) > present + DAY:  # A clock was fast.
-        return [Horizon.first(present).setting()]
-    target = min(_target(shared, horizon, now), present)
-    if target <= horizon.time or (selection := state.count.current()) is None:
-        return []
-    return _settle(selection, end_of_ms(min(target, _step_limit(selection.history))))
+class HorizonSteps:
+    """Decides when the horizon moves."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+        self._ahead_since_ms: int | None = None
+        """The monotonic time since which the horizon has been in the future."""
+
+    def next_step(self, now: Now) -> list[Setting | Removal]:
+        """The events of the next step, if one is due. The lot must have `count likely`."""
+        shared, state = self._shared, self._shared.replica.state
+        present = from_ms(shared.event_time_ms(now))
+        horizon = horizon_of(state.metadata)
+        if horizon is None:
+            return [Horizon.first(present).setting()]
+        if horizon.is_ahead_of(present):
+            return self._replacement(present, now)
+        self._ahead_since_ms = None
+        target = min(_target(shared, horizon, now), max(state.clock.last, present))
+        if target <= horizon.time:
+            return []
+        selection = state.count.current()
+        if selection is None or selection.rules.horizon != horizon:
+            return []  # The view is behind the record or the clock.
+        return _settle(selection, end_of_ms(min(target, _step_limit(selection.history))))
+
+    def _replacement(self, present: HybridTime, now: Now) -> list[Setting | Removal]:
+        """Replace a future horizon once the present time has lasted. If that time is the wrong one,
+        the earlier horizon subtracts the settled exits a second time."""
+        if self._ahead_since_ms is None:
+            self._ahead_since_ms = now.mono_ms
+        has_lasted = now.mono_ms - self._ahead_since_ms >= LASTING_MS
+        return [Horizon.first(present).setting()] if has_lasted else []
 
 
 def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:

@@ -23,7 +23,7 @@ from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.reconcile import count_horizon
+from parkingd.protocol.reconcile.count_horizon import HorizonSteps
 from parkingd.protocol.values import removals
 
 ATTEMPT_MS: Final = 3_000
@@ -50,6 +50,7 @@ class DerivedEvents:
         self._consensus = consensus
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
+        self._horizon = HorizonSteps(shared)
         self._first_tick_ms: int | None = None
 
     def tick(self, now: Now) -> None:
@@ -80,7 +81,7 @@ class DerivedEvents:
         changes = [] if lower else self._occupancy_changes(now)
         leads_horizon = all(level_of(metadata, it) < LEVEL_OF_HORIZON for it in lower)
         if metadata.is_likely and leads_horizon and self._has_heard_members(now):
-            changes += count_horizon.next_step(shared, now)
+            changes += self._horizon.next_step(now)
         return changes
 
     def _has_heard_members(self, now: Now) -> bool:

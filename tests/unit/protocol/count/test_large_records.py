@@ -100,7 +100,8 @@ def test_a_horizon_from_a_fast_clock_is_replaced(lot):
     lot.a.node._shared.replica.mint(Horizon.first(from_ms(now_ms) + 400 * DAY).setting(), now_ms)
     lot.do("set_inside", inside=3)
     lot.leave(UNREAD)
-    assert lot.after() == 2
+    assert [lot.after(), lot.after(hours=2), lot.after(days=3)] == [2, 2, 2]
+    assert horizon_of(lot.b.node.state.metadata).began < from_ms(lot.b.now.wall_ms)
 
 
 def test_a_backdated_mark_does_not_stop_the_horizon_at_the_limit_of_marks(lot, monkeypatch):
