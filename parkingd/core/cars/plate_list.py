@@ -105,8 +105,10 @@ def phase_of(entry: Listed, now_ms: int) -> Phase:
         return Phase(False, until_ms, NEVER_MS)
     if now_ms < from_ms:
         return Phase(False, 0, min(from_ms, until_ms))
+    if not terms.is_weekly:
+        return Phase(True, from_ms, until_ms)
     try:
-        weekly = weekly_phase(terms, now_ms) if terms.is_weekly else Phase(True, 0, NEVER_MS)
+        weekly = weekly_phase(terms, now_ms)
     except ValueError:  # A later version wrote the terms. They must not let a car in.
         weekly = Phase(is_denied(entry), 0, NEVER_MS)
     return Phase(weekly.applies, max(weekly.since_ms, from_ms), min(weekly.until_ms, until_ms))

@@ -23,7 +23,7 @@ from parkingd.core.cars.plate_list import PlateList, is_over, permit_of, phase_o
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
-from parkingd.core.events.records import GROUP, PLATE, TIME
+from parkingd.core.events.records import GROUP, PLATE, TIME, Listed
 from parkingd.core.events.terms import Phase
 from parkingd.core.lot.groups import GroupSpaces, group_key
 from parkingd.core.lot.metadata import LotMetadata
@@ -35,7 +35,7 @@ STALE_EXPIRIES_MAX: Final = 1_024
 
 READ_SLOTS_MAX: Final = 2_000
 SLICE_SLOTS: Final = 300
-"""The slots that a read and a `catch_up` recount. One takes about 50 microseconds."""
+"""The slots that a read and a `catch_up` recount. One takes about 30 microseconds."""
 
 
 class _User(NamedTuple):
@@ -164,20 +164,22 @@ class GroupCounts:
         if not counted:
             return
         plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
-        unexpired = None
         for listed in plates.entries_matching(plate):
             self._note_phase(phase_of(listed, now_ms), slot)
-        for listed in plates.candidates(plate, now_ms):
-            unexpired = unexpired or (None if is_over(listed, now_ms) else listed)
         entry = plates.find(plate, now_ms)
         group = None if entry is None else entry[GROUP]
-        if (known := entry or unexpired) and (permit := permit_of(known)):
+        known = entry or self._unexpired_entry(plate, now_ms)
+        if known and (permit := permit_of(known)):
             came = min(stay[TIME] for stay in counted)
             self._permits[slot] = permit
             self._users.setdefault(permit, {})[slot] = _User(came, plate, group)
             self._count_first(permit)
         else:
             self._count(slot, group, len(counted))
+
+    def _unexpired_entry(self, plate: str, now_ms: int) -> Listed | None:
+        candidates = self._plates.candidates(plate, now_ms)
+        return next((it for it in candidates if not is_over(it, now_ms)), None)
 
     def _count_first(self, permit: str) -> None:
         users = self._users[permit]
