@@ -42,7 +42,7 @@ class Rules(NamedTuple):
 
 
 def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:
-    """The rules of a lot that has `count likely`."""
+    """The rules of this lot's estimate."""
     horizon = horizon_of(metadata)
     if horizon is None or horizon.is_ahead_of(now):
         horizon = Horizon.first(now // DAY * DAY)

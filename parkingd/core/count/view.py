@@ -23,6 +23,7 @@ from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.stays import Stays
 from parkingd.core.count.anonymous_exits import AnonymousExits
 from parkingd.core.count.evidence_table import EvidenceTable
+from parkingd.core.count.history import History
 from parkingd.core.count.rules import Rules, rules_of
 from parkingd.core.count.selection import Selection
 from parkingd.core.count.visits import Visit
@@ -48,7 +49,8 @@ class Corrections(NamedTuple):
 
 
 class CountView:
-    """The counted stays of one lot. Under `count listed` those are all, and it stores nothing."""
+    """The counted stays of one lot. Under `count listed` those are all stays, and the view keeps a
+    history only for loops, whose failure no other check can find."""
 
     def __init__(self, stays: Stays, plates: PlateList, metadata: LotMetadata) -> None:
         self._stays, self._plates, self._metadata = stays, plates, metadata
@@ -62,6 +64,7 @@ class CountView:
         """Called with the slot key of each known plate whose `counted` stays may have changed."""
         self._configured = (-1, -1)
         """`now` and `LotMetadata.settings_changed` when `_rules` was made."""
+        self._is_likely = False
         self._rules: Rules | None = None
         self._table: EvidenceTable | None = None
         self._selection: Selection | None = None
@@ -128,6 +131,11 @@ class CountView:
             if ticket is None or from_ms(ticket.since_ms) < time:
                 yield visit
 
+    def history(self) -> History | None:
+        """The visits and exits of the last weeks; None if the view keeps none, or is behind."""
+        self.current()
+        return None if self._table is None or self.is_behind else self._table.history
+
     def _open_visits(self, plate: str) -> list[Visit]:
         assert self._table is not None
         return self._table.open_visits(plate)
@@ -152,16 +160,19 @@ class CountView:
         return self.is_behind
 
     def _configure(self) -> None:
-        self._configured = self.now, self._metadata.settings_changed
-        if self._metadata.is_likely:
-            self._rules = rules = rules_of(self._metadata, self.now)
+        metadata = self._metadata
+        self._configured = self.now, metadata.settings_changed
+        if self._table is not None and self._is_likely and not metadata.is_likely:
+            self._notify(self._table.tickets)
+            self._selection, self.last_corrections = None, Corrections()
+        self._is_likely = metadata.is_likely
+        if metadata.is_likely or metadata.devices.counts_with_loop:
+            self._rules = rules = rules_of(metadata, self.now)
             self._table = self._table or EvidenceTable(self._stays, self._plates, rules.reading)
             self._table.configure(rules.reading, self.now)
         elif self._table is not None:
-            self._notify(self._table.tickets)
             self._table.close()
-            self._rules = self._table = self._selection = None
-            self.is_behind, self.last_corrections = False, Corrections()
+            self._rules, self._table, self.is_behind = None, None, False
 
     def _update(self, budget: int) -> None:
         table, rules, earlier = self._table, self._rules, self._selection
@@ -169,7 +180,7 @@ class CountView:
         assert rules is not None
         lost, gained = table.read_marked(budget)
         self.is_behind = not table.is_current
-        if self.is_behind:
+        if self.is_behind or not self._is_likely:
             self._selection = None
             return
         if earlier and earlier.exits.can_update(rules, lost + gained):

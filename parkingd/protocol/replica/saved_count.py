@@ -23,7 +23,9 @@ def start_count(replica: Replica, now_ms: int) -> None:
     saved corrections, and must compute the whole estimate."""
     view, saved = replica.state.count, replica.saved_values[META_CORRECTIONS]
     view.advance(now_ms)
-    if replica.state.metadata.is_likely and len(saved) == _SAVED.size:
+    if not replica.state.metadata.is_likely:
+        return
+    if len(saved) == _SAVED.size:
         view.last_corrections = Corrections(*_SAVED.unpack(saved))
         return
     while view.catch_up():

@@ -38,13 +38,12 @@ class CountWarnings:
         """The warnings, which may be some seconds old."""
         key = now.mono_ms // CHECK_MS, state.metadata.settings_changed
         if key != self._key:
-            if not state.metadata.is_likely:
-                self._found = list(_drift(state, has_cameras))
-            elif (selection := state.count.current()) is not None:
-                self._found = [
-                    *_no_exit_at_all(state),
-                    *self._silent_exits(state, selection.history),
-                ]
+            history = state.count.history()
+            if not state.count.is_behind:
+                is_likely = state.metadata.is_likely
+                found = _no_exit_at_all(state) if is_likely else _drift(state, has_cameras)
+                silent = () if history is None else self._silent_exits(state, history)
+                self._found = [*found, *silent]
             self._key = key
         return self._found
 
