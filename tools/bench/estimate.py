@@ -82,6 +82,7 @@ def _stalls(site: Site, quick: bool) -> Iterator[tuple[str, float]]:
     yield "longest wait after a start", longest_wait_s("lot", then="lot")  # No gate is served yet.
     yield "longest wait after count listed", longest_wait_s("set_count", count="listed")
     site.ask("ann", "set_group_spaces", group="staff", spaces=0)
+    site.ask("ann", "devices_apply", file=BOTH_WAYS)  # With a loop, both counts read the history.
 
     def start_s(count: str) -> float:
         longest_wait_s("set_count", count=count)
