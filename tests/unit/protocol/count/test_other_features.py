@@ -9,7 +9,7 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.journal import count_change
 from tests.support.counted_lot import LOOP_OUT, PLATES, UNREAD, CountedLot
-from tests.unit.protocol.cluster.lifecycle.test_merging import connect, spare
+from tests.support.spare_machines import connect, spare
 
 pytestmark = pytest.mark.slow
 

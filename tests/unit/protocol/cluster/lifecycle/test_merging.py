@@ -11,6 +11,7 @@ from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
 from tests.sim.engine.disk import Image
 from tests.support.scripted import Box, Stage
+from tests.support.spare_machines import connect, spare
 from tests.support.watching import status, warnings, warns
 
 LANES = ("lane-1", "lane-2", "lane-3")
@@ -25,28 +26,6 @@ def car_park(stage: Stage) -> list[Box]:
     lanes[1].ask(SetMode(2, "closed", None, "barrier is broken"), Change)
     stage.pass_ms(3_000)
     return lanes
-
-
-def spare(stage: Stage, name: str, replica: int, *tried: SetSpaces | SetMode) -> Box:
-    """A spare machine that was tested alone, with three cars and other settings."""
-    box = stage.box(name, replica)
-    stage.partition(name)
-    box.start()
-    stage.pass_ms(6_000)
-    for number in range(3):
-        box.track(f"{name}{number}")
-    for command in tried:
-        box.ask(command, Change)
-    return box
-
-
-def connect(stage: Stage) -> None:
-    """Heal all partitions, and give every node the address of every other."""
-    stage.heal()
-    for box in stage.boxes.values():
-        for other in stage.boxes.values():
-            if other is not box:
-                box.observe(Candidate(other.address, "static", other.name))
 
 
 def settings(box: Box) -> tuple[int, list[str]]:
