@@ -24,6 +24,7 @@ from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.credentials import Credentials
 from parkingd.daemon.driver import NodeDriver
 from parkingd.daemon.ending import Shutdown
+from parkingd.devices.barriers.mqtt_relay import MqttCommand, without_broker
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.office import Site
 from parkingd.peers.transport.curve import KeyPair
@@ -153,6 +154,11 @@ class Services:
             self._cleanup.callback(self._mqtt.close)
         if self._mqtt is not None:
             self._mqtt.update(devices.mqtt, self._cameras.values())
+
+    def send_mqtt(self, command: MqttCommand) -> None:
+        """See `MqttService.send`."""
+        send = without_broker if self._mqtt is None else self._mqtt.send
+        send(command)
 
     def retry_mqtt(self) -> None:
         """See `MqttService.retry`."""

@@ -125,7 +125,8 @@ class Relay(Endpoint):
 
     @property
     def handshake_ms(self) -> int:
-        """The time that a request gets for its `greeting`, or for TLS to the device or broker."""
+        """The time that a request gets for its `greeting`, or for TLS. A broker with TLS needs no
+        handshake for a command, but gets the same time, because it may be far away."""
         return HANDSHAKE_MS if self.greeting or (self.broker or self).tls else 0
 
     @property

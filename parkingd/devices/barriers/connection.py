@@ -8,7 +8,7 @@ after the TLS handshake and directly after a last check of its deadline. Nothing
 request.
 
 Host names are resolved on another thread, and the last result is used meanwhile. A name server that
-is slow or down therefore delays no command.
+is slow or down therefore delays no command. After a failure, the name is resolved again at once.
 """
 
 from __future__ import annotations
@@ -47,6 +47,17 @@ LOOKUP_INTERVAL_MS: Final = 10_000
 _RESET_ON_CLOSE: Final = struct.pack("ii", 1, 0)
 
 
+def discard_on_close(peer: socket.socket) -> None:
+    """Make the kernel discard the unsent data of this socket when it is closed."""
+    peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
+
+
+def limit_delivery(peer: socket.socket, limit_ms: int) -> None:
+    """Make the kernel end the connection if data stays unacknowledged for so long. 0: no limit."""
+    if hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
+        peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms)
+
+
 class Connector:
     """Makes the connections to one device."""
 
@@ -78,11 +89,15 @@ class Connector:
                     peer = cleanup.enter_context(secured(peer, device))
                 if device.fingerprint and fingerprint_of(peer) != device.fingerprint:
                     raise DeviceError(BarrierFault.UNTRUSTED, "it is not the pinned one")
-                if hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
-                    peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, DELIVERY_MS)
+                limit_delivery(peer, DELIVERY_MS)
                 yield Connection(peer, not_after_ms, boot_ms() + device.handshake_ms)
         except OSError as error:
             raise DeviceError(BarrierFault.NO_ANSWER, _reason(error)) from None
+
+    def start_afresh(self) -> None:
+        """Resolve the host name again, in the background."""
+        if not self._is_numeric:
+            self._look_up()
 
     def _connect(self, not_after_ms: int) -> socket.socket:
         candidates = self._candidates(not_after_ms)
@@ -91,7 +106,7 @@ class Connector:
             try:
                 with contextlib.ExitStack() as on_failure:
                     connection = on_failure.enter_context(socket.socket(family))
-                    connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
+                    discard_on_close(connection)
                     connection.settimeout(_seconds_until(not_after_ms) / (len(candidates) - tried))
                     connection.connect(target)
                     on_failure.pop_all()
@@ -104,17 +119,22 @@ class Connector:
         """The last known addresses of the host. Waits only if the name has never resolved."""
         if self._is_numeric:
             return self._found
-        with self._lock:
-            lookup = self._lookup
-            is_due = not self._found or boot_ms() >= self._lookup_due_ms
-            if lookup is None or (is_due and not lookup.is_alive()):
-                self._lookup_due_ms = boot_ms() + LOOKUP_INTERVAL_MS
-                lookup = threading.Thread(target=self._resolve, name="device-lookup", daemon=True)
-                self._lookup = lookup
-                lookup.start()
         if not self._found:
-            lookup.join(_seconds_until(until_ms))
+            self._look_up().join(_seconds_until(until_ms))
+        elif boot_ms() >= self._lookup_due_ms:
+            self._look_up()
         return self._found
+
+    def _look_up(self) -> threading.Thread:
+        """Start a lookup, unless one is running. Returns its thread."""
+        with self._lock:
+            if self._lookup is None or not self._lookup.is_alive():
+                self._lookup_due_ms = boot_ms() + LOOKUP_INTERVAL_MS
+                self._lookup = threading.Thread(
+                    target=self._resolve, name="device-lookup", daemon=True
+                )
+                self._lookup.start()
+            return self._lookup
 
     def _resolve(self, flags: int = 0) -> bool:
         host, port = self.device.host, self.device.port

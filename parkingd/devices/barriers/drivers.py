@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Protocol
 
-from parkingd.core.lot.devices import MQTT, Display, HttpRequest, Relay
+from parkingd.core.lot.devices import Display, HttpRequest, Relay
 from parkingd.devices.barriers import modbus
 from parkingd.devices.barriers.connection import Connector
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.http_client import HttpClient
-from parkingd.devices.barriers.mqtt_relay import MqttRelay
 from parkingd.devices.barriers.placeholders import filled_request, lengths
 from parkingd.devices.barriers.presets import (
     HINTS,
@@ -34,21 +35,52 @@ class Driver(Protocol):
 
 
 def driver_of(device: Relay | Display) -> Driver:
-    """The driver of a device on the network."""
+    """The driver of a device to which the node connects directly."""
+    if isinstance(device, Relay) and (device.http or device.kind in HTTP_PRESETS):
+        client = HttpClient(device)
+        return _AfreshAfterFailure(_HttpRelay(client, device), client.start_afresh)
+    connector = Connector(device)
     if isinstance(device, Display):
-        return _ModbusDisplay(Connector(device), device)
-    if device.kind == MQTT:
-        return MqttRelay(device)
-    if device.http or device.kind in HTTP_PRESETS:
-        return _HttpRelay(device)
-    return _Waveshare(Connector(device), int(device.relay))
+        return _AfreshAfterFailure(_ModbusDisplay(connector, device), connector.start_afresh)
+    return _AfreshAfterFailure(_Waveshare(connector, int(device.relay)), connector.start_afresh)
+
+
+@dataclass(frozen=True, slots=True)
+class _AfreshAfterFailure:
+    """Makes a driver forget what it knows of its device after any failure.
+
+    A device does not always say that a nonce or an address is the cause. For example, a Shelly
+    whose table of nonces is full answers an expired nonce with 429, for as long as it is sent.
+    """
+
+    driver: Driver
+    start_afresh: Callable[[], None]
+
+    def write(self, value: int, not_after_ms: int) -> None:
+        with self._watched():
+            self.driver.write(value, not_after_ms)
+
+    def read(self, not_after_ms: int) -> str | None:
+        with self._watched():
+            return self.driver.read(not_after_ms)
+
+    @contextmanager
+    def _watched(self) -> Iterator[None]:
+        try:
+            yield
+        except DeviceError as error:
+            # A late request was not sent. With a slow device, only the kept challenge lets the
+            # next one be in time.
+            if error.fault is not BarrierFault.TOO_LATE:
+                self.start_afresh()
+            raise
 
 
 class _HttpRelay:
-    def __init__(self, relay: Relay) -> None:
+    def __init__(self, client: HttpClient, relay: Relay) -> None:
         self._relay = relay
         self._command = relay.http or HTTP_PRESETS[relay.kind]
-        self._client = HttpClient(relay)
+        self._client = client
 
     def write(self, length_ms: int, not_after_ms: int) -> None:
         command = self._command

@@ -46,7 +46,6 @@ class HttpClient:
         response, body = self._authenticated(request, not_after_ms)
         status, relay = response.status, self._relay
         if status == HTTPStatus.UNAUTHORIZED:
-            self._challenge = None  # Cameras lock an account after a few wrong passwords.
             detail = f"HTTP status {status}" if relay.password else "no password is set"
             raise DeviceError(BarrierFault.UNAUTHORIZED, detail)
         secure = _TO_HTTPS.match(response.headers.get("Location", ""))
@@ -58,6 +57,11 @@ class HttpClient:
         if not (status == wanted if wanted else status // 100 == 2):
             raise DeviceError(BarrierFault.REJECTED, f"HTTP status {status}")
         return body
+
+    def start_afresh(self) -> None:
+        """Forget the challenge, and resolve the host name again."""
+        self._challenge = None
+        self._connector.start_afresh()
 
     def reach(self, not_after_ms: int) -> None:
         """Connect, and send no request. Raises DeviceError."""

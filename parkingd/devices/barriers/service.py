@@ -13,10 +13,11 @@ from concurrent.futures import Future, ThreadPoolExecutor, wait
 from functools import partial
 from typing import Final, TypeAlias
 
-from parkingd.core.lot.devices import NO_DEVICES, Devices, Display, Relay
+from parkingd.core.lot.devices import MQTT, NO_DEVICES, Devices, Display, Relay
 from parkingd.devices.barriers.command import CommandRelay
-from parkingd.devices.barriers.drivers import driver_of
+from parkingd.devices.barriers.drivers import Driver, driver_of
 from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.mqtt_relay import MqttCommand, MqttRelay, without_broker
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import DeviceOrder, Pulse, SignOrder
 from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked, Fact
@@ -37,8 +38,8 @@ Result: TypeAlias = Callable[[BarrierFault | None, str], Fact]
 class _Worker:
     """The driver of one device, and its threads. They start with their first request."""
 
-    def __init__(self, device: Device) -> None:
-        self._driver = device if isinstance(device, CommandRelay) else driver_of(device)
+    def __init__(self, driver: Driver) -> None:
+        self._driver = driver
         self._writer = ThreadPoolExecutor(1, "device-write")
         self._reader = ThreadPoolExecutor(1, "device-read")
 
@@ -57,7 +58,14 @@ class _Worker:
 class BarrierService:
     """The barriers and signs of one daemon. Its methods and ``observe`` run on the event loop."""
 
-    def __init__(self, commands: Iterable[CommandRelay], observe: Callable[[Fact], None]) -> None:
+    def __init__(
+        self,
+        commands: Iterable[CommandRelay],
+        observe: Callable[[Fact], None],
+        send_mqtt: Callable[[MqttCommand], None] = without_broker,
+    ) -> None:
+        """``send_mqtt`` is called on the thread of a relay."""
+        self._send_mqtt = send_mqtt
         self._commands = {relay.gate: relay for relay in commands}
         self._observe = observe
         self._devices = NO_DEVICES
@@ -93,9 +101,16 @@ class BarrierService:
         for worker in self._workers.values():
             worker.close()
 
+    def _driver_of(self, device: Device) -> Driver:
+        if isinstance(device, CommandRelay):
+            return device
+        if isinstance(device, Relay) and device.kind == MQTT:
+            return MqttRelay(device, self._send_mqtt)
+        return driver_of(device)
+
     def _start(self, device: Device, value: int | None, not_after_ms: int, result: Result) -> None:
         if device not in self._workers:
-            self._workers[device] = _Worker(device)
+            self._workers[device] = _Worker(self._driver_of(device))
         started = self._workers[device].start(value, not_after_ms)
         if value is not None and not self._pending:
             wait([started], HEAD_START_S)

@@ -18,6 +18,7 @@ def secured(connection: socket.socket, device: Endpoint) -> ssl.SSLSocket:
     try:
         return context.wrap_socket(connection, server_hostname=device.host.removesuffix("."))
     except ssl.SSLCertVerificationError as error:
+        _context.cache_clear()  # The system's certificates may have changed.
         raise DeviceError(BarrierFault.UNTRUSTED, error.verify_message.partition(",")[0]) from None
     except TimeoutError:
         raise DeviceError(BarrierFault.TOO_LATE, "the TLS handshake has timed out") from None

@@ -7,15 +7,28 @@ MQTT does not say how long a message has waited in a stalled broker, network or 
 therefore sends a *probe* each second: it unsubscribes from a topic that it never subscribed to,
 which needs no permission and which every broker confirms. The broker sends in order, so a message
 that follows a confirmation reached the broker after that probe was sent.
+
+The command of a relay must not wait anywhere (P12):
+
+- It is handed to paho only after a new probe is confirmed, so a stalled broker collects none.
+- It is written at once, directly after a check of its deadline. Otherwise the connection ends.
+- The kernel discards it if the broker does not acknowledge it: see `barriers.connection`.
+- It has QoS 0 and is not retained, so the broker does not keep it for a device that is away.
+
+A broker drops a forbidden message silently. The link therefore subscribes to the topic first, and
+the command is confirmed when the broker sends it back.
 """
 
 from __future__ import annotations
 
+import socket
 import ssl
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from paho.mqtt.client import Client, MQTTMessage
@@ -23,6 +36,14 @@ from paho.mqtt.enums import CallbackAPIVersion
 from paho.mqtt.reasoncodes import ReasonCode
 
 from parkingd.core.lot.devices import Broker
+from parkingd.devices.barriers.connection import (
+    DELIVERY_MS,
+    RESPONSE_MS,
+    discard_on_close,
+    limit_delivery,
+)
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.mqtt_relay import MqttCommand
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
 from parkingd.system.clock import boot_ms
 
@@ -36,16 +57,21 @@ LIVE_MS: Final = 2_500
 POLL_S: Final = 0.2
 
 _PROBE_TOPIC: Final = "parkingd-probe"
+_CLOSED: Final = "the connection to the broker has ended"
 _UNAVAILABLE: Final = 136
 """The only reason code that asks a client to come back later. The others refuse its login."""
 
 
-class LinkError(Exception):
-    """The connection cannot be opened, or has ended."""
+@dataclass(slots=True, eq=False)
+class _Pending:
+    """A command whose caller waits for its result."""
 
-    def __init__(self, fault: Fault, detail: str) -> None:
-        super().__init__(detail)
-        self.fault = fault
+    command: MqttCommand
+    probe: int
+    """The number of the probe before the command, and once it is written, of the one after it."""
+    written_ms: int | None = None
+    is_echoed: bool = False
+    result: Future[None] = field(default_factory=Future)
 
 
 class Received(NamedTuple):
@@ -80,6 +106,12 @@ class Link:
         self.refused: list[str] = []
         """The subscriptions that the broker has refused."""
         self._subscriptions: dict[int | None, str] = {}
+        self._command_topics: dict[int | None, str] = {}
+        """The subscriptions for commands that the broker has not refused, by their packet id."""
+        self._pending: list[_Pending] = []
+        self._limited_until_probe: int | None = None
+        """The probe that follows the last command. Only until its confirmation is the time of
+        delivery limited, so that a short outage of the network loses no readings."""
         self._changed = threading.Condition()
         self._probes_ms: deque[int] = deque()
         """When each unconfirmed probe was sent."""
@@ -87,7 +119,7 @@ class Link:
         self._confirmed_ms = self._received_ms = boot_ms()
 
     def open(self, will: tuple[str, str] | None, filters: Sequence[str]) -> None:
-        """Connect and subscribe. ``will``: a topic and its retained text. Raises LinkError."""
+        """Connect and subscribe. ``will``: a topic and its retained text. Raises DeviceError."""
         broker, client = self._broker, self._client
         with _translated_errors():
             if broker.user:
@@ -97,6 +129,8 @@ class Link:
             if will is not None:
                 client.will_set(*will, qos=1, retain=True)
             client.connect(broker.host, broker.port, KEEPALIVE_S)
+            discard_on_close(self._socket)
+            self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self._confirmed_ms = boot_ms()
             while not self.is_open:
                 self._exchange(self._confirmed_ms)
@@ -104,19 +138,23 @@ class Link:
             self._subscriptions = {client.subscribe(each, qos=0)[1]: each for each in filters}
 
     def poll(self) -> None:
-        """Send and receive for at most `POLL_S`. Raises LinkError."""
+        """Send and receive for at most `POLL_S`. Raises DeviceError."""
         with self._changed:
             if not self._probes_ms and boot_ms() - self._confirmed_ms >= PROBE_MS:
                 self._probe()
             awaited_ms = self._probes_ms[0] if self._probes_ms else None
         with _translated_errors():
             self._exchange(awaited_ms)
+            with self._changed:
+                self._advance_commands()
 
     def close(self) -> None:
         """Drop the connection, upon which the broker publishes the will."""
         with self._changed:
             self.is_open = False
             self._changed.notify_all()
+            for pending in list(self._pending):
+                self._finish(pending, DeviceError(Fault.NO_ANSWER, _CLOSED))
         if (connection := self._client.socket()) is not None:
             with suppress(OSError):
                 connection.close()
@@ -129,24 +167,88 @@ class Link:
         """Wait until the broker has every queued message, and this link everything that the broker
         had for it. False if the link was closed first."""
         with self._changed:
-            self._probe()
-            number = self._confirmed + len(self._probes_ms)
+            number = self._probe()
             self._changed.wait_for(lambda: self._confirmed >= number or not self.is_open)
             return self.is_open
+
+    def send(self, command: MqttCommand) -> None:
+        """Publish a relay's command, and wait for its confirmation. Raises DeviceError."""
+        with self._changed:
+            if not self.is_open:
+                raise DeviceError(Fault.NO_ANSWER, _CLOSED)
+            if command.topic not in self._command_topics.values():
+                _, packet_id = self._client.subscribe(command.topic, qos=0)
+                self._command_topics[packet_id] = command.topic
+            pending = _Pending(command, self._probe())
+            self._pending.append(pending)
+        pending.result.result()
+
+    def _advance_commands(self) -> None:
+        for pending in list(self._pending):
+            self._advance(pending)
+        if self._limited_until_probe is not None and self._confirmed >= self._limited_until_probe:
+            self._limited_until_probe = None
+            limit_delivery(self._socket, 0)
+
+    def _advance(self, pending: _Pending) -> None:
+        topic, payload, not_after_ms = pending.command
+        is_broker_ready = self._confirmed >= pending.probe
+        if pending.is_echoed:
+            self._finish(pending)
+        elif pending.written_ms is not None:
+            if boot_ms() - pending.written_ms > RESPONSE_MS:
+                if not is_broker_ready:  # The command may still be on its way.
+                    raise DeviceError(Fault.NO_ANSWER, "the broker has stalled during a command")
+                detail = "the user may not read and write the topic"
+                self._finish(pending, DeviceError(Fault.REJECTED, detail))
+        elif topic not in self._command_topics.values():
+            self._finish(pending, DeviceError(Fault.REJECTED, "the user may not read the topic"))
+        elif boot_ms() > not_after_ms:
+            fault = Fault.TOO_LATE if is_broker_ready else Fault.NO_ANSWER
+            self._finish(pending, DeviceError(fault, "the broker has not responded in time"))
+        elif is_broker_ready and payload is None:
+            self._finish(pending)
+        elif is_broker_ready and not self._client.want_write():
+            self._write(pending)
+
+    def _write(self, pending: _Pending) -> None:
+        limit_delivery(self._socket, DELIVERY_MS)
+        message = self._client.publish(pending.command.topic, pending.command.payload, qos=0)
+        self._client.loop_write()
+        if not message.is_published():  # paho would write it later.
+            raise DeviceError(Fault.NO_ANSWER, "the broker takes no more data")
+        pending.written_ms = boot_ms()
+        self._limited_until_probe = pending.probe = self._probe()
+
+    def _finish(self, pending: _Pending, error: DeviceError | None = None) -> None:
+        self._pending.remove(pending)
+        if error is None:
+            pending.result.set_result(None)
+        else:
+            pending.result.set_exception(error)
+
+    @property
+    def _socket(self) -> socket.socket:
+        connection = self._client.socket()
+        if not isinstance(connection, socket.socket):
+            raise DeviceError(Fault.UNREACHABLE, _CLOSED)
+        return connection
 
     def _exchange(self, awaited_ms: int | None) -> None:
         """``awaited_ms``: since when a response is outstanding."""
         received_ms, is_tls = self._received_ms, self._broker.tls
         if self._client.loop(POLL_S):
             hint = "" if self.is_open or is_tls else "; check the port, and whether it needs tls"
-            raise LinkError(Fault.UNREACHABLE, f"the broker has closed the connection{hint}")
+            raise DeviceError(Fault.UNREACHABLE, f"the broker has closed the connection{hint}")
         is_overdue = awaited_ms is not None and boot_ms() - awaited_ms > ANSWER_S * 1_000
         if is_overdue and received_ms == self._received_ms:
-            raise LinkError(Fault.NO_ANSWER, f"no response within {ANSWER_S:g} s")
+            raise DeviceError(Fault.NO_ANSWER, f"no response within {ANSWER_S:g} s")
 
-    def _probe(self) -> None:
+    def _probe(self) -> int:
+        """Queue a probe, and return its number."""
         self._probes_ms.append(boot_ms())
         self._client.unsubscribe(_PROBE_TOPIC)
+        return self._confirmed + len(self._probes_ms)
 
     def _on_probe(self) -> None:
         with self._changed:
@@ -158,14 +260,20 @@ class Link:
     def _on_connect(self, code: ReasonCode) -> None:
         if code.is_failure:
             fault = Fault.UNREACHABLE if code.value == _UNAVAILABLE else Fault.UNAUTHORIZED
-            raise LinkError(fault, f"the broker refuses the connection: {code}")
+            raise DeviceError(fault, f"the broker refuses the connection: {code}")
         self.is_open = True
 
     def _on_subscribe(self, mid: int, codes: Sequence[ReasonCode]) -> None:
-        if codes[0].is_failure:
-            self.refused.append(self._subscriptions[mid])
+        with self._changed:
+            if codes[0].is_failure and self._command_topics.pop(mid, None) is None:
+                self.refused.append(self._subscriptions[mid])
 
     def _on_message(self, message: MQTTMessage) -> None:
+        for pending in list(self._pending):
+            topic, payload, _ = pending.command
+            is_same = (topic, payload) == (message.topic, message.payload)
+            if is_same and pending.written_ms is not None and not message.retain:
+                pending.is_echoed = True
         now_ms = boot_ms()
         at_ms = now_ms if now_ms - self._confirmed_ms <= LIVE_MS else self._confirmed_ms
         self._received_ms = max(self._received_ms + 1, at_ms)  # The order of messages is kept.
@@ -177,16 +285,18 @@ class Link:
 def _translated_errors() -> Iterator[None]:
     try:
         yield
-    except LinkError:
+    except DeviceError:
         raise
     except ssl.SSLCertVerificationError as error:
         detail = f"the broker's certificate is not trusted: {error.verify_message}"
-        raise LinkError(Fault.UNREACHABLE, detail) from error
+        raise DeviceError(Fault.UNREACHABLE, detail) from error
     except ssl.SSLError as error:
         detail = f"TLS fails ({error.reason}); check the port, tls and ca"
-        raise LinkError(Fault.UNREACHABLE, detail) from error
+        raise DeviceError(Fault.UNREACHABLE, detail) from error
     except OSError as error:
-        raise LinkError(Fault.UNREACHABLE, error.strerror or "the connection timed out") from error
+        raise DeviceError(
+            Fault.UNREACHABLE, error.strerror or "the connection timed out"
+        ) from error
     except Exception as error:  # paho raises all kinds of errors for a malformed packet.
         detail = f"the response is not valid MQTT ({type(error).__name__})"
-        raise LinkError(Fault.UNREACHABLE, detail) from error
+        raise DeviceError(Fault.UNREACHABLE, detail) from error

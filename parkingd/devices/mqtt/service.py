@@ -9,14 +9,17 @@ import asyncio
 import hashlib
 import threading
 from collections.abc import Callable, Iterable
+from concurrent.futures import Future
 from contextlib import ExitStack, suppress
 from typing import Final, NamedTuple
 
 from parkingd.control.calls import NodeCalls
 from parkingd.control.pictures import Pictures
 from parkingd.core.lot.devices import STILL_SEALED, Broker
+from parkingd.devices.barriers.failure import DeviceError
+from parkingd.devices.barriers.mqtt_relay import MqttCommand, without_broker
 from parkingd.devices.mqtt.intake import CameraIntake
-from parkingd.devices.mqtt.link import Link, LinkError, Received
+from parkingd.devices.mqtt.link import Link, Received
 from parkingd.devices.mqtt.publisher import Publisher
 from parkingd.devices.mqtt.topics import Topics
 from parkingd.formats.cameras.reader import CameraReader
@@ -27,10 +30,13 @@ from parkingd.system.clock import boot_ms
 RETRY_S: Final = 1.0
 """Readings are lost while no node is connected, so the delay grows only for a refused login."""
 REFUSED_RETRIES_S: Final = (15, 45, 120, 420)
-"""A broker that starts before its database of users refuses a valid login. A refusal that outlasts
-these delays is permanent."""
+"""A broker that starts before its database of users refuses a valid login. The last delay
+repeats, because a node that gave up would not hear the cameras after the broker's repair."""
 ECHO_MS: Final = 10_000
 """A broker drops a forbidden message silently. After this time a missing one is reported."""
+FRESH_MS: Final = 10_000
+"""Some brokers keep a user's rights for the whole connection, so a refused command ends it. A
+younger connection stays, because the node hears no camera while it connects."""
 
 _REFUSALS: Final = (Fault.UNAUTHORIZED, Fault.REJECTED)
 """The second is a forbidden publication, which stops no camera."""
@@ -50,7 +56,7 @@ class NodeAccess(NamedTuple):
 
 
 class MqttService:
-    """Follows the device settings. Its methods run on the event loop."""
+    """Follows the device settings. Its methods, except `send`, run on the event loop."""
 
     def __init__(self, node: NodeAccess) -> None:
         self._loop = asyncio.get_running_loop()
@@ -72,13 +78,19 @@ class MqttService:
     def retry(self) -> None:
         """Reconnect if the broker has refused the login, a subscription or a publication."""
         if self._session is not None and self._session.is_refused:
-            self._session.interrupted.set()
+            self._session.reconnect()
+
+    def send(self, command: MqttCommand) -> None:
+        """Publish a relay's command, and wait for its confirmation. Raises DeviceError."""
+        session = self._session
+        send = without_broker if session is None else session.send
+        send(command)
 
     def close(self) -> None:
         """Disconnect, without waiting for it."""
         if self._session is not None:
             self._session.ending.set()
-            self._session.interrupted.set()
+            self._session.reconnect()
             self._session = None
 
     def _observe(self, fact: Fact) -> None:
@@ -101,8 +113,13 @@ class _Session(threading.Thread):
         super().__init__(name="mqtt", daemon=True)
         self.broker, self.readers = broker, readers
         self.ending = threading.Event()
-        self.interrupted = threading.Event()
-        """Ends the present connection, or the wait for the next one."""
+        self._interrupted = threading.Event()
+        """Ends the present connection."""
+        self._is_needed = threading.Event()
+        """Ends the wait for the next connection."""
+        self._link: Future[Link] = Future()
+        """The present connection, or else the result of the next attempt."""
+        self._connected_ms = 0
         self._observe = observe
         self._reported: EndpointChecked | None = None
         self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
@@ -116,6 +133,27 @@ class _Session(threading.Thread):
     @property
     def is_refused(self) -> bool:
         return self._reported is not None and self._reported.fault in _REFUSALS
+
+    def reconnect(self) -> None:
+        """End the present connection, and do not wait before the next one."""
+        self._interrupted.set()
+        self._is_needed.set()
+
+    def send(self, command: MqttCommand) -> None:
+        """See `MqttService.send`. Without a connection, the session tries to connect at once."""
+        if self.broker.password is None:
+            raise DeviceError(Fault.UNAUTHORIZED, STILL_SEALED)
+        link = self._link
+        self._is_needed.set()
+        try:
+            link.result((command.not_after_ms - boot_ms()) / 1_000).send(command)
+        except TimeoutError:
+            raise DeviceError(Fault.NO_ANSWER, "the node is not connected to the broker") from None
+        except DeviceError as error:
+            is_refused = error.fault is Fault.REJECTED and command.payload is not None
+            if is_refused and boot_ms() - self._connected_ms >= FRESH_MS:
+                self.reconnect()
+            raise
 
     def run(self) -> None:
         if self.broker.password is None:
@@ -132,18 +170,30 @@ class _Session(threading.Thread):
             with ExitStack() as cleanup:
                 try:
                     self._serve(link, cleanup)
-                except LinkError as error:
+                except DeviceError as error:
+                    attempt = self._await_next_link()
                     self._report(error.fault, str(error))
+                    if not attempt.done():
+                        attempt.set_exception(error)
+                else:
+                    self._await_next_link()
                 link.close()
                 if self.is_refused:
-                    self.interrupted.wait(next(delays_s, None))
+                    delay_s: float = next(delays_s, REFUSED_RETRIES_S[-1])
                 else:
-                    delays_s = iter(REFUSED_RETRIES_S)
-                    self.interrupted.wait(RETRY_S)
-                self.interrupted.clear()
+                    delay_s, delays_s = RETRY_S, iter(REFUSED_RETRIES_S)
+                if not self._interrupted.is_set():
+                    self._is_needed.wait(delay_s)
+                self._interrupted.clear()
+
+    def _await_next_link(self) -> Future[Link]:
+        """Make new commands wait for the next attempt. Returns the attempt that has ended."""
+        self._is_needed.clear()
+        ended, self._link = self._link, Future()
+        return ended
 
     def _serve(self, link: Link, cleanup: ExitStack) -> None:
-        """Connect, and serve until the session is interrupted. Raises LinkError."""
+        """Connect, and serve until the session is interrupted. Raises DeviceError."""
         publisher = self._publisher
         topics = ((it.camera.topic, it.camera.availability_topic) for it in self.readers)
         filters = sorted({it for both in topics for it in both if it})
@@ -155,8 +205,9 @@ class _Session(threading.Thread):
             thread = threading.Thread(target=publisher.run, args=(link,), daemon=True)
             thread.start()
             cleanup.callback(thread.join)
-        online_ms = boot_ms()
-        while not self.interrupted.is_set():
+        self._connected_ms = online_ms = boot_ms()
+        self._link.set_result(link)
+        while not self._interrupted.is_set():
             link.poll()
             if link.refused:
                 self._report(Fault.UNAUTHORIZED, f"it may not subscribe to {link.refused[0]}")

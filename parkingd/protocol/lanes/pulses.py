@@ -199,6 +199,8 @@ class Pulses:
                 # A member that has heard this node's announcement may not hear the sender.
                 age_ms = now.mono_ms - at_ms
                 self._relays.send_to_peers(message._replace(wall_ms=now.wall_ms, age_ms=age_ms))
+            if any(it.result is None for it in served):
+                self._relays.check_if_refused(gate, now)
             if message.is_again:
                 self._note_reopening(served, now)
             self._confirm(gate, served, at_ms, is_holding=message.is_holding)
@@ -307,8 +309,7 @@ class Pulses:
             barrier = self._barriers.setdefault(gate, _Barrier())
             if barrier.renew_ms is None:
                 barrier.renew_ms = self.due_ms = now.mono_ms
-                if self._relays.is_refused(gate):
-                    self._relays.check(gate, now)
+                self._relays.check_if_refused(gate, now)
 
     def sample_context(self, now: Now) -> None:
         """Note which events this node holds now."""

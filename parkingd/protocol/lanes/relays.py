@@ -2,8 +2,8 @@
 
 The node reads each relay every `CHECK_MS` and when its settings change, so that a wrong password on
 a spare node shows before it is needed. The result of every order becomes the relay's state in
-`devices.endpoints`. After a refused login, the periodic read stops until the settings change or
-another order has a different result.
+`devices.endpoints`. After a refused login, the periodic read stops until the settings change,
+another order has a different result, or another node has opened the barrier for a car.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from parkingd.core.lot.devices import HANDSHAKE_MS, NO_DEVICES, PULSE_MS, Devices, Relay
+from parkingd.core.lot.devices import HANDSHAKE_MS, MQTT, NO_DEVICES, PULSE_MS, Devices, Relay
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, CheckBarrier, Level, Pulse
-from parkingd.protocol.api.facts import BarrierAnswered
+from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import (
     ATTACHED,
@@ -145,6 +145,19 @@ class Relays:
             if self.handshake_ms(gate) and not is_periodic:  # All nodes are reading now.
                 self._check_ms[gate] += self.rank(gate) * STAGGER_MS
             self._order(CheckBarrier(gate, self._shared.next_nonce()), now)
+
+    def check_if_refused(self, gate: int, now: Now) -> None:
+        """Read a relay that has refused the login, because it may have been corrected."""
+        if self.is_refused(gate):
+            self.check(gate, now)
+
+    def on_endpoint_checked(self, fact: EndpointChecked, now: Now) -> None:
+        """When the node has connected to the broker, read the relays behind it."""
+        if fact.name != MQTT or fact.fault is not None:
+            return
+        for gate in self.own_gates:
+            if (relay := self._relay(gate)) is not None and relay.kind == MQTT:
+                self.check(gate, now)
 
     def _order(self, order: BarrierOrder, now: Now) -> int:
         gate = order.gate

@@ -669,6 +669,7 @@ class Node:
             case EndpointChecked():
                 self._endpoints.note(*fact, now)
                 self._signs.on_answer(fact, now)
+                self._lanes.relays.on_endpoint_checked(fact, now)
             case Notified():
                 self._notifier.on_result(fact, now)
             case ActionTaken():

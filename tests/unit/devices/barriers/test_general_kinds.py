@@ -1,14 +1,12 @@
-"""What the kinds `http` and `mqtt` send, and what they accept as a confirmation."""
+"""What the kind `http` sends, and what it accepts as a confirmation."""
 
 from __future__ import annotations
 
 import json
 from contextlib import nullcontext
-from dataclasses import replace
 
 import pytest
 
-from parkingd.core.lot.devices import Broker
 from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
 from tests.unit.devices.barriers.scripted_device import ScriptedDevice, http, relay_of, soon
@@ -74,52 +72,6 @@ def test_a_read_never_sends_the_command():
         assert "only the connection" in by_http(device).read(soon())
         assert by_http(device, check="/state", body="on").read(soon()) is None
     assert [it[:11] for it in device.requests if it] == [b"GET /state "]
-
-
-def by_mqtt(device):
-    broker = Broker(name="mqtt", kind="mqtt", host="127.0.0.1", port=device.port)
-    relay = relay_of(kind="mqtt", topic="t", payload="{ms}" + "x" * 200)
-    return driver_of(replace(relay, broker=broker))
-
-
-def broker(published, echo=lambda it: it, before_suback=lambda: None):
-    def serve(peer):
-        peer.sendall(bytes.fromhex("20 02 0000"))
-        peer.recv(99)
-        before_suback()
-        peer.sendall(bytes.fromhex("90 03 0001 00"))
-        published.append(peer.recv(999))
-        peer.sendall(echo(published[-1]))
-
-    return ScriptedDevice(serve)
-
-
-def test_a_command_has_qos_0_and_is_not_retained():
-    with broker(published := []) as device:
-        by_mqtt(device).write(500, soon())
-    assert published == [bytes.fromhex("30 ce01 0001") + b"t500" + b"x" * 200]
-
-
-@pytest.mark.parametrize(
-    "echo", [lambda _: b"", lambda it: b"\x31" + it[1:], lambda it: it[:-1] + b"y"]
-)
-def test_a_dropped_retained_or_other_message_confirms_nothing(echo):
-    with broker([], echo) as device, pytest.raises(DeviceError):
-        by_mqtt(device).write(500, soon())
-
-
-def test_a_slow_broker_gets_no_late_command(monkeypatch):
-    deadline_ms = soon()
-
-    def stall():
-        monkeypatch.setattr("parkingd.devices.barriers.failure.boot_ms", lambda: deadline_ms + 1)
-
-    with (
-        broker(published := [], before_suback=stall) as device,
-        pytest.raises(DeviceError) as raised,
-    ):
-        by_mqtt(device).write(500, deadline_ms)
-    assert (raised.value.fault.code, any(published)) == ("too_late", False)
 
 
 @pytest.mark.parametrize(

@@ -198,6 +198,34 @@ def test_after_a_read_a_command_needs_no_challenge() -> None:
     assert b"nc=00000002" in pulse
 
 
+@pytest.mark.parametrize("refusal", [http(status=429), http(status=403), http("error"), b""])
+def test_after_any_refusal_the_next_command_asks_for_a_new_nonce(refusal: bytes) -> None:
+    with ScriptedDevice(DIGEST, CONFIRMED, refusal, DIGEST, CONFIRMED) as device:
+        driver = device.driver("shelly", "secret")
+        driver.write(1_000, soon())
+        with pytest.raises(DeviceError):
+            driver.write(1_000, soon())
+        driver.write(1_000, soon())
+    assert [b"Authorization" in it for it in device.requests] == [False, True, True, False, True]
+
+
+@pytest.mark.parametrize("kind", RELAY_KINDS)
+def test_after_a_failure_the_host_name_is_resolved_again(
+    kind: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    resolve, addresses = socket.getaddrinfo, iter(("relay.test", "127.0.0.2", "127.0.0.1"))
+    monkeypatch.setattr(
+        socket, "getaddrinfo", lambda _, port, **options: resolve(next(addresses), port, **options)
+    )
+    with ScriptedDevice(GOLDEN[kind][1]) as device:
+        driver = device.driver(kind, host="relay.test")
+        with pytest.raises(DeviceError, match="connection refused"):
+            driver.write(1_000, soon())
+        until(lambda: all(it.name != "device-lookup" for it in threading.enumerate()))
+        driver.write(1_000, soon())
+    assert len(device.requests) == 1
+
+
 def test_a_wrong_password_is_sent_once_for_each_try() -> None:
     with ScriptedDevice(DIGEST) as device:
         driver = device.driver("hikvision", "wrong")

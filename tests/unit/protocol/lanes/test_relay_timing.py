@@ -59,6 +59,18 @@ def test_a_corrected_login_serves_the_waiting_car_and_is_read_periodically():
     assert relay.checks == ["a", "a"]
 
 
+def test_one_car_ends_the_refusal_of_a_login_at_every_node():
+    relay, (a, b) = lane("a", "b")
+    relay.fail(BarrierFault.UNAUTHORIZED)
+    a.submit(CheckDevice(1))
+    a.stage.pass_ms(2_000)
+    relay.faults, relay.checks = {}, []
+    a.submit(CAR)
+    a.stage.pass_ms(2_000)
+    assert relay.checks == ["b"]
+    assert "barrier_failed" not in status(b).warning_codes
+
+
 def test_a_password_that_has_not_arrived_is_no_refusal():
     _, (a,) = lane("a")
     orders = refusing(a, STILL_SEALED)
