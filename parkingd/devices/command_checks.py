@@ -32,6 +32,7 @@ def check_command(relay: Relay, devices: Devices) -> Iterator[str]:
     if relay.http is not None:
         yield from _check_secrets(relay)
     elif relay.topic:
+        yield from _unsealed_secrets(relay)
         if relay.broker is None:
             raise UsageError(
                 Coded(f"{relay.name}: a topic needs a broker", "broker_needed"),
@@ -43,10 +44,14 @@ def check_command(relay: Relay, devices: Devices) -> Iterator[str]:
                 raise UsageError(what, "give them different topics")
 
 
+def _unsealed_secrets(relay: Relay) -> Iterator[str]:
+    for found in filter(None, map(_SECRET.search, relay.texts)):
+        yield f"{relay.name}: the value of {found[1] or found[2]} would be stored unsealed"
+
+
 def _check_secrets(relay: Relay) -> Iterator[str]:
     """A table has one sealed text, so a second secret gets only a warning."""
-    for found in filter(None, map(_SECRET.search, relay.texts)):
-        what = f"{relay.name}: the value of {found[1] or found[2]} would be stored unsealed"
+    for what in _unsealed_secrets(relay):
         if not relay.uses(PASSWORD):
             raise UsageError(
                 what, "write {password} in place of the secret, and give it as password"

@@ -26,6 +26,7 @@ from parkingd.core.lot.devices import Devices, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
+from parkingd.core.lot.relay_secrets import HIDDEN, may_be_secret
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.lot.texts import LENGTH_MAX
 from parkingd.core.remarks import Coded
@@ -68,7 +69,8 @@ def apply_devices(
             estimating.before_first_loop(shared, now)
         for name, sealed in content.passwords.items():
             write_text(shared, name, sealed, "", now)
-        for name, _, what in changes:
+        for name in (it[0] for it in changes):
+            what = _change(name, old.get(name), new.get(name), hides_commands=True).what
             reason = shortened(command.reason or what)
             write_text(shared, name, text_of(new[name]) if name in new else "", reason, now)
         if content.tables is not None:
@@ -191,9 +193,12 @@ def _kept_secret(device: Endpoint, old: Devices) -> str:
     return ""
 
 
-def _change(name: str, old: Table | None, new: Table | None) -> DeviceChange:
+def _change(
+    name: str, old: Table | None, new: Table | None, *, hides_commands: bool = False
+) -> DeviceChange:
     if new is None:
-        return DeviceChange(name, "removed", f"it had {_change(name, None, old or {}).what}")
+        content = _change(name, None, old or {}, hides_commands=hides_commands).what
+        return DeviceChange(name, "removed", f"it had {content}")
     before, after = dict(_flat(old or {})), dict(_flat(new))
     words = []
     for key in after | before:
@@ -202,6 +207,8 @@ def _change(name: str, old: Table | None, new: Table | None) -> DeviceChange:
             continue
         if becomes is None:
             words.append(f"{key} removed")
+        elif hides_commands and may_be_secret(key):
+            words.append(f"{key} = {HIDDEN}")
         elif was is None or key.endswith(PASSWORD):
             words.append(f"{key} = {_shown(key, becomes)}")
         else:

@@ -24,6 +24,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final, Protocol
 
+from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.plates.normalization import may_be_same_car
 from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
@@ -305,6 +306,8 @@ def line_document(line: Occurrence) -> Document:
     value are left out."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     item: Document = {"seq": seq, "time": rfc3339(at_ms - _moved_ms(line)), "type": type_}
+    if reason and type_ == "setting":
+        reason = without_commands(reason)
     optional = (("plate", plate), ("gate", gate), ("member", member), ("reason", reason))
     item.update((key, value) for key, value in optional if value is not None)
     if replica is not None:

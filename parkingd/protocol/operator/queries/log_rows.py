@@ -21,6 +21,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.metadata import is_known_register
 from parkingd.core.lot.registers import HELD_KEYS
+from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api.outcomes import (
@@ -70,4 +71,4 @@ def _setting_detail(setting: Setting) -> str:
         return f"the lot is {what}" if setting.value else f"the lot is no longer {what}"
     key, value = shown_setting(setting.key, setting.value)
     detail = f"{key} = {value}" if setting.old is None else f"{key}: {setting.old} -> {value}"
-    return f"{detail} ({setting.reason})" if setting.reason else detail
+    return f"{detail} ({without_commands(setting.reason)})" if setting.reason else detail

@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import ExportDevices
+from parkingd.protocol.api.commands import ExportDevices, ReadLog
 from parkingd.protocol.api.outcomes import DeviceChangeList, DeviceFile, Failure
+from parkingd.protocol.operator import device_settings
+from parkingd.storage.history.journal import line_document
 from tests.support.scripted import Stage
 from tests.unit.protocol.devices.settings import apply, command
 
@@ -75,3 +77,26 @@ def test_the_removed_devices_include_those_of_a_gate_that_stays():
     apply(a, lane(MQTT) + BROKER)
     answer = a.ask(command('gates.1.direction = "in"', dry_run=True), DeviceChangeList)
     assert answer.removed == ("gates.1.barrier", "mqtt")
+
+
+@pytest.mark.parametrize("was_stored", [False, True], ids=["new", "stored by 0.4.0"])
+@pytest.mark.parametrize(
+    "keys",
+    [
+        f'kind = "http", url = "http://relay/open?key=hunter2{"x" * 80}", check = "/hunter2"',
+        HTTP + ', headers = { "X.Pin" = "hunter2" }, body = \'a", b = "hunter2\'',
+        HTTP + ', expect = "hunter2"',
+        """kind = "mqtt", topic = "t", payload = '{"token": "hunter2"}'""",
+    ],
+)
+def test_no_command_is_shown_in_the_journal_or_the_log(keys, was_stored, monkeypatch):
+    if was_stored:
+        monkeypatch.setattr(device_settings, "may_be_secret", lambda _: False)
+    a, b = Stage().found("a", "b")
+    for table in (lane(keys), lane(keys.replace("hunter2", "hunter3")), ""):
+        assert "hunter" in str(apply(a, BROKER + table))
+    assert ("hunter" in str(b.lines())) == was_stored
+    handle = b.submit(ReadLog())
+    b.stage.pass_ms(100)
+    for shown in (str(list(map(line_document, b.lines()))), str(b.replies[handle])):
+        assert ("hunter" in shown, "(hidden)" in shown) == (False, True)
