@@ -10,6 +10,7 @@ import os
 import re
 import struct
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta, tzinfo
 from functools import cache
 from io import BytesIO
@@ -93,7 +94,8 @@ def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
     if not (zone := zone or _used):
         zone, path = _local_zone(environ)
     else:
-        path = _file_of(zone, environ) if re.fullmatch(ZONE_NAME, zone, re.ASCII) else None
+        is_name = re.fullmatch(ZONE_NAME, zone, re.ASCII)
+        path = (_file_of(zone, environ) or _file_of_old_name(zone, environ)) if is_name else None
         if path is None and _used and zone == zone_name(_used):
             return _used
     try:
@@ -104,7 +106,7 @@ def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
     except (OSError, ValueError):
         stored = ""
     if not 0 < len(stored) <= ZONE_LENGTH_MAX:
-        hint = "give a name such as Europe/Berlin; the package tzdata has the zones"
+        hint = "give a name such as Europe/Berlin; the packages tzdata and tzdata-legacy have them"
         raise UsageError(
             Coded(
                 f"this machine does not know the time zone {zone[:40]!r}",
@@ -130,6 +132,16 @@ def _local_zone(environ: Mapping[str, str]) -> tuple[str, str | None]:
 def _file_of(zone: str, environ: Mapping[str, str]) -> str | None:
     folders = (environ["TZDIR"],) if environ.get("TZDIR") else ZONE_FOLDERS
     return next(filter(os.path.isfile, (os.path.join(it, zone) for it in folders)), None)
+
+
+def _file_of_old_name(zone: str, environ: Mapping[str, str]) -> str | None:
+    """Browsers report old names such as ``Asia/Calcutta``, whose files Debian 13 has moved to
+    another package. The source text of the database still links them to the present names."""
+    if (source := _file_of("tzdata.zi", environ)) is not None:
+        with suppress(OSError), open(source, encoding="latin-1") as file:
+            if link := re.search(rf"^L (\S+) {re.escape(zone)}$", file.read(), re.MULTILINE):
+                return _file_of(link[1], environ)
+    return None
 
 
 def _rule_in(path: str, name: str) -> str:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from itertools import pairwise
+from itertools import pairwise, product
 from typing import Final, NamedTuple
 
 ZONE_LENGTH_MAX: Final = 120
@@ -73,6 +73,18 @@ def offset_at(zone: str, at_ms: int) -> Offset:
     """The offset of a stored zone at these wall milliseconds. Raises ValueError."""
     offsets = _offsets(zone_rule(zone), 1970 + at_ms // _YEAR_MS)
     return next(it for it in offsets if at_ms < it.until_ms)
+
+
+def local_text(zone: str, at_ms: int) -> str:
+    """A time for people, such as ``2027-01-01 08:00``. Without a stored zone it is in UTC."""
+    local_ms = at_ms + offset_at(zone, at_ms).ms if zone else at_ms
+    day, minute = divmod(local_ms // 60_000, 24 * 60)
+    about = 1970 + local_ms // _YEAR_MS
+    months = product((about - 1, about, about + 1), range(1, 13))
+    year, month = max(it for it in months if _first_day(*it) <= day)
+    date = f"{year}-{month:02}-{day - _first_day(year, month) + 1:02}"
+    text = f"{date} {minute // 60:02}:{minute % 60:02}"
+    return text if zone else f"{text} UTC"
 
 
 @lru_cache(maxsize=64)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
@@ -9,7 +10,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from parkingd.core.events.terms import Terms, parse_days, parse_hours, weekly_phase
-from parkingd.core.time.zones import offset_at
+from parkingd.core.time.zones import local_text, offset_at
 from parkingd.errors import UsageError
 from parkingd.system.time_zones import stored_zone
 
@@ -100,3 +101,16 @@ def test_the_default_zone_is_that_of_the_machine() -> None:
 def test_an_unknown_zone_is_refused(name: str) -> None:
     with pytest.raises(UsageError, match="does not know the time zone"):
         stored_zone(name, {})
+
+
+def test_an_old_name_of_a_zone_needs_no_file_of_its_own(tmp_path) -> None:
+    shutil.copy("/usr/share/zoneinfo/Asia/Kolkata", tmp_path)
+    (tmp_path / "tzdata.zi").write_text("L Kolkata Asia/Calcutta\n")
+    assert stored_zone("Asia/Calcutta", {"TZDIR": str(tmp_path)}) == "Asia/Calcutta IST-5:30"
+
+
+def test_the_text_of_a_local_time_agrees_with_zoneinfo() -> None:
+    zone = stored_zone("Europe/Berlin", {})
+    for at_s in range(1_798_000_000, 1_865_000_000, 80_021):
+        local = datetime.fromtimestamp(at_s, ZoneInfo("Europe/Berlin"))
+        assert local_text(zone, at_s * 1_000) == f"{local:%Y-%m-%d %H:%M}"
