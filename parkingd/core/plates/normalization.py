@@ -37,6 +37,8 @@ UNREADABLE: Final = "NOPLATE"
 """The prefix of the key of a car whose plate could not be read."""
 
 TAG: Final = "RFID"
+_TAG_NUMBER: Final = re.compile(r"(?:0x)?([0-9a-f][0-9a-f :-]*)h?", re.ASCII | re.IGNORECASE)
+_ZEROS: Final = re.compile(r"(?:0x)?0[0 :.-]*h?", re.IGNORECASE)
 _LONG_TAG: Final = re.compile(f"{TAG}[0-9A-F]+|[0-9A-F]{{24}}")
 """The 96 bits of a UHF tag need no prefix, because no plate is as long."""
 
@@ -178,6 +180,17 @@ def _long_tag_key(text: str) -> str | None:
     if not _LONG_TAG.fullmatch(text):
         return None
     return TAG + _hash_letters(text.removeprefix(TAG).encode(), 8) + text[-4:]
+
+
+def tag_key(number: str) -> str | None:
+    """The key of the radio tag with this decimal or hexadecimal number; None for another text."""
+    digits = _TAG_NUMBER.fullmatch(number)
+    return None if digits is None else normalise_plate(TAG + digits[1])
+
+
+def is_resting(number: str) -> bool:
+    """Whether this number has only zeros, which some readers send while they see no tag."""
+    return _ZEROS.fullmatch(number) is not None
 
 
 def is_tag(key: str) -> bool:

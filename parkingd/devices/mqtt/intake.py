@@ -51,8 +51,9 @@ _AVAILABILITY: Final = {
     b"offline": Content.OFFLINE,
     b"stopped": Content.OFFLINE,
 }
-_RETAINED: Final = PassedOver("the message is retained, so it may be of any age")
-_NOT_OWNER: Final = PassedOver("the message has no id, so the owner of the gate records it")
+_RETAINED: Final = PassedOver("the message is retained, so it may be of any age", "retained")
+_EMPTY: Final = PassedOver("the message is empty", "no_car")
+_NOT_OWNER: Final = PassedOver("the message has no id, so the owner of the gate records it", "")
 
 
 class CameraIntake:
@@ -80,12 +81,15 @@ class CameraIntake:
         """Queue the message if it has the camera's topic. An empty one only clears a topic."""
         camera = self._reader.camera
         is_own = message.topic == camera.availability_topic or matches(camera.topic, message.topic)
-        if not (message.payload and is_own):
+        if not is_own:
             return
         contact = DeviceContact(CAMERA, camera.name, SENDER)
         is_state = camera.format.is_loop or message.topic == camera.availability_topic
-        if message.is_retained and not is_state:
-            self._observe(contact._replace(content=Content.OTHER, detail=_RETAINED.reason))
+        if not message.payload or (message.is_retained and not is_state):
+            why = _RETAINED if message.payload else _EMPTY
+            self._observe(
+                contact._replace(content=Content.OTHER, detail=why.reason, ignored=why.cause)
+            )
         elif self._waiting.qsize() >= WAITING_MAX:
             detail = f"{WAITING_MAX} messages are waiting"
             self._observe(contact._replace(cause=Cause.NOT_RECORDED, detail=detail))

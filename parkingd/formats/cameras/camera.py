@@ -10,7 +10,13 @@ from datetime import tzinfo
 from typing import Final
 
 from parkingd.core.lot.devices import IN, OUT
-from parkingd.core.plates.normalization import TAG, UNREAD_WORDS, UNREADABLE, normalise_plate
+from parkingd.core.plates.normalization import (
+    UNREAD_WORDS,
+    UNREADABLE,
+    is_resting,
+    normalise_plate,
+    tag_key,
+)
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.formats import FORMATS, Format
@@ -22,8 +28,6 @@ OPPOSITE: Final = {IN: OUT, OUT: IN}
 
 ANGLES: Final = re.compile(r"(\d{1,3}) *- *(\d{1,3})", re.ASCII)
 """A key of ``directions`` that is a range of degrees. ``315-45`` includes 0."""
-
-_TAG_NUMBER: Final = re.compile(r"(?:0x)?([0-9a-f][0-9a-f :-]*)h?", re.ASCII | re.IGNORECASE)
 
 _NO_DIRECTION: Final = frozenset(
     {"", "-", "unk", "unknow", "unknown", "undefined", "none", "null", "n/a"}
@@ -81,11 +85,13 @@ class Camera:
         """What the message is if it reports no car. Raises UsageError if it has another format."""
         known = self.format
         if meets(message, known.test):
-            return PassedOver("it is a test")
+            return PassedOver("it is a test", "test")
         if (reason := mismatch(message, known.only)) is None:
             for path, value in known.unless.items():
                 if meets(message, {path: value}):
                     return PassedOver(f"by {path}, the car is not passing", "parked")
+            if known.is_tag and is_resting(text_at(message, known.plate) or ""):
+                return PassedOver("the reader sees no tag", "resting")
             return None
         if meets(message, known.heartbeat) and not has(message, known.event):
             return Heartbeat()
@@ -93,19 +99,21 @@ class Camera:
             what = f"the message does not have the format {self.given['format']}"
             raise UsageError(Coded(what, OTHER_FORMAT), _contents(message))
         name = {path: it for path, it in known.only.items() if path == known.camera}
+        if mismatch(message, name) is not None and has(message, known.camera):
+            return PassedOver(reason, "other_camera")
         is_own_car = has(message, known.plate) and mismatch(message, name) is None
-        return PassedOver(reason, "filtered" if is_own_car else "")
+        return PassedOver(reason, "filtered" if is_own_car else "no_car")
 
     def plate_of(self, message: Message, notes: Notes) -> str:
         """The text of the plate, or `UNREADABLE`. Raises UsageError."""
         known = self.format
         text = text_at(message, known.plate)
         if text is None and "plate" in self.given and not is_null(message, known.plate):
-            raise _missing(message, known.plate, "plate")
-        if known.is_tag:
-            number = _TAG_NUMBER.fullmatch(text or "")
-            if not (text := number and normalise_plate(TAG + number[1])):
-                raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
+            error = _missing(message, known.plate, "plate")
+            only = f'only = {{ "{known.plate}" = "*" }}'
+            raise UsageError(str(error), f"{error.hint}; to pass over keep-alives, add {only}")
+        if known.is_tag and not (text := tag_key(text or "")):
+            raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
         key = normalise_plate(text or "")
         if text is None or key is None or key in UNREAD_WORDS or meets(message, known.no_plate):
             notes.why.append(f"{shown(known.plate)} has no readable plate, and the car counts")

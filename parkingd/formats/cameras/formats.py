@@ -90,7 +90,7 @@ def _alert(path: str) -> str:
 _DAHUA_TIME: Final = _in("Picture", "SnapInfo.AccurateTime|SnapInfo.SnapTime")
 _DAHUA_PLATE: Final = _in("Picture", "Plate.PlateNumber")
 _MILESIGHT_PLATE: Final = "plate|license_plate"
-_TAG: Final = "tag|Wiegand.UID|payload"
+_TAG: Final = "tag|Wiegand.UID|PN532.UID|RC522.UID|RDM6300.UID|payload"
 
 FORMATS: Final = {
     "axis": Format(

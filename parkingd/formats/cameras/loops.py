@@ -27,7 +27,7 @@ class LoopState:
             return None
         if text_at(message, path) is None:
             if "state" in given:
-                return PassedOver(f"{path} is missing")
+                return PassedOver(f"{path} is missing", "no_car")
             hint = "give its path as state, or write state = false if every message is a car"
             raise UsageError("the message has no state", hint)
         is_occupied = meets(message, {path: self._camera.format.occupied})
@@ -35,5 +35,5 @@ class LoopState:
             raise UsageError("the state is neither on nor off", "give that of a car as occupied")
         was_occupied, self._is_occupied = self._is_occupied, is_occupied
         if not is_occupied:
-            return PassedOver("the loop is free")
+            return PassedOver("the loop is free", "resting")
         return PassedOver("the loop was occupied already", "occupied") if was_occupied else None

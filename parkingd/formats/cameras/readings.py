@@ -32,8 +32,8 @@ class PassedOver:
     """The message is understood, and there is nothing to record."""
 
     reason: str
-    cause: str = ""
-    """The key of `device_refusals.IGNORED`, if the message has a car of this camera."""
+    cause: str
+    """The key of `device_refusals.IGNORED`; empty only if another node records the message."""
 
 
 @dataclass(frozen=True, slots=True)

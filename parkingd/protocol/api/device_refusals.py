@@ -67,8 +67,13 @@ IGNORED: Final = {
     "beside_camera": "the camera of this lane counts the cars, and the loop does not",
     "superseded": "a later message about this car had arrived first",
     "passage_ended": "the car had since backed out, or passed a gate again",
+    "no_car": "the message has no plate or tag where the camera's format or table expects one",
+    "other_camera": "the message is about another camera",
+    "resting": "the tag reader or the loop reports that nothing is there",
+    "retained": "the broker had stored the message, so it may be of any age",
+    "test": "the message is a test",
 }
-"""Why a valid reading is ignored. A code that is also a warning of a response means the same."""
+"""Why a valid message is ignored. A code that is also a warning of a response means the same."""
 
 
 class BarrierFault(Enum):

@@ -196,7 +196,7 @@ class DeviceContact(NamedTuple):
     clock_offset_ms: int | None = None
     """How far the device's clock is ahead."""
     ignored: str = ""
-    """The key of `device_refusals.IGNORED`, if the message has a car that was ignored."""
+    """The key of `device_refusals.IGNORED`, if the message was passed over."""
     target: str = ""
     """The address of this machine at which the message arrived; empty for MQTT."""
     is_direct: bool = False

@@ -40,3 +40,16 @@ def test_the_message_waits_until_its_gate_has_an_owner(owners, age_ms, requests)
     intake.close()
     assert contacts.get(timeout=60).cause is None
     assert verbs == requests.split()
+
+
+@pytest.mark.parametrize(
+    ("payload", "is_retained", "cause"),
+    [(b"1234", True, "retained"), (b"", False, "no_car"), (b"0", False, "resting")],
+)
+def test_a_message_that_no_node_records_is_counted(payload, is_retained, cause):
+    table = {"format": "tag", "gate": 1, "direction": "in", "topic": "tag"}
+    (camera,), contacts = read_cameras({"north": table}, "a test"), SimpleQueue()
+    intake = CameraIntake(CameraReader(camera), Mock(), contacts.put)
+    intake.receive(Received("tag", payload, is_retained, boot_ms()))
+    intake.close()
+    assert contacts.get(timeout=60).ignored == cause

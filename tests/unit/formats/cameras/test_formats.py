@@ -134,7 +134,7 @@ def test_conditions_of_the_table_are_added_to_those_of_the_format() -> None:
     assert meaning(lane.read(hikvision("A1", "unknown"))) == "track A1"
     assert isinstance(lane.read(hikvision("A1", "reverse")), PassedOver)
     motion = {"eventType": "VMD", "ANPR": {"direction": "forward"}}
-    assert lane.read(motion) == PassedOver("eventType is 'VMD', not 'ANPR'")
+    assert lane.read(motion) == PassedOver("eventType is 'VMD', not 'ANPR'", "no_car")
     lost_only = Lane(one_way("axis") + 'only = { carState = "lost" }')
     assert isinstance(lost_only.read(axis("A1", "new")), PassedOver)
 

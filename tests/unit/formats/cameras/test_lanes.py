@@ -86,7 +86,7 @@ def test_a_condition_on_a_list_is_met_by_any_item(path: str, zones: object, is_m
     assert isinstance(found, Car) if is_met else found.cause == "filtered"
 
 
-def test_a_message_of_another_camera_or_without_a_plate_is_no_ignored_reading() -> None:
+def test_a_message_of_another_camera_or_without_a_plate_has_its_cause() -> None:
     lane = Lane(one_way("frigate") + 'camera = "lane"')
-    assert lane.read(frigate_event("update", "KAPI314", camera="yard")).cause == ""
-    assert lane.read(frigate_event("update", None)).cause == ""
+    assert lane.read(frigate_event("update", "KAPI314", camera="yard")).cause == "other_camera"
+    assert lane.read(frigate_event("update", None)).cause == "no_car"

@@ -93,7 +93,7 @@ def test_an_invalid_car_does_not_affect_the_other_cars_of_a_message() -> None:
     first, second, third = every(own, message)
     assert "no cars.g for the gate" in first.reason
     assert second.args["gate"] == 2
-    assert third == PassedOver("cars.p is missing")
+    assert third == PassedOver("cars.p is missing", "no_car")
 
 
 def test_form_fields_are_parsed_as_values() -> None:

@@ -118,3 +118,26 @@ def test_a_key_of_another_format_is_refused(name: str, keys: str, said: str) -> 
 )
 def test_a_condition_that_no_message_can_meet_is_a_fault(name: str, keys: str) -> None:
     assert list(table_faults(camera(one_way(name) + keys)))
+
+
+@pytest.mark.parametrize("reader", ["Wiegand", "PN532", "RC522", "RDM6300"])
+def test_each_reader_of_tasmota_reports_its_tag(reader: str) -> None:
+    message = {"Time": "2027-01-01T08:00:00", reader: {"UID": "00B61F43"}}
+    assert Lane(one_way("tag")).read(message).args["plate"] == "RFID00B61F43"
+
+
+@pytest.mark.parametrize(
+    ("message", "cause"),
+    [
+        *(({"tag": it}, "resting") for it in (0, "0", "0.00", "0x0", "00-00-00-00")),
+        ({"Time": "2027-01-01T08:00:00", "Other": {"UID": "94D8AA01"}}, "no_car"),
+    ],
+)
+def test_a_message_without_a_tag_is_passed_over_with_its_cause(message: dict, cause: str) -> None:
+    assert Lane(one_way("tag")).read(message).cause == cause
+
+
+def test_the_refusal_of_a_keep_alive_names_the_condition_that_passes_it_over() -> None:
+    table = 'gate = 1\ndirection = "in"\nplate = "car.plate"\n'
+    condition = Lane(table).read({"alive": 1}).hint.rpartition("add ")[2]
+    assert Lane(table + condition).read({"alive": 1}).cause == "no_car"

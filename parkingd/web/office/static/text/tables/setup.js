@@ -57,6 +57,17 @@ export const SETUP = {
   "device.ignored.parked": { en: "Parked car", de: "Geparktes Fahrzeug" },
   "device.ignored.out_of_sight": { en: "Car no longer in view", de: "Fahrzeug nicht mehr im Bild" },
   "device.ignored.wrong_way": { en: "Against the lane", de: "Gegen die Fahrtrichtung" },
+  "device.ignored.no_car": {
+    en: "No plate or tag in the message",
+    de: "Meldung ohne Kennzeichen oder Transponder",
+  },
+  "device.ignored.other_camera": { en: "About another camera", de: "Betrifft eine andere Kamera" },
+  "device.ignored.resting": { en: "Resting state", de: "Ruhezustand" },
+  "device.ignored.retained": {
+    en: "Old message stored by the broker",
+    de: "Alte Meldung aus dem Broker",
+  },
+  "device.ignored.test": { en: "Test message", de: "Testmeldung" },
   "device.ignored.late": { en: "Message too late", de: "Meldung zu spät" },
   "device.ignored.opposite_direction": {
     en: "Rear plate, or reversing",
