@@ -67,13 +67,11 @@ class MqttService:
         """Reconnect if the broker or a camera with a topic has changed."""
         wanted = (broker, [it for it in readers if it.camera.topic])
         if self._session is None or wanted != (self._session.broker, self._session.readers):
-            had_plates = self._session is not None and self._session.broker.plates
-            self.close()
+            old, new = self._session, None
             if broker is not None:
-                self._session = _Session(
-                    broker, wanted[1], self._node, self._observe, had_plates=had_plates
-                )
-                self._session.start()
+                had_plates = old is not None and old.broker.plates
+                new = _Session(broker, wanted[1], self._node, self._observe, had_plates=had_plates)
+            self._replace(new)
 
     def retry(self) -> None:
         """Reconnect if the broker has refused the login, a subscription or a publication."""
@@ -84,14 +82,24 @@ class MqttService:
         """Publish a relay's command, and wait for its confirmation. Raises DeviceError."""
         session = self._session
         send = without_broker if session is None else session.send
-        send(command)
+        try:
+            send(command)
+        except DeviceError:
+            if command.payload is not None or self._session is session:
+                raise
+            self.send(command)  # A change of the settings has interrupted a test.
 
     def close(self) -> None:
         """Disconnect, without waiting for it."""
-        if self._session is not None:
-            self._session.ending.set()
-            self._session.reconnect()
-            self._session = None
+        self._replace(None)
+
+    def _replace(self, new: _Session | None) -> None:
+        old, self._session = self._session, new
+        if old is not None:
+            old.ending.set()
+            old.reconnect()
+        if new is not None:
+            new.start()
 
     def _observe(self, fact: Fact) -> None:
         with suppress(RuntimeError):  # The loop has been closed.
@@ -160,6 +168,7 @@ class _Session(threading.Thread):
             self._observe(EndpointChecked(self.broker.name, Fault.UNAUTHORIZED, STILL_SEALED))
         else:
             self._stay_connected()
+        self._link.set_exception(DeviceError(Fault.NO_ANSWER, "the settings have changed"))
         for intake in self._intakes:
             intake.close()
 
