@@ -240,6 +240,13 @@ class Devices:
         exits = self.loops(is_entry=False)
         return entrances == {LOOP} or not all(self.reads_plates(it, is_entry=False) for it in exits)
 
+    def is_exit(self, gate: int) -> bool:
+        """Whether this gate only leads out, by its own table or else by its cameras."""
+        if gate in self.gates:
+            return self.gates[gate].direction == OUT
+        cameras = (it for it in self.cameras.values() if it.get("gate") == gate)
+        return {it.get("direction") for it in cameras} == {OUT}
+
     def loops(self, *, is_entry: bool) -> list[int]:
         """The gates at which a loop reports the cars in this direction."""
         other_way = OUT if is_entry else IN

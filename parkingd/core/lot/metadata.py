@@ -370,9 +370,12 @@ class LotMetadata:
         return event.body.reason if event is not None and isinstance(event.body, Setting) else ""
 
     def is_closed(self) -> bool:
-        """Whether every gate is closed."""
+        """Whether every gate is closed, apart from those that only lead out."""
+        if CLOSED not in self._modes.values():
+            return False
         gates = range(1, self.gates + 1)
-        return self.gates > 0 and all(self.mode(gate) == CLOSED for gate in gates)
+        entrances = [it for it in gates if not self.devices.is_exit(it)] or gates
+        return self.gates > 0 and all(self.mode(gate) == CLOSED for gate in entrances)
 
     def fullness(self, inside: int) -> tuple[bool, bool]:
         """(almost full, full) with this many cars inside."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.protocol.api.commands import SetMode
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
@@ -108,3 +109,12 @@ def test_a_lamp_that_refuses_the_login_is_tried_again_only_for_a_car() -> None:
     a.track("A1")
     a.stage.pass_ms(READ_MS + 5_000)
     assert values == [None, LIT_MS]
+
+
+def test_a_sign_shows_no_space_while_every_entrance_is_closed() -> None:
+    street = Street()
+    box, exits = street.boxes[0], 'gates.3.direction = "out"\n'
+    apply(box, FILE + exits + 'cameras.west = { plate = "p", gate = 4, direction = "out" }')
+    for gate, mode, shown in ((1, "closed", 2), (2, "closed", 0), (1, "open", 2)):
+        box.submit(SetMode(gate, mode, None))
+        assert street.writes("street", 3_000)[-1][1] == shown
