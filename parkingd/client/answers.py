@@ -307,6 +307,8 @@ class ListedPlate:
     permit: str = ""
     holder: str = ""
     later: tuple[LaterPeriod, ...] = ()
+    parts: tuple[LaterPeriod, ...] | None = None
+    ticket_ends: datetime | None = None
     state: str | None = None
     is_inside: bool | None = None
 
@@ -850,7 +852,7 @@ class Version(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Period:
-    """The traffic of one hour or day."""
+    """The traffic of one hour, day or month."""
 
     begins: datetime
     entries: int
@@ -874,7 +876,7 @@ class ReportTotal:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Report(ListAnswer[Period]):
-    """The traffic of each hour or day."""
+    """The traffic of each hour, day or month."""
 
     by: str
     known_since: datetime | None
@@ -976,6 +978,7 @@ class GateEvent:
     listed: ListedPlate | None = None
     alike: tuple[ListedPlate, ...] | None = None
     has_passed: bool | None = None
+    is_waiting: bool | None = None
     picture: str | None = None
 
 

@@ -402,6 +402,11 @@ class Requests:
         return self._set("pulse_gate", request, reason, gate=gate)
 
     @_request
+    def dismiss(self, gate: int, *, reason: str = "", request: str | None = None) -> Change:
+        """Record that the denied driver has left the gate."""
+        return self._set("dismiss", request, reason, gate=gate)
+
+    @_request
     def device_check(self, gate: int) -> EndpointList:
         """Let every node read the barrier of a gate, without switching it."""
         return self._ask(EndpointList, "device_check", gate=gate)
@@ -473,16 +478,18 @@ class Requests:
         permit: str | None = None,
         holder: str | None = None,
         merge: bool = False,
+        replace: bool = False,
     ) -> Change:
         """Add a plate to the list, or replace its entry. The entry applies from ``valid_from`` to
         ``until``, on ``days`` such as ``"mon-fri"`` and at ``hours`` such as ``"08:00-18:00"`` in
         ``zone``, by default that of the lot. One car of a shared ``permit`` may be inside. A period
         that begins later leaves the present one in effect. With ``merge``, the entry keeps what the
-        call does not mention, including a denial."""
+        call does not mention, including a denial. With ``replace``, no other period stays."""
         access = "deny" if deny else None
         args = {"group": group, "until_ms": _bound_ms(until), "reason": reason or None}
         args |= {"valid_from_ms": _bound_ms(valid_from), "days": days, "hours": hours}
         args |= {"zone": zone, "permit": permit, "holder": holder, "merge": merge or None}
+        args["replace"] = replace or None
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
 
     @_request
@@ -499,6 +506,11 @@ class Requests:
         if not rows:
             raise Refused("usage", "the list of plates is empty")
         return self._import("list_rows", in_batches(rows, texts_of))
+
+    @_request
+    def move_ticket(self, old: str, new: str) -> Change:
+        """Give all periods of a listed plate to another plate."""
+        return self._once(Change, "list_move", old=old, new=new)
 
     @_request
     def unlist_plate(self, plate: str) -> Change:
@@ -724,8 +736,8 @@ class Requests:
         return found
 
     def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
-        """Like `_ask`, for slow requests that must not be retried."""
-        timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
+        """Like `_ask`, for requests that must not be retried."""
+        timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S.get(verb, 0))
         return answer_of(kind, self._send(verb, args, timeout_s, once=True))
 
     def _change(self, kind: type[AnswerT], verb: str, request: str | None, **args: Any) -> AnswerT:

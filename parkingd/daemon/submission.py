@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import replace
 
 from parkingd.config import Config
 from parkingd.control.server import ControlServer
+from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import Now
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.driver import NodeDriver
@@ -17,10 +19,19 @@ from parkingd.devices.notifications.service import NotificationService
 from parkingd.errors import UsageError
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.access_commands import AccessCommand
-from parkingd.protocol.api.commands import ApplyDevices, Command, Direct, Leave, ReadStatus, Track
+from parkingd.protocol.api.commands import (
+    ApplyDevices,
+    Command,
+    Direct,
+    ForgetPlate,
+    Leave,
+    ReadStatus,
+    Track,
+)
 from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.api.notify_commands import AddRecipient
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import read_now
 from parkingd.system.request_errors import fail_request
 from parkingd.system.sdnotify import ServiceManager
@@ -37,6 +48,7 @@ class Submitter:
         access: AccessFeed,
         devices: DeviceFeed,
         notifications: NotificationService,
+        past: PastReader,
         network: Counters,
         manager: ServiceManager,
         shutdown: Shutdown,
@@ -48,6 +60,7 @@ class Submitter:
         self._access = access
         self._devices = devices
         self._notifications = notifications
+        self._past = past
         self._network = network
         self._manager = manager
         self._shutdown = shutdown
@@ -80,6 +93,9 @@ class Submitter:
         if type(command) is AddRecipient:
             self._notifications.prepare(command, lambda it: self._on_checked(handle, it, until_ms))
             return
+        if type(command) is ForgetPlate:
+            self._count_then_forget(handle, command, until_ms)
+            return
         try:
             if type(command) is ApplyDevices:
                 command = self._devices.prepare(command)
@@ -89,6 +105,14 @@ class Submitter:
             self.control.reply(handle, Failure(ErrorCode.USAGE, str(error), error.hint))
             return
         self._submit(handle, command, until_ms, read_now(), arrived_ms)
+
+    def _count_then_forget(self, handle: int, command: ForgetPlate, until_ms: int) -> None:
+        """The search gets half of the time, so that a slow disk prevents no erasure."""
+        self._past.count_lines(
+            normalise_plate(command.plate) or "",
+            (until_ms - read_now().mono_ms) / 2 / 1_000,
+            lambda lines: self._on_checked(handle, replace(command, lines=lines), until_ms),
+        )
 
     def _on_checked(self, handle: int, result: Command | Failure, until_ms: int) -> None:
         if isinstance(result, Failure):

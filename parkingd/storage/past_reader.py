@@ -10,9 +10,9 @@ from typing import TypeVar
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.arguments import past_cursor
-from parkingd.protocol.api.commands import ReadCounts
+from parkingd.protocol.api.commands import LINES_MAX, ReadCounts
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
-from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.lines import LineFilter, Occurrence
 from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadPast
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.counts_table import Counts
@@ -44,6 +44,22 @@ class PastReader:
         since_ms = max(asked.filter.since_ms or 0, self._oldest_ms())
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
         self._store.store.query_past(query, self._replier(handle, sink, "PastList", _page))
+
+    def count_lines(self, plate: str, timeout_s: float, then: Callable[[int | None], None]) -> None:
+        """Count the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None
+        if the disk fails or is too slow."""
+
+        def finish(found: PastAnswer | StorageError | None) -> None:
+            if not timer.cancelled():
+                timer.cancel()
+                then(len(found.lines) if isinstance(found, PastSlice) else None)
+
+        def on_done(found: PastAnswer | StorageError) -> None:
+            with contextlib.suppress(RuntimeError):  # The event loop has closed.
+                self._loop.call_soon_threadsafe(finish, found)
+
+        timer = self._loop.call_later(timeout_s, finish, None)
+        self._store.store.query_past(ReadPast(LineFilter(plate=plate), LINES_MAX), on_done)
 
     def _replier(
         self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[_T], Document]

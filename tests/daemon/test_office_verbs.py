@@ -56,7 +56,8 @@ def test_a_denied_car_is_seen_found_let_in_and_forgotten(cluster: Cluster) -> No
     until(lambda: mary.read("office")["title"] == "Market Street", "mary has the title")
 
     gary.read("exit", "LM481", 1)
-    gary.read("forget", "LM481")
+    assert "lines of the journal" in gary.read("forget", "LM481")["what"]
+    assert "nothing was found" in gary.read("forget", "Example Ltd")["warnings"][0]
     until(lambda: all(plate != "LM481" for _, plate in cars(gary)), "the plate is erased")
     assert ("LM481", "exact") not in found(gary, "LM481")
     for document in (office(), gary.read("search", "LM")):

@@ -21,6 +21,7 @@ from parkingd.protocol.api.commands import (
     Correct,
     CorrectToExit,
     Direct,
+    DismissDriver,
     ExportDevices,
     ForgetMember,
     ForgetPlate,
@@ -30,6 +31,7 @@ from parkingd.protocol.api.commands import (
     LetIn,
     ListPlate,
     ListPlates,
+    MoveTicket,
     NameGate,
     PulseGate,
     ReadCameras,
@@ -248,6 +250,8 @@ class FakeNode:
                 | SetMode()
                 | NameGate()
                 | PulseGate()
+                | DismissDriver()
+                | MoveTicket()
                 | LetIn()
                 | Correct()
                 | Remove()

@@ -5,8 +5,8 @@ from __future__ import annotations
 from parkingd.devices.file import read_file
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices, ReadLot
-from parkingd.protocol.api.outcomes import DeviceChangeList, Failure, Lot
+from parkingd.protocol.api.commands import ApplyDevices, ReadLot, RecordExit
+from parkingd.protocol.api.outcomes import DeviceChangeList, Exit, Failure, Lot
 
 ENTRANCE = '[gates.1]\ndirection = "in"\nplates = { format = "hikvision" }\n'
 BOTH_WAYS = ENTRANCE + '[gates.2]\ndirection = "out"\nplates = { format = "hikvision" }\n'
@@ -46,10 +46,10 @@ class CountedLot:
             self.a.track(plate)
             self._leap(20_000)
 
-    def leave(self, *plates):
+    def leave(self, *plates, view=None):
         dots = []
         for plate in plates:
-            dots.append(self.b.exit(plate, gate=2))
+            dots.append(self.b.ask(RecordExit(plate, 2, None, view=view), Exit).dot)
             self._leap(20_000)
         return dots
 

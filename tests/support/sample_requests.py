@@ -15,6 +15,7 @@ from parkingd.protocol.api.commands import (
     CheckDevice,
     Correct,
     CorrectToExit,
+    DismissDriver,
     ExportDevices,
     ForgetMember,
     ForgetPlate,
@@ -23,6 +24,7 @@ from parkingd.protocol.api.commands import (
     LetIn,
     ListPlate,
     ListPlates,
+    MoveTicket,
     NameGate,
     PulseGate,
     ReadCameras,
@@ -118,6 +120,11 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
     ),
     ("name_gate", {"gate": 3, "name": " Nord  1 ", "request": ID}, NameGate(3, "Nord 1", ID)),
     ("let_in", {"plate": "A1", "gate": 3, "request": ID}, LetIn("A1", 3, ID)),
+    (
+        "dismiss",
+        {"gate": 3, "waiting": "ka 314", "denied_ms": 9, "request": ID},
+        DismissDriver(3, ID, "", "KA314", 9),
+    ),
     ("pulse_gate", {"gate": 3, "reason": "why", "request": ID}, PulseGate(3, ID, "why")),
     ("recipients", {}, notify.ReadRecipients()),
     (
@@ -164,6 +171,7 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
         {"plate": "A", "access": "deny", "until_ms": 9, "group": "season", "reason": " why "},
         ListPlate(ListRow(1, "A", True, 9, "season", "why")),
     ),
+    ("list_move", {"old": "ka 314", "new": "m 1"}, MoveTicket("ka 314", "m 1")),
     ("list_remove", {"plate": "ka 314"}, UnlistPlate("ka 314")),
     (
         "list_rows",

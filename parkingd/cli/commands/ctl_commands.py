@@ -204,9 +204,9 @@ def _set(session: Session) -> int:
 
 def _gate(session: Session) -> int:
     given = session.args
-    if given.mode == "pulse":
+    if verb := {"pulse": "pulse_gate", "dismiss": "dismiss"}.get(given.mode):
         args = {"gate": given.gate, "reason": given.reason}
-        return session.emit(session.change("pulse_gate", args))
+        return session.emit(session.change(verb, args))
     mode = "closed" if given.mode == "close" else given.mode
     args = {"gate": given.gate, "mode": mode, "current": given.if_current, "reason": given.reason}
     return session.emit(session.change("set_mode", args))

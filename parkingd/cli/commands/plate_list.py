@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable
+from operator import itemgetter
 from typing import Any
 
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
@@ -23,8 +24,7 @@ from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.lists.choices import JOINED, KNOWN_PLATES, column_flag
 from parkingd.formats.lists.import_rows import ROW_BYTES, SentRow, in_batches, listed_row, texts_of
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
-from parkingd.formats.lists.known_names import likely_holder
-from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate, periods_of
+from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
 from parkingd.protocol.api.outcomes import ErrorCode
@@ -39,6 +39,8 @@ def run_list(session: Session) -> int:
     match given.action:
         case "add":
             return session.emit(session.call("list_add", _entry_fields(session)))
+        case "move":
+            return session.emit(session.call("list_move", {"old": session.plate, "new": given.new}))
         case "remove":
             args: dict[str, Any] = {"plate": session.plate}
             if (start_ms := _flag_terms(session).from_ms) is not None:
@@ -60,16 +62,13 @@ def _show(session: Session) -> int:
     limit_ms = None if given.ending is None else parse_end("--ending", given.ending, now_ms)
     found = session.call("list", {"group": given.group} if given.group else {})
     if limit_ms is not None and not isinstance(found, Trouble):
-        ending = (it for it in found["items"] if now_ms < _ticket_end_ms(it) <= limit_ms)
-        found["items"] = sorted(ending, key=_ticket_end_ms)
+        now, limit = rfc3339(now_ms), rfc3339(limit_ms)
+        ending = (it for it in found["items"] if now < (it["ticket_ends"] or "") <= limit)
+        found["items"] = sorted(ending, key=itemgetter("ticket_ends"))
         if not found["items"] and session.output == "table":
             session.write(["(none: no ticket ends by then)"])
             return EXIT_DONE
     return session.emit(found)
-
-
-def _ticket_end_ms(entry: Document) -> int:
-    return next((it.end for it in reversed(periods_of(entry)) if not it.is_denied), 0)
 
 
 def _entry_fields(session: Session) -> dict[str, Any]:
@@ -81,6 +80,7 @@ def _entry_fields(session: Session) -> dict[str, Any]:
         entry[name] = getattr(given, name)
     if given.zone if given.merge else terms.is_weekly:
         entry["zone"] = stored_zone(terms.zone, os.environ)
+    entry["replace"] = given.replace or None
     if given.merge:
         cleared = ["until"] * (given.until == "") + ["valid_from"] * (getattr(given, "from") == "")
         entry |= {"merge": True, "clear": ",".join(cleared) or None}
@@ -172,15 +172,12 @@ def _import(session: Session) -> int:
 
 def _column_hints(known: KnownList) -> list[str]:
     """The remedy of the first warning, which names the unused columns."""
-    names = likely_holder(list(known.offered)) * ("holder" not in known.columns)
-    others = [it for it in known.offered if it not in names]
-    flags = {"holder": names or others[:1], "reason": others[-1:]}
-    hints = [
-        " ".join(column_flag(field, it) for it in flags[field])
-        for field in JOINED
-        if flags[field] and field not in known.columns
-    ]
-    return [f"to keep a name or a note, add {' or '.join(hints)}"] if hints else []
+    if known.advice:
+        return ["; ".join(known.advice)]
+    flags = [column_flag(field, "COLUMN") for field in JOINED if field not in known.columns]
+    return (
+        [f"to keep a name or a note, add {' or '.join(flags)}"] if known.offered and flags else []
+    )
 
 
 def _print_format(session: Session, known: KnownList) -> None:
@@ -241,13 +238,13 @@ def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | Non
 
 
 def _beyond_plan(answer: Document) -> list[str]:
-    """The warnings other than the losses, which the plan has named."""
+    """The warnings that the plan has not given already."""
     warnings = answer.get("warnings", ())
     if "remarks" not in answer:  # Version 0.4.0 or older sends no codes.
         return [
             it for it in warnings if not it.startswith(("the request lifts", "the request takes"))
         ]
-    codes = ("denial_lifted", "access_shortened", "details_replaced")
+    codes = ("denial_lifted", "access_shortened", "details_replaced", "plates_expired")
     losses = {it["text"] for it in answer["remarks"] if it["code"] in codes}
     return [it for it in warnings if it not in losses]
 

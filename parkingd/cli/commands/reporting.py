@@ -1,4 +1,4 @@
-"""`report`: the traffic of each hour or day, as a table, JSON or CSV."""
+"""`report`: the traffic of each hour, day or month, as a table, JSON or CSV."""
 
 from __future__ import annotations
 

@@ -142,7 +142,7 @@ _EVERYDAY: Final = {
     ),
     "report": CommandHelp(
         "",
-        "Show traffic and occupancy by hour or by day.",
+        "Show traffic and occupancy by hour, day or month.",
         (
             "report",
             "report --by day --since 30d --format csv > month.csv",
@@ -167,6 +167,7 @@ _EVERYDAY: Final = {
             "gate open 1 --reason fire",
             "gate auto 1",
             "gate pulse 1 --reason delivery",
+            "gate dismiss 1",
         ),
         lot_arguments.add_gate,
         lot_arguments.check_gate,
@@ -182,6 +183,7 @@ _EVERYDAY: Final = {
             "list add ABC123 --from 2027-01-01 --days mon-fri --hours 7-19 --permit P17",
             "list add ABC123 --merge --holder 'Example Ltd'",
             "list --ending 30d",
+            "list move ABC123 DEF456",
             "list remove ABC123",
             "list export",
             "list import season.csv --group season --dry-run",

@@ -132,15 +132,16 @@ def add_report_flags(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--by",
         metavar="PERIOD",
-        choices=("hour", "day"),
+        choices=("hour", "day", "month"),
         default="hour",
-        help="one line for each hour or for each day, in local time; default: hour",
+        help="one line for each hour, day or month, in local time; default: hour",
     )
     parser.add_argument(
         "--since",
         metavar="TIME",
         help="start at this time: 2h (ago), 3d, today, yesterday, 2026-08-01 or 2026-08-01T12:30;"
-        " default: today, or 30d with --by day. Counts are kept for more than a year",
+        " default: today, 30d with --by day, or a year with --by month. Counts are kept for more"
+        " than a year",
     )
     parser.add_argument(
         "--until", metavar="TIME", help="end at this time, in the same formats; default: now"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import shlex
 from typing import Final
 
 from parkingd.cli.grammar.file_arguments import (
@@ -18,7 +19,7 @@ from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
 from parkingd.formats.lists.choices import KNOWN_PLATES
 
-LIST_ACTIONS: Final = ("add", "remove", "import", "export")
+LIST_ACTIONS: Final = ("add", "move", "remove", "import", "export")
 """The subcommands of `list`; without one it shows the list."""
 _TERM_FLAGS: Final = {
     "--from": (
@@ -47,7 +48,8 @@ _TERM_FLAGS: Final = {
 _SWITCHES: Final = {
     "--merge": "with add: change only what the flags name; an empty value clears a field; default:"
     " replace the entry",
-    "--replace": "with import and --group: remove the plates of that group that the file lacks,"
+    "--replace": "with add: remove the plate's other periods, earlier and later; with import and"
+    " --group: remove the plates of that group that the file lacks,"
     " except denied ones; default: they stay",
     "--dry-run": "with import: show the format, the changes and the invalid rows, but change"
     " nothing",
@@ -56,7 +58,8 @@ _ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason", *_T
 _LIST_FLAGS: Final = {
     None: frozenset({"--group", "--ending"}),
     "export": frozenset({"--group"}),
-    "add": _ENTRY_FLAGS | {"--region", "--merge"},
+    "add": _ENTRY_FLAGS | {"--region", "--merge", "--replace"},
+    "move": frozenset({"--region"}),
     "remove": frozenset({"--region", "--from"}),
     "import": _ENTRY_FLAGS
     | {"--replace", "--dry-run", "--dates", "--encoding", "--column", "--word"},
@@ -70,7 +73,8 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         "action",
         metavar="|".join(LIST_ACTIONS),
         nargs="?",
-        help="add: add a plate to the list, or replace its entry; remove: delete its entry; import:"
+        help="add: add a plate to the list, or replace its entry; move: give its entry to the plate"
+        " NEW; remove: delete its entry; import:"
         " add or update the plates in a file; export: write the list as CSV that import reads;"
         " default: show the list",
     )
@@ -81,6 +85,7 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         help="the licence plate; for import, a CSV, .xlsx or JSON file with columns such as plate,"
         " group and until; - for stdin",
     )
+    parser.add_argument("new", metavar="NEW", nargs="?", help="with move: the new plate")
     add_region(parser)
     parser.add_argument(
         "--group",
@@ -133,11 +138,16 @@ def check_list(_: str, given: argparse.Namespace) -> None:
         what = "FILE" if given.action == "import" else "PLATE"
         example = "season.csv" if given.action == "import" else "ABC123"
         raise UsageError(f"{what} is missing", f"{PROGRAM} list {given.action} {example}")
+    if given.action == "move" and given.new is None:
+        raise UsageError("NEW is missing", f"{PROGRAM} list move ABC123 DEF456")
+    if given.action != "move" and given.new is not None:
+        hint = f"put a text with spaces in quotes: {shlex.quote(f'{given.plate} {given.new}')}"
+        raise UsageError(f"unexpected argument {given.new!r}", hint)
     others = sorted(frozenset[str]().union(*_LIST_FLAGS.values()) - _LIST_FLAGS[given.action])
     wrong = [it for it in others if getattr(given, it[2:].replace("-", "_")) not in (None, False)]
     if wrong:
         command = " ".join(filter(None, ("list", given.action)))
         raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")
-    if given.replace and not given.group:
+    if given.action == "import" and given.replace and not given.group:
         raise UsageError("--replace needs --group", "name the group that becomes equal to the file")
     check_file_format(given, KNOWN_PLATES)

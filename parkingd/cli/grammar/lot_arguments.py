@@ -52,7 +52,7 @@ SETTING_TABLE: Final[Table] = (
 )  # fmt: skip
 SETTINGS: Final = tuple(row[0] for row in SETTING_TABLE[1:] if row[0])
 """The settings that `set` can change."""
-MODES: Final = ("open", "close", "auto", "pulse")
+MODES: Final = ("open", "close", "auto", "pulse", "dismiss")
 """The modes that `gate` can set."""
 
 
@@ -149,10 +149,10 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
     """The arguments of `gate`."""
     parser.add_argument(
         "mode",
-        metavar="open|close|auto|pulse",
+        metavar="|".join(MODES),
         help="open: the gate admits every car that is not inside, and its barrier stays open;"
         " close: it admits none; auto: it decides by the free spaces; pulse: its barrier opens"
-        " once",
+        " once; dismiss: the denied driver has left, and no longer waits in the office",
     )
     parser.add_argument("gate", metavar="N", type=int, help="the gate number")
     parser.add_argument(
@@ -172,8 +172,8 @@ def check_gate(_: str, given: argparse.Namespace) -> None:
             f"unknown mode {given.mode!r}: gate takes {', '.join(MODES)}",
             did_you_mean(given.mode, MODES) or f"{PROGRAM} gate close 2",
         )
-    if given.mode == "pulse" and given.if_current is not None:
-        raise UsageError("gate pulse changes no mode", "omit --if-current")
+    if given.mode in ("pulse", "dismiss") and given.if_current is not None:
+        raise UsageError(f"gate {given.mode} changes no mode", "omit --if-current")
 
 
 def add_members(parser: argparse.ArgumentParser) -> None:

@@ -40,7 +40,7 @@ _COMMANDS: Final = {
     "delete del rm reset clear": f"`{PROGRAM} remove PLATE` removes a car, `remove --all` all cars",
     "rename edit fix": f"`{PROGRAM} correct OLD NEW` corrects a plate",
     "history events journal tail": f"`{PROGRAM} log` lists past events, and `watch` follows them",
-    "stats statistics": f"`{PROGRAM} report` counts cars by hour or day",
+    "stats statistics": f"`{PROGRAM} report` counts cars by hour, day or month",
     "config get": f"`{PROGRAM} settings` shows those of the car park; see parkingd --print-config",
     "connect": f"`{PROGRAM} join HOST` connects this node to another one",
     "restore": "for a service, run `parkingd install --restore FILE`; see docs/operate/backup.md",
@@ -56,6 +56,7 @@ _SETTINGS: Final = {
 _LIST_ACTIONS: Final = {
     "deny block ban blacklist": f"{PROGRAM} list add PLATE --deny",
     "allow permit whitelist set edit update": f"{PROGRAM} list add PLATE",
+    "rename mv transfer change": f"{PROGRAM} list move OLD NEW",
     "delete del rm unblock clear": f"{PROGRAM} list remove PLATE",
     "show ls all get find search plates": f"`{PROGRAM} list` shows the known plates",
     "save dump": f"`{PROGRAM} list export > FILE` writes a file that `list import` reads",

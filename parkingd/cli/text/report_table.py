@@ -4,27 +4,29 @@ from __future__ import annotations
 
 from collections import Counter
 from datetime import datetime
+from typing import Final
 
 from parkingd.formats.documents.document_values import Document
+
+_FORMS: Final = {"hour": "%a %Y-%m-%d %H:%M", "day": "%a %Y-%m-%d", "month": "%Y-%m"}
 
 
 def report_rows(report: Document) -> list[list[str]]:
     """The header, a row for each period, and the totals."""
-    items, is_daily = report["items"], report["by"] == "day"
+    items, form = report["items"], _FORMS[report["by"]]
     columns = [name for name in items[0] if name != "begins"]
     head = [
         report["by"].upper(),
         *(it.removesuffix("_s").replace("_", " ").upper() for it in columns),
     ]
     hours = Counter(begins[:16] for begins in {item["begins"] for item in items})
-    rows = [(_period(it["begins"], is_daily, hours[it["begins"][:16]] > 1), it) for it in items]
+    rows = [(_period(it["begins"], form, hours[it["begins"][:16]] > 1), it) for it in items]
     rows.append(("total", report["total"]))
     return [head, *([label, *(_cell(it, row.get(it)) for it in columns)] for label, row in rows)]
 
 
-def _period(begins: str, is_daily: bool, is_repeated: bool) -> str:
+def _period(begins: str, form: str, is_repeated: bool) -> str:
     """``Sat 2026-08-01 14:00``. The hour that the end of summer time repeats has its offset."""
-    form = "%a %Y-%m-%d" if is_daily else "%a %Y-%m-%d %H:%M"
     return datetime.fromisoformat(begins).strftime(f"{form} %z" if is_repeated else form)
 
 

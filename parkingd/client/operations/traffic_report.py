@@ -1,4 +1,4 @@
-"""The procedure `report`: entries, exits, denied cars, peak and mean stay of each hour or day.
+"""The procedure `report`: entries, exits, denied cars, peak and mean stay of each period.
 
 The daemon keeps counts per quarter of an hour, for a year longer than its journal. If it has none
 (version 0.1.0, or a daemon without a data directory), the report is computed from its journal.
@@ -18,7 +18,15 @@ from parkingd.formats.documents.car_events import DAY_MS, HOUR_MS, older_types
 from parkingd.formats.documents.document_values import Document, envelope, midnight_ms, rfc3339
 from parkingd.formats.documents.quarters import GateCount, LotCount, Quarters, quarters_of
 from parkingd.formats.documents.time_corrections import corrected_events
-from parkingd.formats.documents.traffic import COUNTED, DAY, PERIODS, counted, total_row
+from parkingd.formats.documents.traffic import (
+    COUNTED,
+    DAY,
+    HOUR,
+    MONTH,
+    PERIODS,
+    counted,
+    total_row,
+)
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.clock import wall_ms
@@ -47,9 +55,10 @@ def report(
     rows_max: float = math.inf,
 ) -> Document | Trouble:
     """The report, in the car park's zone or else local time. By default it ends now, and begins at
-    midnight or, by day, `DEFAULT_DAYS` ago. ``rows_max``: a larger report is refused."""
+    midnight; by day, `DEFAULT_DAYS` ago; by month, with the same month of last year.
+    ``rows_max``: a larger report is refused."""
     if by not in PERIODS:
-        raise UsageError(f"{by!r} is not a valid period", f"give {' or '.join(PERIODS)}")
+        raise UsageError(f"{by!r} is not a valid period", f"give one of {', '.join(PERIODS)}")
     if isinstance(lot := ask("lot", {}), Trouble):
         return lot
     zone = zone_of_rule(rule) if (rule := lot.get("time_zone_rule")) else None
@@ -72,7 +81,7 @@ def report(
     begins_ms = wall_ms() if first is None else first * QUARTER_MS
     if from_ms < begins_ms - EMPTY_DAYS_MAX * DAY_MS:
         from_ms = begins_ms  # A distant start, such as 1900-01-01, means no start.
-    _check_size((until_ms - from_ms) / (DAY_MS if by == DAY else HOUR_MS), rows_max)
+    _check_size((until_ms - from_ms) / (HOUR_MS if by == HOUR else DAY_MS), rows_max)
     since, until = (datetime.fromtimestamp(ms / 1_000).astimezone() for ms in (from_ms, until_ms))
     periods = counted(
         quarters, by, inside=lot["inside"], since=since, until=until, each_gate=each_gate, zone=zone
@@ -88,6 +97,10 @@ def report(
 
 
 def _default_since_ms(by: str, zone: tzinfo | None) -> int:
+    if by == MONTH:
+        today = datetime.fromtimestamp(wall_ms() / 1_000, zone)
+        first = today.replace(year=today.year - 1, day=1, hour=12)
+        return midnight_ms(round(first.timestamp() * 1_000), zone)
     if by == DAY:
         return wall_ms() - DEFAULT_DAYS * DAY_MS
     return midnight_ms(wall_ms(), zone)

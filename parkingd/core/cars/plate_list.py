@@ -7,8 +7,7 @@ concurrently, both entries are kept, and the later one hides the other if it wou
 (docs/internals/cars.md#known-plates).
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
-same text, unless the two keys name different regions. Before its start, after its expiry and
-outside its days and hours, an entry has no effect.
+same text, unless the two keys name different regions. `rights` says what it means for a car.
 
 Two machines may have used one dot, so the list also has a checksum. A repair then brings back the
 entries that only one side had, including those that the other side has removed. Fingerprints of the
@@ -20,11 +19,10 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Mapping, Sequence, Set
 from hashlib import blake2b
-from itertools import chain
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
-from parkingd.core.cars.tickets import NEVER_MS, Ticket, outdated, replaces
+from parkingd.core.cars.tickets import Ticket, outdated, replaces
 from parkingd.core.events.canonical import encode_list_entry
 from parkingd.core.events.erased import erased_among, erased_key, is_erased
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
@@ -40,7 +38,7 @@ from parkingd.core.events.records import (
     Listed,
     dot_of,
 )
-from parkingd.core.events.terms import NO_TERMS, Phase, Terms, weekly_phase
+from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import (
     REGION_MARK,
     may_be_same_car,
@@ -82,11 +80,6 @@ def hides(later: Listed, earlier: Listed) -> bool:
     return replaces(ticket_of(later), ticket_of(earlier), physical_ms(later[TIME]))
 
 
-def permit_of(entry: Listed) -> str:
-    """The case-insensitive key of the entry's shared permit; empty if it has none."""
-    return "" if is_denied(entry) else terms_of(entry).permit.casefold()
-
-
 def is_denied(entry: Listed) -> bool:
     """Whether the plate of this entry may not come in."""
     return entry[ACCESS] == ACCESS_DENIED
@@ -95,29 +88,6 @@ def is_denied(entry: Listed) -> bool:
 def is_over(entry: Listed, now_ms: int) -> bool:
     """Whether this entry has expired at these wall milliseconds."""
     return entry[UNTIL] is not None and entry[UNTIL] <= now_ms
-
-
-def phase_of(entry: Listed, now_ms: int) -> Phase:
-    """Whether this entry applies at these wall milliseconds, and for how long that holds."""
-    terms = terms_of(entry)
-    from_ms, until_ms = terms.from_ms or 0, NEVER_MS if entry[UNTIL] is None else entry[UNTIL]
-    if now_ms >= until_ms:
-        return Phase(False, until_ms, NEVER_MS)
-    if now_ms < from_ms:
-        return Phase(False, 0, min(from_ms, until_ms))
-    if not terms.is_weekly:
-        return Phase(True, from_ms, until_ms)
-    try:
-        weekly = weekly_phase(terms, now_ms)
-    except ValueError:  # A later version wrote the terms. They must not let a car in.
-        weekly = Phase(is_denied(entry), 0, NEVER_MS)
-    return Phase(weekly.applies, max(weekly.since_ms, from_ms), min(weekly.until_ms, until_ms))
-
-
-def _applies(entry: Listed, now_ms: int) -> bool:
-    if terms_of(entry) == NO_TERMS:
-        return not is_over(entry, now_ms)
-    return phase_of(entry, now_ms).applies
 
 
 def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
@@ -283,38 +253,12 @@ class PlateList:
         found.sort(key=lambda it: terms_of(it).from_ms or 0)
         return found[outdated(list(map(ticket_of, found)), now_ms) :]
 
-    def find(self, key: str, now_ms: int) -> Listed | None:
-        """The entry in effect for a car with this key. An entry of the exact key is preferred to
-        one that differs by having or lacking a region."""
-        found = self._by_plate.get(without_region(key))
-        if found is None:
-            return None
-        if len(found) == 1 and found[0][PLATE] == key:  # The common case.
-            return found[0] if _applies(found[0], now_ms) else None
-        return next((it for it in self.candidates(key, now_ms) if _applies(it, now_ms)), None)
-
-    def denies(self, key: str, now_ms: int) -> bool:
-        """Whether the entry in effect denies a car with this key."""
-        entry = self.find(key, now_ms)
-        return entry is not None and is_denied(entry)
-
-    def validity(self, key: str, now_ms: int) -> Phase:
-        """Whether a car with this key has a ticket that has begun and not ended, whatever its days
-        and hours, and for how long that is sure to hold."""
-        limits = [
-            (terms_of(it).from_ms or 0, it[UNTIL] or NEVER_MS) for it in self.entries_matching(key)
-        ]
-        changes = [0, *chain.from_iterable(limits), NEVER_MS]
-        begun = (it for it in self.candidates(key, now_ms) if (terms_of(it).from_ms or 0) <= now_ms)
-        entry = next((it for it in begun if not is_over(it, now_ms)), None)
-        return Phase(
-            entry is not None and not is_denied(entry),
-            max(it for it in changes if it <= now_ms),
-            min(it for it in changes if it > now_ms),
-        )
-
     def candidates(self, key: str, now_ms: int) -> list[Listed]:
-        """The entries of which `find` returns the first that applies."""
+        """The first of the `periods` of each key that may be this car. The exact key comes first,
+        then the one that was written last."""
+        found = self._by_plate.get(without_region(key), ())
+        if not found or (len(found) == 1 and found[0][PLATE] == key):  # The common cases.
+            return list(found)
         keys = {entry[PLATE] for entry in self.entries_matching(key)}
         present = [self.periods(each, now_ms)[0] for each in keys]
         return sorted(present, key=lambda it: (it[PLATE] == key, _recency(it)), reverse=True)

@@ -2,12 +2,17 @@
 
 The periods of a plate are ordered by their start. Each *governs* from its start until the next one
 begins, so an earlier period never returns. The node and the preview of an import share these rules.
+
+A *renewal* is a period that follows another without a gap, and differs from it only in its dates.
+It extends that period: people see the two `joined`, and what edits or shortens the first also
+changes or ends the renewal. They are still stored apart. So a request or a nightly file can repeat
+either part without deleting the other, and `list remove --from` can take a renewal back.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import Terms
@@ -92,23 +97,62 @@ def written(
     keeps: Collection[str],
     now_ms: int,
     period_ms: int | None = None,
+    *,
+    replaces_all: bool = False,
 ) -> list[Ticket]:
     """The periods after a write. ``keeps``: the fields that the row does not mention; a row without
     both dates changes every period. ``period_ms``: the row edits the period that governs then.
-    Raises ValueError."""
-    found = list(periods)
-    if period_ms is not None and found:
-        old = found[governing(found, period_ms)]
-        found = _with(found, _merged(old, row, keeps), now_ms, old)
+    ``replaces_all``: only the periods that the row writes remain. Raises ValueError."""
+    found = [] if replaces_all else list(periods)
+    if period_ms is not None and periods:
+        edited = with_renewals(periods[governing(periods, period_ms) :])
+        if not _SPAN.issubset(keeps):
+            found, edited = [it for it in found if it not in edited], joined(edited)
+        for old in edited:
+            found = _with(found, _merged(old, row, keeps), now_ms, old)
     else:
-        bases = [it for it in found if not it.is_denied or it.end > now_ms] or [row]
+        bases = [it for it in periods if not it.is_denied or it.end > now_ms] or [row]
         if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
             keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
         if not _SPAN.issubset(keeps):
             bases = [bases[governing(bases, row.end - 1 if "from_ms" in keeps else row.start)]]
         for base in bases:
             found = _with(found, _merged(base, row, keeps), now_ms)
+    found = _without_cut_renewals(periods, found)
     return found[outdated(found, now_ms) :]
+
+
+def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
+    """The first of these periods, and the renewals that extend it."""
+    renewing = takewhile(lambda pair: _is_renewed(*pair), pairwise(periods))
+    return [periods[0], *(renewal for _, renewal in renewing)]
+
+
+def joined(periods: Sequence[Ticket]) -> list[Ticket]:
+    """The periods, each extended by its renewals. They give the same rights at every time."""
+    found: list[Ticket] = []
+    for period in periods:
+        if found and _is_renewed(found[-1], period):
+            found[-1] = found[-1]._replace(until_ms=period.until_ms)
+        else:
+            found.append(period)
+    return found
+
+
+def _is_renewed(period: Ticket, later: Ticket) -> bool:
+    is_equal = later == period._replace(from_ms=later.from_ms, until_ms=later.until_ms)
+    return is_equal and not period.is_denied and later.start <= period.end
+
+
+def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list[Ticket]:
+    """Drop each renewal whose ticket now ends before it. A block for some days drops none."""
+    renewals = [later for period, later in pairwise(before) if _is_renewed(period, later)]
+    found = after[:1]
+    for period in after[1:]:
+        is_cut_off = found[-1].end < period.start and not found[-1].is_denied
+        if not (is_cut_off and period in renewals):
+            found.append(period)
+    return found
 
 
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
@@ -128,14 +172,16 @@ def _with(
     return sorted([*(it for it in rest if it is not edited), new], key=lambda it: it.start)
 
 
-def losses(before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int) -> Losses:
-    """Compare two states of a plate at every time from now on."""
+def losses(
+    before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int, end_ms: int = NEVER_MS
+) -> Losses:
+    """Compare two states of a plate from now until ``end_ms``, the start of some period."""
     lost_ms, fields = [0, 0], dict[str, str]()
     after = after or [Ticket(until_ms=0)]
     edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}
     for at, until in pairwise(sorted(edges) if before else ()):
         old, new = before[governing(before, at)], after[governing(after, at)]
-        if at < old.start:
+        if not old.start <= at < end_ms:
             continue
         is_kept = new.start <= at < new.end and new.is_denied == old.is_denied
         if at < old.end and not is_kept:

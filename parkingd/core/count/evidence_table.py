@@ -12,6 +12,9 @@ from itertools import takewhile
 from typing import Final
 
 from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.rights import (
+    ticket_phase,
+)
 from parkingd.core.cars.stays import Stays
 from parkingd.core.count.history import History
 from parkingd.core.count.visits import Evidence, Reading, UnmatchedExit, Visit, evidence_of
@@ -136,7 +139,7 @@ class EvidenceTable:
         if not (inside := self._stays.seen(slot)):
             return False
         latest = max(inside, key=time_of)
-        self.tickets[slot] = phase = self._plates.validity(latest[PLATE], self._now_ms)
+        self.tickets[slot] = phase = ticket_phase(self._plates, latest[PLATE], self._now_ms)
         return phase.applies
 
     def _mark(self, slot: str) -> None:

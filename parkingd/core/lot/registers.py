@@ -298,6 +298,11 @@ def pulse_key(gate: int) -> str:
     return f"pulse{gate}"
 
 
+def dismissal_key(gate: int) -> str:
+    """The register that has the time of the last denial whose driver was dismissed, as text."""
+    return f"dismissed{gate}"
+
+
 def pulsed_gate_of(key: str) -> int | None:
     """The inverse of `pulse_key`; None for every other register."""
     return _gate_in(_PULSE_KEY.fullmatch(key))

@@ -19,12 +19,15 @@ from __future__ import annotations
 from heapq import heappop, heappush, nsmallest
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.plate_list import PlateList, is_over, permit_of, phase_of
+from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.rights import (
+    rights_of,
+    rights_span,
+)
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
-from parkingd.core.events.records import GROUP, PLATE, TIME, Listed
-from parkingd.core.events.terms import Phase
+from parkingd.core.events.records import PLATE, TIME
 from parkingd.core.lot.groups import GroupSpaces, group_key
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.plates.normalization import without_region
@@ -164,22 +167,15 @@ class GroupCounts:
         if not counted:
             return
         plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
-        for listed in plates.entries_matching(plate):
-            self._note_phase(phase_of(listed, now_ms), slot)
-        entry = plates.find(plate, now_ms)
-        group = None if entry is None else entry[GROUP]
-        known = entry or self._unexpired_entry(plate, now_ms)
-        if known and (permit := permit_of(known)):
+        self._note_span(*rights_span(plates, plate, now_ms), slot)
+        rights = rights_of(plates, plate, now_ms)
+        if permit := rights.permit:
             came = min(stay[TIME] for stay in counted)
             self._permits[slot] = permit
-            self._users.setdefault(permit, {})[slot] = _User(came, plate, group)
+            self._users.setdefault(permit, {})[slot] = _User(came, plate, rights.group)
             self._count_first(permit)
         else:
-            self._count(slot, group, len(counted))
-
-    def _unexpired_entry(self, plate: str, now_ms: int) -> Listed | None:
-        candidates = self._plates.candidates(plate, now_ms)
-        return next((it for it in candidates if not is_over(it, now_ms)), None)
+            self._count(slot, rights.group, len(counted))
 
     def _count_first(self, permit: str) -> None:
         users = self._users[permit]
@@ -199,9 +195,9 @@ class GroupCounts:
             self._counted[slot] = group_key(group), cars
             self._spaces.add_cars(group_key(group), cars)
 
-    def _note_phase(self, phase: Phase, slot: str) -> None:
-        self._valid_from_ms = max(self._valid_from_ms, phase.since_ms)
-        change = phase.until_ms, slot
-        if phase.until_ms < NEVER_MS and change not in self._scheduled:
+    def _note_span(self, since_ms: int, until_ms: int, slot: str) -> None:
+        self._valid_from_ms = max(self._valid_from_ms, since_ms)
+        change = until_ms, slot
+        if until_ms < NEVER_MS and change not in self._scheduled:
             self._scheduled.add(change)
             heappush(self._expiries, change)

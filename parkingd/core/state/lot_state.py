@@ -14,6 +14,10 @@ from enum import Enum
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.cars.plate_list import PlateList, listed_by, without_holder
+from parkingd.core.cars.rights import (
+    Rights,
+    rights_of,
+)
 from parkingd.core.cars.stays import (
     VERB_CORRECT,
     VERB_EXIT,
@@ -164,6 +168,10 @@ class LotState:
             self._group_counts.catch_up(now_ms)
         else:
             self.count.catch_up()
+
+    def rights_of(self, key: str, now_ms: int) -> Rights:
+        """What the list of known plates lets a car with this key do at these wall milliseconds."""
+        return rights_of(self.plate_list, key, now_ms)
 
     def permit_users(self, permit: str, now_ms: int) -> list[str]:
         """See `GroupCounts.permit_users`."""

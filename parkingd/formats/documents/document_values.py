@@ -16,7 +16,10 @@ from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from parkingd.core.cars.tickets import Ticket
+from parkingd.core.cars.rights import (
+    ticket_end_ms,
+)
+from parkingd.core.cars.tickets import Ticket, joined
 from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
@@ -199,6 +202,19 @@ def period_item(period: Ticket) -> Document:
     }
 
 
+def periods_of(entry: Document) -> list[Ticket]:
+    """The stored periods in an item of the answer to `list`."""
+
+    def period(it: Document) -> Ticket:
+        start, end = (
+            at and ms_of(datetime.fromisoformat(at)) for at in (it["valid_from"], it["until"])
+        )
+        texts = {name: it[name] for name in Ticket._fields if name in it}
+        return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
+
+    return [period(it) for it in entry.get("parts") or (entry, *entry["later"])]
+
+
 _ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
     "VehicleList": vehicle_items,
     "Vehicle": vehicle_items,
@@ -226,7 +242,20 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
     for column, fields_of in SPARSE_COLUMNS.items():
         for row, *values in body.get(column, ()):
             items[row] |= fields_of(*values)
+    if kind == "PlateList":
+        for item in items:
+            _join_renewals(item)
     return items
+
+
+def _join_renewals(item: Document) -> None:
+    """Show each period of a listed plate with its renewals, and add when the ticket ends."""
+    stored = periods_of(item) if item["until"] or item["later"] else []
+    if (periods := joined(stored)) != stored:
+        first, *later = map(period_item, periods)
+        item |= first | {"later": later, "parts": list(map(period_item, stored))}
+    end_ms = ticket_end_ms(periods)
+    item["ticket_ends"] = None if end_ms is None else rfc3339(end_ms)
 
 
 def _without_new_columns(rows: Rows, columns: int) -> Rows:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.remarks import code_of
 from parkingd.core.time.ids import Now
-from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE
@@ -81,6 +82,8 @@ def with_record(
 
     def completed(event: Document) -> Document:
         found = _gate_event(queries, event, now, by_hand)
+        if found.get("is_waiting") and event is not past.cars[event["gate"]][0]:
+            found["is_waiting"] = False
         return found | ({"picture": id_} if (id_ := picture_of(event)) else {})
 
     return past._replace(cars={gate: list(map(completed, it)) for gate, it in past.cars.items()})
@@ -90,8 +93,20 @@ def _gate_event(
     queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document] = ()
 ) -> Document:
     """See `document_shapes.GateEvent`. ``by_hand``: the latest entries that people have made."""
-    if (plate := event.get("plate")) is None:
-        return event
+    plate = event.get("plate")
+    found = dict(event) if plate is None else _with_plate(queries, event, now, by_hand)
+    if event["type"] == "denied":
+        denied_ms = ms_of(datetime.fromisoformat(event["time"]))
+        is_at_gate = queries.is_waiting(event.get("gate", 0), plate, denied_ms, now)
+        found["is_waiting"] = is_at_gate and not found.get("has_passed")
+    return found
+
+
+def _with_plate(
+    queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document]
+) -> Document:
+    """The event with what the record has about its plate."""
+    plate = event["plate"]
     facts, listed = queries.plate(plate), _listed(queries, plate, now)
     more: Document = {"text": facts.text, "listed": listed, "group": listed and listed["group"]}
     if event.get("reason") == Denial.ALREADY_INSIDE:

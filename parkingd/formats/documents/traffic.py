@@ -1,4 +1,4 @@
-"""Aggregates quarter-hour counts into hourly or daily traffic.
+"""Aggregates quarter-hour counts into hourly, daily or monthly traffic.
 
 A period begins at a full hour or at midnight, in the given zone or local time. A day on which the
 clocks change has 23 or 25 hours, and the repeated hour is two periods.
@@ -21,7 +21,11 @@ from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 
 HOUR: Final = "hour"
 DAY: Final = "day"
-PERIODS: Final = (HOUR, DAY)
+MONTH: Final = "month"
+PERIODS: Final = (HOUR, DAY, MONTH)
+
+_STEPS: Final = {HOUR: timedelta(hours=1), DAY: timedelta(hours=28), MONTH: timedelta(days=32)}
+"""From the start of a period into the next one. A day has at least 20 hours and at most 28."""
 
 COUNTED: Final = (*MOVES, DENIED)
 """The types of events that a report needs."""
@@ -29,7 +33,7 @@ COUNTED: Final = (*MOVES, DENIED)
 
 @dataclass(slots=True)
 class Period:
-    """One hour or one day, of all gates or of one."""
+    """One hour, day or month, of all gates or of one."""
 
     begins: datetime
     gate: int | None = None
@@ -148,12 +152,14 @@ class _Calendar(NamedTuple):
     def begin(self, time: datetime) -> datetime:
         """The start of the period that contains ``time``. It has a fixed offset, because Python
         compares and adds the times of one zone as if the clocks never changed."""
-        if self.by == DAY:
+        if self.by == MONTH:
+            time = time.astimezone(self.zone).replace(day=1, hour=12)
+        if self.by != HOUR:
             time = datetime.fromtimestamp(midnight_ms(ms_of(time), self.zone) / 1_000, UTC)
         local = time.astimezone(self.zone)
         fixed = timezone(local.utcoffset() or timedelta())
         return local.replace(minute=0, second=0, microsecond=0, tzinfo=fixed)
 
     def next(self, begins: datetime) -> datetime:
-        """When the next period begins. A day has at least 20 hours and at most 28."""
-        return self.begin(begins + timedelta(hours=1 if self.by == HOUR else 28))
+        """When the next period begins."""
+        return self.begin(begins + _STEPS[self.by])

@@ -74,7 +74,7 @@ class ColumnChooser:
     ) -> CarColumns | None:
         """None if no column has the plates. ``cells`` reads the column with an index again. Raises
         UsageError."""
-        plates = self._named(Name.PLATE)
+        plates = self._named(Name.PLATE) or self._named(Name.PLATE_VARIANT)
         self._take("plate", sorted(plates, key=lambda it: it.values.share(looks_like_plate) < 0.5))
         if "plate" not in self._fields:
             return None

@@ -16,7 +16,7 @@ from parkingd.errors import UsageError
 IGNORE: Final = "ignore"
 """As a field: the column is not read. As the meaning of a word: rows with it are skipped."""
 JOINED: Final = {"holder": " ", "reason": ", "}
-"""The fields that may have several columns, and what joins their cells."""
+"""The fields whose cells in several columns become one text, and what joins them."""
 WORDS_SHOWN_MAX: Final = 6
 
 _NEEDS_NO_ESCAPE: Final = re.compile(r'[^"$`\\!]*')
@@ -27,6 +27,8 @@ class Vocabulary(NamedTuple):
 
     fields: tuple[str, ...]
     meanings: tuple[str, ...]
+    repeatable: tuple[str, ...] = ()
+    """The fields that may have several columns."""
 
 
 CARS: Final = Vocabulary(
@@ -35,10 +37,11 @@ CARS: Final = Vocabulary(
 )
 KNOWN_PLATES: Final = Vocabulary(
     (
-        *("plate", "region", "access", "group", "reason"),
+        *("plate", "tag", "region", "access", "group", "reason"),
         *("from", "until", "days", "hours", "zone", "permit", "holder"),
     ),
     ("allow", "deny"),
+    ("plate", "tag", *JOINED),
 )
 
 
@@ -65,8 +68,10 @@ class Choices(NamedTuple):
                     f" as in {column_flag('plate', 'Plate No.')}",
                 )
             for other, name in chosen:
-                is_joined = other == field and field in JOINED
-                if not is_joined and (other == field != IGNORE) != (folded(name) == folded(column)):
+                is_repeatable = other == field and field in known.repeatable
+                if not is_repeatable and (other == field != IGNORE) != (
+                    folded(name) == folded(column)
+                ):
                     raise UsageError(
                         f"{column_flag(field, column)} contradicts {column_flag(other, name)}",
                         "give each field one column, and each column one field",

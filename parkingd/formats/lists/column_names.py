@@ -58,6 +58,10 @@ _PLATES: Final = names_of(
     "biển_số biển_số_xe ทะเบียนรถ ป้ายทะเบียน plat_nomor nomor_polisi nopol",
     "차번호 رقم_اللوحة اللوحة מספר_רכב לוחית_רישוי",
 )
+_PLATE_VARIANTS: Final = names_of(
+    "rego regn reg_plate reg_mark registration_mark lic_plate license_tag licence_tag plate_id"
+)
+_LAST_FILLER: Final = re.compile(r"(?:no|nr|nbr|num|number|nummer)?s?\Z")
 _GATES: Final = names_of(
     "gate gate_number gate_no gate_id gate_name lane lane_number lane_no lane_id lane_name barrier",
     "entry_gate entry_lane entrance_gate access_point",
@@ -187,6 +191,8 @@ class Name(Enum):
     """What the name of a column suggests. Of two columns for one field, the earlier name wins."""
 
     PLATE = auto()
+    PLATE_VARIANT = auto()
+    """Such as ``Reg Number`` or ``Plates``. It counts only where no column has the name `PLATE`."""
     REGION = auto()
     GATE = auto()
     DEVICE = auto()
@@ -236,6 +242,8 @@ def name_of(text: str) -> Name | None:
         return None  # A plate such as REG 123.
     if found is not None:
         return found
+    if _is_plate_variant(text):
+        return Name.PLATE_VARIANT
     is_entry, is_exit = (any(word in known for word in words) for known in (INWARD, OUTWARD))
     rest = {_NAMES.get(word) for word in words if word not in INWARD and word not in OUTWARD}
     if Name.DIRECTION in rest or (is_entry and is_exit and rest <= {Name.STATE, Name.EVENT}):
@@ -247,6 +255,21 @@ def name_of(text: str) -> Name | None:
     if _EXIT_STEM.search(plain(text)) or ("out" in words and "outof" not in plain(text)):
         return Name.EXIT_OTHER
     return Name.STATE if "." in text and name_of(text.rpartition(".")[2]) is Name.STATE else None
+
+
+def without_filler(name: str) -> str:
+    """The `plain` name without a last word such as ``No.``, and without the ending of a plural."""
+    return _LAST_FILLER.sub("", plain(name), count=1)
+
+
+def _is_plate_variant(name: str) -> bool:
+    if any(map(str.isdecimal, name)):
+        return False
+    stem = without_filler(name)
+    has_filler = "#" in name or plain(name) not in (stem, f"{stem}s")
+    core = stem.removeprefix("vehicle").removeprefix("car")
+    is_known = any(it in _PLATES or it in _PLATE_VARIANTS for it in (stem, core))
+    return is_known or (has_filler and f"{stem}number" in _PLATES)
 
 
 def is_utc(text: str) -> bool:
@@ -266,7 +289,7 @@ def count_known_names(cells: Sequence[str]) -> int:
     because the line is then data."""
     if any(letter.isdecimal() for cell in cells for letter in cell):
         return 0
-    return sum(name_of(cell) not in (None, Name.PLATE) for cell in cells)
+    return sum(name_of(cell) not in (None, Name.PLATE, Name.PLATE_VARIANT) for cell in cells)
 
 
 class Columns(NamedTuple):
@@ -288,6 +311,8 @@ class Columns(NamedTuple):
             return found[0] if found else None
 
         plate = find("plate", Name.PLATE)
+        if plate is None and len(names) > 1:  # A single cell may be a title, or a vanity plate.
+            plate = find("plate", Name.PLATE_VARIANT)
         return None if plate is None else cls(plate, find("region", Name.REGION))
 
 

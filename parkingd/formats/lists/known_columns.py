@@ -7,16 +7,33 @@ the access or the period of an entry is either understood or refused with the fl
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from parkingd.core.plates.normalization import TAG
+from parkingd.core.remarks import Coded
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS
 from parkingd.formats.lists.access_words import NO, YES, Access, access_of, codes_of, denial_in
-from parkingd.formats.lists.choices import IGNORE, JOINED, Choices, unclear_column, unclear_header
+from parkingd.formats.lists.choices import (
+    IGNORE,
+    JOINED,
+    Choices,
+    column_flag,
+    unclear_column,
+    unclear_header,
+)
 from parkingd.formats.lists.column_names import Name, name_of, names_of, plain
 from parkingd.formats.lists.column_values import is_empty
-from parkingd.formats.lists.known_names import field_of, likely_holder, split_name, suggested_field
+from parkingd.formats.lists.known_cells import is_whole_plate, looks_like_tag
+from parkingd.formats.lists.known_names import (
+    field_of,
+    likely_holder,
+    may_name_person,
+    names_tags,
+    split_name,
+    suggested_field,
+)
 from parkingd.formats.lists.moments import DAY_FIRST, wall_ms
 from parkingd.formats.lists.plate_cells import looks_like_plate
 
@@ -50,6 +67,19 @@ class Column:
         """How many of its first words look like plates."""
         return sum(map(looks_like_plate, self.words[:_SAMPLE_WORDS_MAX]))
 
+    @property
+    def has_plates(self) -> bool:
+        """Whether most of its first words look like plates."""
+        words = [it for it in self.words[:_SAMPLE_WORDS_MAX] if not is_empty(it)]
+        return 2 * sum(map(is_whole_plate, words)) > len(words)
+
+    @property
+    def has_tags(self) -> bool:
+        """Whether its name and most of its first words suggest radio tags."""
+        words = self.words[:_SAMPLE_WORDS_MAX]
+        is_named = names_tags(self.name) and not _are_row_numbers(words)
+        return is_named and 2 * sum(map(looks_like_tag, words)) > len(words)
+
 
 class Layout:
     """The meaning of the columns of one table."""
@@ -65,10 +95,14 @@ class Layout:
             field: columns[index] for index, field in self._chosen.items() if field != IGNORE
         }
         free = [it for it in columns if it.position not in self._chosen and (it.name or it.words)]
-        self.plates = self._plate_columns(free, has_header=any(it.name for it in columns))
-        """A row lists one plate for each of these columns."""
-        self.fields["plate"] = self.plates[0]
-        free = [column for column in free if column not in self.plates]
+        self.tags = self._chosen_as("tag", columns)
+        self.plates = self._plate_columns(columns, free)
+        """A row lists the cars in each of these columns, and in each of `tags`."""
+        if not (self.plates or self.tags):
+            self.tags = [it for it in free if it.has_tags][:1]
+        if not (self.plates or self.tags):
+            self.plates = [_only_column(columns, free)]
+        free = [column for column in free if column not in (*self.plates, *self.tags)]
         for column in free:
             field = self._field_of(column, columns)
             if field is not None and self.fields.setdefault(field, column) is column:
@@ -83,7 +117,7 @@ class Layout:
         for column in self.unused:
             self._refuse_if_decisive(column, now_ms)
         self.joined = {
-            field: [columns[index] for index, it in self._chosen.items() if it == field]
+            field: self._chosen_as(field, columns)
             or [column for it, column in self.fields.items() if it == field]
             for field in JOINED
         }
@@ -95,19 +129,49 @@ class Layout:
         named = {it.name: it for it in (*self.unused, *self.access) if it.words}
         self._take_holder([named[it] for it in likely_holder(list(named))])
 
+    def doubts(self) -> Iterator[str]:
+        """The warnings about columns that may have plates or tags."""
+        for name in (it.label for it in self.tags if it.position not in self._chosen):
+            remedy = f"if it has plates, add {column_flag('plate', name)}"
+            yield Coded(f"{name!r} is read as radio tags; {remedy}", "read_as_tags", name=name)
+        for it in self.plates:
+            if it.has_tags and not it.words[0].upper().startswith(TAG):
+                flag = column_flag("tag", it.label)
+                text = f"{it.label!r} is read as plates; radio tags need {flag}"
+                yield Coded(text, "tags_as_plates", name=it.label)
+
+    def advice(self) -> Iterator[str]:
+        """How to use the unused columns whose name or values suggest a meaning."""
+        spare = [it for it in self.unused if it.words]
+        names = [it.name for it in spare]
+        holder = likely_holder(names) or list(filter(may_name_person, names))[:1]
+        if holder and not self.joined["holder"]:
+            flags = " ".join(column_flag("holder", it) for it in holder)
+            yield f"the header {holder[-1]!r} suggests a name: to keep it, add {flags}"
+        for it in spare:
+            if it.has_tags:
+                flag = column_flag("tag", it.label)
+                yield f"{it.label!r} seems to have radio tags: to list them, add {flag}"
+            elif it.has_plates:
+                flags = " ".join(column_flag("plate", each.label) for each in (*self.plates, it))
+                flags += "".join(f" {column_flag('tag', each.label)}" for each in self.tags)
+                yield f"the cells of {it.label!r} look like plates: to list them, add {flags}"
+
+    def _chosen_as(self, field: str, columns: Sequence[Column]) -> list[Column]:
+        return [columns[index] for index, it in self._chosen.items() if it == field]
+
     def _take_holder(self, columns: list[Column]) -> None:
         self.joined["holder"] = self.joined["holder"] or columns
         self.unused = [it for it in self.unused if it not in self.joined["holder"]]
 
-    def _plate_columns(self, free: list[Column], *, has_header: bool) -> list[Column]:
+    def _plate_columns(self, columns: Sequence[Column], free: list[Column]) -> list[Column]:
+        """The columns that are chosen or named as plates."""
         likely = max(free, key=lambda column: column.plate_count, default=None)
-        named = [column for column in free if name_of(split_name(column.name)[0]) is Name.PLATE]
-        first = self.fields.get("plate") or max(named, key=lambda it: it.plate_count, default=None)
-        if first is None:
-            if likely is None or has_header or len(free) > 1:
-                cells = [it.name or "".join(it.words[:1]) for it in free]
-                raise unclear_header(cells, likely.label if likely else "1")
-            return [likely]
+        named = _named(free, Name.PLATE) or _named(free, Name.PLATE_VARIANT)
+        chosen = self._chosen_as("plate", columns)
+        if not (chosen or named):
+            return []
+        first, *others = chosen or [max(named, key=lambda it: it.plate_count)]
         if first in named and likely and likely.plate_count and _are_row_numbers(first.words):
             raise unclear_column(
                 likely.label, f"looks more like plates than {first.name!r}", "plate"
@@ -118,7 +182,7 @@ class Layout:
             if column is not first and column.plate_count
             if plain(column.name) == plain(first.name) != "" or _names_further_plate(column.name)
         )
-        return [first, *further]
+        return [first, *others, *further]
 
     def _field_of(self, column: Column, columns: Sequence[Column]) -> str | None:
         field, words = field_of(column.name), column.words
@@ -202,6 +266,26 @@ class Layout:
             for at_ms in times
         ):
             raise unclear_column(column.label, "has dates that may be expiries", "until", "from")
+
+
+def plate_example(columns: Sequence[Column]) -> str:
+    """The column that a hint proposes for the plates; a placeholder if none has any."""
+    likely = max(columns, key=lambda column: column.plate_count, default=None)
+    if likely is None:
+        return "1"
+    return likely.label if likely.plate_count or not likely.name else "COLUMN"
+
+
+def _only_column(columns: Sequence[Column], free: list[Column]) -> Column:
+    """The plates of a list without a header. Raises UsageError for any other list."""
+    if len(free) != 1 or any(it.name for it in columns):
+        cells = [it.name or "".join(it.words[:1]) for it in free]
+        raise unclear_header(cells, plate_example(free))
+    return free[0]
+
+
+def _named(columns: list[Column], name: Name) -> list[Column]:
+    return [it for it in columns if name_of(split_name(it.name)[0]) is name]
 
 
 def _names_further_plate(name: str) -> bool:

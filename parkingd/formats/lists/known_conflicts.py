@@ -23,15 +23,13 @@ def resolve(
     left_out: list[BadRow | SkippedRow] = []
     for row in sorted(rows, key=rank, reverse=True):
         rival = next((it for it in used if _compete(it, row, now_ms)), None)
-        if rival is None and len(used) < PERIODS_MAX:
+        if rival is None:
             used.append(row)
-        elif rival is None:
-            left_out.append(
-                BadRow(
-                    row.line,
-                    Coded(f"too many periods: {PERIODS_MAX} for a plate", "too_many_periods"),
-                )
-            )
+            if len(used) > PERIODS_MAX:
+                farthest = max(used, key=lambda it: it.ticket.start)
+                used.remove(farthest)
+                reason = Coded(f"too many periods: {PERIODS_MAX} for a plate", "too_many_periods")
+                left_out.append(BadRow(farthest.line, reason))
         elif rival.ticket == row.ticket or row.ticket.end <= rival.ticket.start:
             left_out.append(
                 SkippedRow(

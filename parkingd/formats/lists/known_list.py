@@ -46,7 +46,15 @@ from parkingd.formats.lists.choices import (
 from parkingd.formats.lists.column_names import Columns, is_total, names_of, plain
 from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.json_objects import ObjectArray
-from parkingd.formats.lists.known_columns import Column, Layout
+from parkingd.formats.lists.known_cells import (
+    has_more_than_a_plate,
+    not_one_plate,
+    plates_in,
+    stands_for_no_plate,
+    tags_in,
+)
+from parkingd.formats.lists.known_columns import Column, Layout, plate_example
+from parkingd.formats.lists.known_names import names_tags
 from parkingd.formats.lists.moments import (
     DAY_FIRST,
     MONTH_FIRST,
@@ -58,8 +66,12 @@ from parkingd.formats.lists.moments import (
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
+from parkingd.formats.lists.separated import TITLE_LINES_MAX
 from parkingd.formats.lists.workbook import Workbook
-from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import LISTED_MAX, TEXT_LENGTH_MAX
+
+ROWS_MAX: Final = 3 * LISTED_MAX
+"""A full list has two periods for each plate, and a file may also have rows to leave out."""
 
 _NO_LIMIT: Final = names_of(
     "unlimited permanent forever never always indefinite no_expiry no_limit open",
@@ -68,9 +80,6 @@ _NO_LIMIT: Final = names_of(
 )
 """Words in a column of dates that mean: no limit."""
 _DATE_FORMATS: Final = {DAY_FIRST: r"\bdd\Wmm\Wyy", MONTH_FIRST: r"\bmm\Wdd\Wyy"}
-_NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
-_PLATE_AND_NAME: Final = re.compile(r"(?:\S*\d.*|[A-Z][a-z]+) [A-Z][a-z]{2}")
-_PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*\s[a-z]{3}")
 _DIGIT: Final = re.compile(r"\d")
 _LENGTHS_MAX: Final = {
     "group": GROUP_LENGTH_MAX,
@@ -124,10 +133,16 @@ class KnownList:
     def __init__(self, source: IO[bytes], options: ReadOptions, now_ms: int) -> None:
         """Raises UsageError if the list as a whole is unreadable or unclear."""
         self._options, self._now_ms = options, now_ms
-        self._records, self._text = open_records(source, options.encoding, options.choices)
+        self._records, self._text = open_records(
+            source, options.encoding, options.choices, line_break="\n"
+        )
         self.form = self._records.form
         self.columns: dict[str, str] = {}
         """The column names for each field that is read."""
+        self.car_columns: dict[str, str] = {}
+        """The columns that name the cars, each with ``plate`` or ``tag``."""
+        self.advice: dict[str, None] = {}
+        """See `Layout.advice`."""
         self.unused: dict[str, None] = {}
         self.offered: dict[str, str] = {}
         """The columns that have no certain meaning, each with ``holder`` or `IGNORE`."""
@@ -140,6 +155,12 @@ class KnownList:
         self._matched: set[str] = set()
         """The cells to which ``--word`` can apply."""
         self._zero_dates: dict[str, None] = {}
+        self._doubts: dict[str, None] = {}
+        self._broken: dict[tuple[int, str], str] = {}
+        """(line, tidy cell) -> the cell with its line breaks."""
+        self._split_cells: list[str] = []
+        self._without_digits: list[str] = []
+        self._keys: set[str | None] = set()
         tables = self._tables()
         layouts = self._layouts(tables)
         self._order = self._date_order(layouts)
@@ -156,18 +177,36 @@ class KnownList:
     def _tables(self) -> dict[tuple[str, ...] | None, list[Record]]:
         """The records by their column names. JSON objects may differ in their keys."""
         tables: dict[tuple[str, ...] | None, list[Record]] = {}
-        for record in self._records:
+        for count, record in enumerate(self._records):
+            if count == ROWS_MAX:
+                raise _too_long(f"{ROWS_MAX:,} rows")
             if isinstance(record, BadRow):
                 self.rows.append(record)
                 continue
             cells = list(map(tidy, record.cells))
+            self._broken |= {(record.line, tidy(it)): it for it in record.cells if "\n" in it}
             if _is_remark(record.names, cells):
                 self.remarks[record.line] = " ".join(filter(None, cells))
             else:
                 tables.setdefault(record.names, []).append(record._replace(cells=cells))
-        if None in tables:
+        if None in tables and (names := self._take_header_of_tags(tables[None])):
+            tables[names] = tables.pop(None)
+        elif None in tables:
             self._drop_title(tables[None])
         return tables
+
+    def _take_header_of_tags(self, records: list[Record]) -> tuple[str, ...]:
+        """Remove and return a header that names tags and no plates; empty if there is none."""
+        if any(field == "plate" for field, _ in self._options.choices.columns):
+            return ()
+        for place, header in enumerate(records[:TITLE_LINES_MAX]):
+            if any(map(names_tags, header.cells)):
+                if not any(it.has_tags for it in _columns(header.cells, records[place + 1 :])):
+                    break
+                self.remarks |= {it.line: " ".join(it.cells).strip() for it in records[:place]}
+                del records[: place + 1]
+                return tuple(header.cells)
+        return ()
 
     def _drop_title(self, records: list[Record]) -> None:
         """Remove the title above a list that has no known header. Raises UsageError if it has
@@ -182,8 +221,7 @@ class KnownList:
         ):
             return
         if title not in first.cells and not self._options.choices.columns:
-            likely = max(_columns(first.cells, below), key=lambda column: column.plate_count)
-            raise unclear_header(first.cells, likely.label)
+            raise unclear_header(first.cells, plate_example(_columns(first.cells, below)))
         self.remarks[records.pop(0).line] = title
 
     def _layouts(
@@ -205,8 +243,13 @@ class KnownList:
                 layout.guess_holder()
             self.offered |= {it.label: IGNORE if it in layout.unused else "holder" for it in spare}
             layouts.append((records, layout))
+            self.car_columns |= {it.label: "plate" for it in layout.plates}
+            self.car_columns |= {it.label: "tag" for it in layout.tags}
+            self.advice |= dict.fromkeys(layout.advice())
+            self._doubts |= dict.fromkeys(layout.doubts())
             read = {field: [column] for field, column in layout.fields.items()}
-            read |= {"plate": layout.plates, "access": list(layout.access), **layout.joined}
+            read |= {"plate": layout.plates, "tag": layout.tags}
+            read |= {"access": list(layout.access), **layout.joined}
             for field in filter(read.get, KNOWN_PLATES.fields):
                 self.columns[field] = ", ".join(column.label for column in read[field])
             self.unused |= dict.fromkeys(column.label for column in layout.unused)
@@ -259,19 +302,37 @@ class KnownList:
             is_denied = (
                 True if Access.DENY in meanings else False if Access.ALLOW in meanings else None
             )
-            cells = [cell for column in layout.plates if (cell := _cell(record, column))]
-            for cell in cells or [""]:
-                self.rows.append(self._row(record, layout, cell, is_denied))
+            has_cars = self._add_cars(record, layout, is_denied)
             for column, meaning in said.items():
                 if (
                     meaning is Access.UNCLEAR
-                    and cells
+                    and has_cars
                     and not (is_denied or self._options.is_denied)
                 ):
                     lines = unclear.setdefault(column.label, {})
                     lines.setdefault(_cell(record, column), record.line)
         for label, lines in unclear.items():
             raise unclear_words(label, lines, KNOWN_PLATES)
+
+    def _add_cars(self, record: Record, layout: Layout, is_denied: bool | None) -> bool:
+        """Add a row for each plate and tag of this record. Returns whether it has any."""
+        filled = [it for it in (*layout.plates, *layout.tags) if _cell(record, it)]
+        if not filled:
+            self.rows.append(self._row(record, layout, "", is_denied))
+        for column in [it for it in filled if not is_empty(_cell(record, it))] or filled:
+            cell = _cell(record, column)
+            cars_in = tags_in if column in layout.tags else plates_in
+            try:
+                cars = cars_in(self._broken.get((record.line, cell), cell))
+            except ValueError as error:
+                self.rows.append(BadRow(record.line, str(error)))
+                continue
+            if len(cars) > 1:
+                self._split_cells.append(" + ".join(cars))
+            self.rows += [self._row(record, layout, it, is_denied) for it in cars]
+        if len(self._keys) > LISTED_MAX:
+            raise _too_long(f"{LISTED_MAX:,} plates")
+        return bool(filled)
 
     def _row(
         self, record: Record, layout: Layout, cell: str, is_denied: bool | None
@@ -286,6 +347,10 @@ class KnownList:
         permit = texts["permit"] if layout.is_export else _value(texts["permit"])
         try:
             plate = self._plate(cell, texts["region"], group + reason + permit + holder)
+            if normalise_plate(cell) in UNREAD_WORDS or (
+                stands_for_no_plate(cell) and not layout.is_export
+            ):
+                raise ValueError(Coded(f"{cell!r} is a placeholder, not a plate", "not_a_plate"))
             for field, length_max in _LENGTHS_MAX.items():
                 if len(texts[field]) > length_max:
                     raise ValueError(f"the {field} has more than {length_max} characters")
@@ -301,6 +366,9 @@ class KnownList:
             hours = parse_hours(_value(texts["hours"].strip("[]")))
         except ValueError as error:
             return BadRow(record.line, str(error))
+        self._keys.add(normalise_plate(plate))
+        if not (layout.is_export or _DIGIT.search(plate)):
+            self._without_digits.append(plate)
         flags = self._options.defaults
         terms = Terms(
             flags.terms.from_ms if is_empty(texts["from"]) else from_ms,
@@ -326,16 +394,8 @@ class KnownList:
         plate = read_plate(cell, region, others, self._text)
         if isinstance(plate, BadPlate):
             raise ValueError(plate.reason)
-        if _NOT_ONE_PLATE.search(cell) or _PLATE_AND_REMARK.search(cell) or _has_text(cell):
-            raise ValueError(
-                Coded(
-                    f"{cell!r} is not one plate: give each plate in full, in its own cell",
-                    "not_one_plate",
-                    cell=cell,
-                )
-            )
-        if normalise_plate(cell) in UNREAD_WORDS:
-            raise ValueError(Coded(f"{cell!r} is a placeholder, not a plate", "not_a_plate"))
+        if has_more_than_a_plate(cell):
+            raise not_one_plate(cell)
         return plate
 
     def _limit(self, text: str, is_end: bool) -> int | None:
@@ -403,6 +463,14 @@ class KnownList:
             self.warnings.append(
                 Coded(f"unused columns: {', '.join(self.unused)}", "unused_columns")
             )
+        self.warnings += self._doubts
+        if cells := shortened(self._split_cells):
+            text = f"read as several cars of one holder: {cells}"
+            self.warnings.append(Coded(text, "cells_split", cells=cells))
+        if 0 < 2 * len(self._without_digits) <= len(self._keys):
+            cells = shortened(self._without_digits)
+            text = f"read as plates, although they have no digit: {cells}"
+            self.warnings.append(Coded(text, "plates_without_digits", cells=cells))
         if self._zero_dates:
             cells = shortened(list(self._zero_dates))
             self.warnings.append(Coded(f"read as no expiry: {cells}", "no_expiry", cells=cells))
@@ -431,12 +499,12 @@ def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
     is_sum = is_total(first) and all(map(str.isdecimal, others)) and not looks_like_plate(first)
     is_heading = not others and denial_in(first) and not _DIGIT.search(first)
     is_comment = first.startswith("#") and not any(map(looks_like_plate, others))
-    return bool(is_comment or is_heading or is_sum or names == tuple(cells))
+    return bool(is_comment or is_heading or is_sum or (names and list(map(tidy, names)) == cells))
 
 
-def _has_text(cell: str) -> bool:
-    """Whether words follow or precede the plate in this cell."""
-    return " " in cell and bool(denial_in(cell) or _PLATE_AND_NAME.match(cell))
+def _too_long(limit: str) -> UsageError:
+    reason = Coded(f"the file has more than {limit}", "list_too_long", count=LISTED_MAX)
+    return UsageError(reason, f"the list holds {LISTED_MAX:,} plates; nothing was changed")
 
 
 def _columns(names: Sequence[str], records: Sequence[Record]) -> list[Column]:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from parkingd.formats.lists.column_names import names_of, plain
+from parkingd.formats.lists.column_names import names_of, plain, without_filler, words_of
 
 _UNTIL: Final = names_of(
     "until valid_until valid_to valid_thru valid_through expires expires_on expiry expiry_date",
@@ -57,6 +57,11 @@ _PERMITS: Final = names_of(
     "permit permit_id permit_no permit_number shared_permit Ausweisnummer Parkausweis",
     "numéro_de_permis número_de_permiso numero_permesso vergunningsnummer",
 )
+_TAGS: Final = names_of(
+    "tag tag_id tag_uid uid rfid rfid_tag rfid_uid rfid_card card card_id card_uid badge badge_id",
+    "fob key_fob epc chip transponder Karte Karten",
+)
+_PERSONS: Final = names_of("name owner holder driver tenant resident member customer master")
 _FIRST_NAMES: Final = names_of("first_name given_name forename Vorname prénom nombre nome voornaam")
 _HOLDERS: Final = names_of(
     "last_name surname family_name Nachname Familienname apellido apellidos cognome achternaam",
@@ -107,6 +112,18 @@ def likely_holder(names: Sequence[str]) -> list[str]:
     found = {plain(name): name for name in names}
     kinds = ([found[it] for it in known if it in found] for known in (_FIRST_NAMES, _HOLDERS))
     return [columns[0] for columns in kinds if columns]
+
+
+def may_name_person(name: str) -> bool:
+    """Whether a word of this column's name suggests a person. That is enough only for advice."""
+    words = words_of(name)
+    is_number = without_filler(name) != plain(name).removesuffix("s") or "id" in words
+    return not is_number and any(it in _PERSONS for it in words)
+
+
+def names_tags(name: str) -> bool:
+    """Whether a column with this name may have radio tags. In the US, a tag is also a plate."""
+    return without_filler(split_name(name)[0]) in _TAGS
 
 
 def suggested_field(name: str) -> str | None:

@@ -11,23 +11,23 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from datetime import datetime
 from functools import cache, partial, reduce
 from typing import NamedTuple
 
-from parkingd.core.cars.tickets import Ticket, losses, written
+from parkingd.core.cars.tickets import Ticket, joined, losses, written
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
-from parkingd.core.remarks import Coded, reworded
+from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document, ms_of, period_item
+from parkingd.formats.documents.document_values import Document, period_item, periods_of
 from parkingd.formats.lists.known_conflicts import resolve
 from parkingd.formats.lists.known_list import KnownList, PlateRow
 from parkingd.formats.lists.records import BadRow, shortened
+from parkingd.protocol.operator.list_warnings import EXPIRED, PlateWrite, kept_periods, naming
 from parkingd.protocol.operator.list_writes import LIST_FULL
 from parkingd.protocol.values.limits import LISTED_MAX
-from parkingd.system.time_zones import stored_zone
+from parkingd.system.time_zones import stored_zone, used_zone
 
 
 class PlannedPlate(NamedTuple):
@@ -38,19 +38,6 @@ class PlannedPlate(NamedTuple):
     after: Sequence[Ticket] = ()
     lines: Sequence[int] = ()
     """Its lines in the file."""
-
-
-def periods_of(entry: Document) -> list[Ticket]:
-    """The periods in an item of the answer to `list`."""
-
-    def period(it: Document) -> Ticket:
-        start, end = (
-            at and ms_of(datetime.fromisoformat(at)) for at in (it["valid_from"], it["until"])
-        )
-        texts = {name: it[name] for name in Ticket._fields if name in it}
-        return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
-
-    return [period(it) for it in (entry, *entry["later"])]
 
 
 class ImportPlan:
@@ -85,9 +72,7 @@ class ImportPlan:
         self._write_all()
         self._make_room()
         self.left_out.sort()
-        for start, keys in self._named.items():
-            plates = shortened(keys)
-            self.warnings.append(reworded(start, start + plates, plates=plates))
+        self.warnings += [naming(start, shortened(keys)) for start, keys in self._named.items()]
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """``changes``, of which those that take something away come first, and ``unchanged``."""
@@ -150,6 +135,8 @@ class ImportPlan:
     def _write(self, key: str, rows: list[PlateRow]) -> None:
         now_ms, before = self._now_ms, self._listed.get(key, [])
         after = self._merged(before, rows)
+        if after == joined(before):  # An export has one row for a period and its renewals.
+            after = before
         lifts = losses(before, after, now_ms).denial_ms > 0
         denial = next(filter(self._is_denied, self._same_car(key)), key if lifts else None)
         is_stated = not lifts and any(it.is_denied for it in rows)
@@ -168,9 +155,10 @@ class ImportPlan:
                 named
             )
         if after[-1].end <= now_ms:
-            self._named[Coded("already expired, and without effect: ", "plates_expired")].append(
-                named
-            )
+            self._named[EXPIRED].append(named)
+        write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
+        for start, plate in kept_periods(write, now_ms, used_zone()):
+            self._named[start].append(plate)
         self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))
         # A write can leave a later period in place that the merge has ended.
         later = [it for it in before if it.start > now_ms and it not in after]

@@ -24,19 +24,21 @@ _OTHER_FORMS: Final = {
 
 
 def open_records(
-    source: IO[bytes], encoding: str | None, choices: Choices = NO_CHOICES
+    source: IO[bytes], encoding: str | None, choices: Choices = NO_CHOICES, line_break: str = " "
 ) -> tuple[Records, TextSource | None]:
     """The records of this file, and its text if it is a text file. ``encoding`` is the command-line
-    option. Raises UsageError."""
+    option. ``line_break`` stands between the lines of a cell. Raises UsageError."""
     source.seek(0)
     beginning = source.read(SAMPLE_BYTES)
     for mark, form in _OTHER_FORMS.items():
         if beginning.startswith(mark):
             raise UsageError(f"{form} is not a list of cars", "give a CSV, .xlsx or JSON file")
     if beginning.startswith(_WORKBOOKS):
-        return Workbook(source, choices), None
+        return Workbook(source, choices, line_break), None
     text = TextSource(source, named_columns, encoding)
     for _, line in text.lines():
         if line is not None and line.strip() and not is_comment(line):
-            return objects_of(text) if is_json(line) else SeparatedText(text, choices), text
-    return SeparatedText(text, choices), text
+            if is_json(line):
+                return objects_of(text), text
+            break
+    return SeparatedText(text, choices, line_break), text

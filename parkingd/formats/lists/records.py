@@ -128,3 +128,10 @@ def shortened(items: Sequence[object]) -> str:
     """The first of these items, and the number of the others."""
     more = len(items) - ITEMS_SHOWN_MAX
     return ", ".join(map(str, items[:ITEMS_SHOWN_MAX])) + (f" and {more} more" if more > 0 else "")
+
+
+def joined_lines(cell: str, line_break: str) -> str:
+    """The cell with single spaces between its words, and ``line_break`` between its lines."""
+    if cell.isprintable():
+        return " ".join(cell.split())
+    return line_break.join(" ".join(it.split()) for it in cell.splitlines() if it.strip())

@@ -14,7 +14,15 @@ from typing import Final, cast
 
 from parkingd.formats.lists.choices import NO_CHOICES, Choices
 from parkingd.formats.lists.column_names import header_rank
-from parkingd.formats.lists.records import BadRow, Block, Record, Records, Table, block_of
+from parkingd.formats.lists.records import (
+    BadRow,
+    Block,
+    Record,
+    Records,
+    Table,
+    block_of,
+    joined_lines,
+)
 from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
 
 TITLE_LINES_MAX: Final = 30
@@ -38,8 +46,10 @@ def named_columns(text: str) -> int:
 class SeparatedText(Records):
     """A table with one separator."""
 
-    def __init__(self, source: TextSource, choices: Choices = NO_CHOICES) -> None:
-        self._source = source
+    def __init__(
+        self, source: TextSource, choices: Choices = NO_CHOICES, line_break: str = " "
+    ) -> None:
+        self._source, self._line_break = source, line_break
         beginning = [(n, line) for n, line in islice(source.lines(), TITLE_LINES_MAX) if line]
         found = _header(beginning, choices)
         if found is not None:
@@ -117,7 +127,7 @@ class SeparatedText(Records):
                 break
             taken += 1
             text = f"{text}\n{more}"
-            cells = fields_of(text, self._separator) if '"' in more else None
+            cells = fields_of(text, self._separator, self._line_break) if '"' in more else None
         if cells is None:
             return BadRow(line, "broken quotes"), 1
         for _ in range(taken):
@@ -126,7 +136,7 @@ class SeparatedText(Records):
         return Record(line, self._names, cells) if is_row else None, 1 + taken
 
 
-def fields_of(text: str, separator: str) -> list[str] | None:
+def fields_of(text: str, separator: str, line_break: str = " ") -> list[str] | None:
     """The fields without spaces around them; None for quotes that are not closed."""
     if '"' not in text:
         return list(map(str.strip, text.split(separator)))
@@ -134,7 +144,7 @@ def fields_of(text: str, separator: str) -> list[str] | None:
         rows = csv.reader(
             text.splitlines(keepends=True), strict=True, delimiter=separator, skipinitialspace=True
         )
-        return [" ".join(field.split()) for field in next(rows, [])]
+        return [joined_lines(field, line_break) for field in next(rows, [])]
     except csv.Error:
         return None
 

@@ -33,7 +33,7 @@ def _limit(kind: int, value: int) -> None:
 def _text(cell: object) -> str:
     match cell:
         case str():
-            return " ".join(cell.strip()[:CELL_LENGTH_MAX].split())
+            return cell.strip()[:CELL_LENGTH_MAX]
         case datetime() if cell.time() == time():
             return cell.date().isoformat()
         case datetime():

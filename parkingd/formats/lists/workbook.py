@@ -22,7 +22,7 @@ from typing import IO, Final
 from parkingd.errors import UsageError
 from parkingd.formats.lists.choices import Choices
 from parkingd.formats.lists.column_names import header_rank
-from parkingd.formats.lists.records import Block, Record, Records, block_of, in_blocks
+from parkingd.formats.lists.records import Block, Record, Records, block_of, in_blocks, joined_lines
 from parkingd.formats.lists.separated import TITLE_LINES_MAX
 
 _READER: Final = Path(__file__).with_name("sheet_reader.py")
@@ -42,8 +42,9 @@ _Row = tuple[str, int, list[str]]
 class Workbook(Records):
     """The sheet with the list."""
 
-    def __init__(self, source: IO[bytes], choices: Choices) -> None:
+    def __init__(self, source: IO[bytes], choices: Choices, line_break: str = " ") -> None:
         """Raises UsageError."""
+        self._line_break = line_break
         self._lines = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
         weakref.finalize(self, self._lines.close)
         _convert(source, self._lines)
@@ -66,7 +67,8 @@ class Workbook(Records):
 
     def _rows(self) -> Iterator[_Row]:
         self._lines.seek(0)
-        return map(json.loads, self._lines)
+        for sheet, number, cells in map(json.loads, self._lines):
+            yield sheet, number, [joined_lines(it, self._line_break) for it in cells]
 
     def blocks(self) -> Iterator[Block]:
         """The rows of the sheet below its header."""

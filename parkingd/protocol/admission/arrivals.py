@@ -42,6 +42,8 @@ class _Denied(NamedTuple):
     reason: Denial
     passage: bytes
     mono_ms: int
+    shown: str | None
+    """The plate in its line of the journal, which may be that of an earlier reading."""
 
 
 class Arrivals:
@@ -103,7 +105,7 @@ class Arrivals:
         if denied is None or denied.reason is not Denial.PLATE_DENIED:
             return None
         now_ms = self._shared.clock.cluster_time_ms(now)
-        if not self._shared.replica.state.plate_list.denies(denied.plate, now_ms):
+        if not self._shared.replica.state.rights_of(denied.plate, now_ms).is_blocked:
             return None  # Its entry has changed, and must not admit another plate.
         is_same_passage = car.passage is not None and car.passage.id == denied.passage
         if is_same_passage and not is_unreadable(car.key):
@@ -167,19 +169,23 @@ class Arrivals:
         self._shared.replies.when_decided(note)
 
     def is_new_denial(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
-        """Note a denial by the state of the lot. False if this car has just had it."""
+        """Note a denial by the state of the lot. False if the gate still shows it for this car."""
         if reason is Denial.PASSAGE_ENDED:
             return False
         passage = car.request if car.passage is None else car.passage.id
-        before = self._denied.get(car.gate)
-        if self._just_denied(car, now) in (None, car.key):
-            denied = _Denied(car.key, reason, passage, now.mono_ms)
-            self._shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
-            if car.waiting is None:
-                self._waiting_cars.note_car(car.key, car.gate, now)
-        is_repeated = False
-        if before is not None and before.reason is reason:
-            reread_ms = self._shared.replica.state.metadata.reread_ms
+        shared, before = self._shared, self._denied.get(car.gate)
+        last = shared.journal.gate_cars().last(car.gate, shared.clock.cluster_time_ms(now))
+        if before and last and (last.reason, last.plate) != (before.reason, before.shown):
+            before = None  # Another car has come since.
+        is_repeated = reason == car.earlier.denial
+        if not is_repeated and before is not None and before.reason is reason:
+            reread_ms = shared.replica.state.metadata.reread_ms
             is_reread = before.plate == car.key and now.mono_ms - before.mono_ms < reread_ms
             is_repeated = is_reread or before.passage == passage
-        return not is_repeated and reason != car.earlier.denial
+        if self._just_denied(car, now) in (None, car.key):
+            shown = last.plate if last and is_repeated else car.key
+            denied = _Denied(car.key, reason, passage, now.mono_ms, shown)
+            shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
+            if car.waiting is None:
+                self._waiting_cars.note_car(car.key, car.gate, now)
+        return not is_repeated

@@ -122,7 +122,9 @@ class Entering:
         shared, guess = self._shared, command.guess
         if guess is None or (key := key_of(shared, guess)) is None:
             return command
-        is_denied = shared.replica.state.plate_list.denies(key, shared.clock.cluster_time_ms(now))
+        is_denied = shared.replica.state.rights_of(
+            key, shared.clock.cluster_time_ms(now)
+        ).is_blocked
         return replace(command, plate=guess) if is_denied else command
 
     def on_request(self, handle: int, command: AskToEnter, deadline_ms: int, now: Now) -> None:

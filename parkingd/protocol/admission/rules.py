@@ -9,7 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from parkingd.core.cars.plate_list import is_denied, is_over, permit_of, terms_of
+from parkingd.core.cars.plate_list import is_denied, terms_of
+from parkingd.core.cars.rights import (
+    Rights,
+    Standing,
+)
 from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.events.records import DETAILS, PLATE, REASON, Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN
@@ -28,12 +32,10 @@ def look_up(
     stay, which may have another plate."""
     if not state.plate_list.entries:
         return None, None
-    listed = state.plate_list.find(key, now_ms)
-    if listed is None:
-        known = state.plate_list.candidates(key, now_ms)
-        entry = next((it for it in known if not is_denied(it)), None)
-        return None, entry and Refusal(Denial.UNKNOWN_PLATE, *_why_not_in_effect(entry, now_ms))
-    if permit := permit_of(listed):
+    rights = state.rights_of(key, now_ms)
+    if (listed := rights.in_effect) is None:
+        return None, _lapse(rights)
+    if permit := rights.permit:
         users = (it for it in state.permit_users(permit, now_ms) if is_inside(state, it))
         first = next(users, key)
         if not may_be_same_car(first, key) and (waiting is None or waiting[PLATE] != first):
@@ -60,10 +62,9 @@ def is_permit_drafted(
     state: LotState, car: PendingEnter, drafts: Iterable[Event], now_ms: int
 ) -> bool:
     """Whether the current round of the mode `strong` admits a car of this car's permit."""
-    permit = "" if car.listed is None else permit_of(car.listed)
+    permit = "" if car.listed is None else state.rights_of(car.listed[PLATE], now_ms).permit
     plates = (it.body.plate for it in drafts if isinstance(it.body, Enter))
-    entries = (state.plate_list.find(plate, now_ms) for plate in plates)
-    return bool(permit) and any(it is not None and permit_of(it) == permit for it in entries)
+    return bool(permit) and any(state.rights_of(it, now_ms).permit == permit for it in plates)
 
 
 def _unlisted(state: LotState, key: str) -> Refusal:
@@ -73,11 +74,15 @@ def _unlisted(state: LotState, key: str) -> Refusal:
     return Refusal(Denial.UNKNOWN_PLATE, "the plate is not on the list", cause)
 
 
-def _why_not_in_effect(entry: Listed, now_ms: int) -> tuple[str, str]:
-    """The hint and the cause."""
-    terms = terms_of(entry)
-    if is_over(entry, now_ms):
-        return "the entry of this plate has expired", "expired"
-    if now_ms < (terms.from_ms or 0):
-        return "the entry of this plate has not begun yet", "not_begun"
-    return f"the entry of this plate applies only {terms.schedule}", "outside_hours"
+def _lapse(rights: Rights) -> Refusal | None:
+    """Why the car's ticket is not in effect; None if the car has none."""
+    if rights.ticket is None:
+        return None
+    match rights.standing:
+        case Standing.EXPIRED:
+            why = "has expired"
+        case Standing.NOT_BEGUN:
+            why = "has not begun yet"
+        case _:
+            why = f"applies only {terms_of(rights.ticket).schedule}"
+    return Refusal(Denial.UNKNOWN_PLATE, f"the entry of this plate {why}", rights.standing.value)

@@ -317,6 +317,22 @@ class PulseGate(Attributed):
     gate: int
     request: bytes | None
     reason: str = ""
+    waiting: str | None = None
+    denied_ms: int | None = None
+    """As in `DismissDriver`."""
+
+
+@dataclass(frozen=True, slots=True)
+class DismissDriver(Attributed):
+    """Record that the denied driver has left the gate."""
+
+    gate: int
+    request: bytes | None
+    reason: str = ""
+    waiting: str | None = None
+    """The plate of the denial. The command is refused if another car has come since."""
+    denied_ms: int | None = None
+    """The time of that denial, as the journal shows it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -379,6 +395,9 @@ class LetIn(Attributed):
     gate: int
     request: bytes | None
     reason: str = ""
+    waiting: str | None = None
+    denied_ms: int | None = None
+    """As in `DismissDriver`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -409,6 +428,16 @@ class ListPlate(Attributed):
     row: ListRow
     period_ms: int | None = None
     """Edit the period that governs at this time, instead of adding one."""
+    replaces_all: bool = False
+    """No other period of the plate stays."""
+
+
+@dataclass(frozen=True, slots=True)
+class MoveTicket(Attributed):
+    """Give all periods of a listed plate to another plate."""
+
+    old_plate: str
+    new_plate: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -440,6 +469,9 @@ class ForgetPlate(Attributed):
     """Erase a plate from the history. Idempotent."""
 
     plate: str
+    lines: int | None = None
+    """How many lines of the journal have the plate, up to `LINES_MAX`. The daemon counts them,
+    because the node reads no disk. None: the number is not known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -564,9 +596,12 @@ SetLot: TypeAlias = (
     | SetMode
     | NameGate
     | PulseGate
+    | DismissDriver
 )
 """Performed by `LotSettings.perform`."""
-ListChange: TypeAlias = ListPlate | ListPlates | UnlistPlate
+AtGate: TypeAlias = LetIn | PulseGate | DismissDriver
+"""What an attendant can do about a waiting car."""
+ListChange: TypeAlias = ListPlate | ListPlates | MoveTicket | UnlistPlate
 """Performed by `KnownPlates.perform`."""
 Write: TypeAlias = (
     CarChange
@@ -705,6 +740,10 @@ _VIEW: Final = (
     *(Argument(it, types.FLAG) for it in CameraView._fields[1:]),
 )
 _REASON: Final = Argument("reason", types.REASON, "The reason, for the journal", default="")
+_WAITING: Final = (
+    Argument("waiting", types.NORMALISED_PLATE, "Act only if this denied car is still at the gate"),
+    Argument("denied_ms", types.TIME, "The time of its denial, from `office`"),
+)
 _GROUP: Final = Argument("group", types.GROUP, "The group of known plates", default="")
 _PERIOD: Final = Argument(
     "period_ms", types.TIME, "Only the period with this start; a past time means the present one"
@@ -801,7 +840,8 @@ def _prepare_remove(fields: Fields) -> Fields:
 
 
 def _prepare_list_add(fields: Fields) -> Fields:
-    return {"row": entry_row(1, str(fields["plate"]), fields), "period_ms": fields["period_ms"]}
+    row = entry_row(1, str(fields["plate"]), fields)
+    return {"row": row, "period_ms": fields["period_ms"], "replaces_all": bool(fields["replace"])}
 
 
 def _prepare_journal(fields: Fields) -> Fields:
@@ -831,7 +871,7 @@ VERBS: Final = {verb.name: verb for verb in (
          _LANES, (*_READING, _TIME, *_PASSAGE, Argument("is_entry", types.FLAG)),
          changes=True, prepare=_prepare_reading),
     Verb("let_in", LetIn, "Record a car whatever the rules say, and open the barrier", "Change",
-         _STAFF, (*_READING, _REASON), changes=True),
+         _STAFF, (*_READING, _REASON, *_WAITING), changes=True),
     Verb("import_rows", ImportRows, "Import past entries and exits; duplicate rows are skipped",
          "ImportResult", _OPERATORS, (required("rows", IMPORT_ROWS, "The cars"),), changes=True),
     Verb("correct", Correct, "Correct the plate of a car that is inside", "Change", _STAFF,
@@ -882,7 +922,9 @@ VERBS: Final = {verb.name: verb for verb in (
     _setting("set_mode", SetMode, "Hold a gate open or closed, or return it to auto",
              _GATE, required("mode", Choice(registers.MODES), "The mode"), roles=_STAFF),
     Verb("pulse_gate", PulseGate, "Open the barrier of a gate once", "Change", _STAFF,
-         (_GATE, _REASON, _REQUEST), changes=True, needs_quorum=False),
+         (_GATE, _REASON, _REQUEST, *_WAITING), changes=True, needs_quorum=False),
+    Verb("dismiss", DismissDriver, "Record that the denied driver has left the gate", "Change",
+         _STAFF, (_GATE, _REASON, _REQUEST, *_WAITING), changes=True, needs_quorum=False),
     Verb("name_gate", NameGate, "Set the display name of a gate", "Change", _OPERATORS,
          (_GATE, required("name", types.GATE_NAME, "The name; empty: none"), _REASON, _REQUEST),
          changes=True),
@@ -918,10 +960,15 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("list", ReadList, "The list of known plates", "PlateList", _READERS, (_GROUP,)),
     Verb("list_add", ListPlate, "Put a plate on the list of known plates, or change it", "Change",
          _STAFF,
-         (_PLATE, *ENTRY_ARGUMENTS, _PERIOD),
+         (_PLATE, *ENTRY_ARGUMENTS, _PERIOD,
+          Argument("replace", types.FLAG, "Remove all other periods of the plate")),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
+    Verb("list_move", MoveTicket, "Give the entry of a known plate to another plate", "Change",
+         _STAFF, (required("old", types.PLATE, "The listed plate", "old_plate"),
+                  required("new", types.PLATE, "The plate that takes its place", "new_plate")),
+         changes=True),
     Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
          _STAFF, (_PLATE, _PERIOD), changes=True),
 

@@ -104,6 +104,10 @@ class ListedPlate:
     """A permit of several plates, of which one may be inside."""
     holder: str = ""
     later: tuple[LaterPeriod, ...] = ()
+    parts: Omitted[tuple[LaterPeriod, ...]] = None
+    """If a renewal has extended a period: all periods as they were given."""
+    ticket_ends: WallMs | None = None
+    """When the last period that allows the plate ends; null if it has no end, or there is none."""
     state: Omitted[str] = None
     """In `office` and `search`: ``valid``, ``blocked``, ``expired``, ``not_begun`` or
     ``outside_hours``."""
@@ -193,7 +197,7 @@ class Invitation:
 
 @dataclass(frozen=True, slots=True)
 class Period:
-    """The traffic of one hour or day."""
+    """The traffic of one hour, day or month."""
 
     begins: Annotated[str, Form.LOCAL_MINUTE]
     """In local time, such as ``2026-08-01T12:00+02:00``."""
@@ -222,7 +226,7 @@ class ReportTotal:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The traffic of each hour or day."""
+    """The traffic of each hour, day or month."""
 
     by: str
     """``hour`` or ``day``."""
@@ -394,6 +398,8 @@ class ListPreview:
     warnings: Warnings
     question: ListQuestion | None
     """If there is one, nothing was read."""
+    car_columns: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
+    """The columns that name the cars, each with ``plate`` or ``tag``. To add one, choose all."""
     offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """The columns without a certain meaning, each with the guess ``holder`` or ``ignore``."""
     removals: tuple[PreviewedRemoval, ...]
@@ -424,6 +430,8 @@ class GateEvent(PastEvent):
     """For the denial of a plate without an entry: up to four similar entries, blocks first."""
     has_passed: Omitted[bool]
     """For a denial: true if the car has since come in, perhaps under a similar plate."""
+    is_waiting: Omitted[bool]
+    """For a denial: whether the driver is still at the gate, as far as the node knows."""
     picture: Omitted[str]
     """The office's port of this node serves the camera's picture at ``/pictures/`` and this id."""
 

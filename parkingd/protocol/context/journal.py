@@ -71,6 +71,7 @@ from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.context.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
+from parkingd.protocol.context.gate_cars import GateCars
 from parkingd.protocol.members import Member
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_count import save_corrections
@@ -193,6 +194,15 @@ class Journal:
         """The authors of the corrections that come next: see `registers.ACTION`."""
         self.published_seq = last_seq
         """The highest durable seq."""
+        self._gate_cars = GateCars(replica)
+        self._gate_cars_seq = last_seq
+
+    def gate_cars(self) -> GateCars:
+        """The last car of each gate, including the lines that are not saved yet."""
+        if unseen := self.used_seq - self._gate_cars_seq:
+            self._gate_cars.note(self._new[-unseen:])
+            self._gate_cars_seq = self.used_seq
+        return self._gate_cars
 
     # --- adding lines --------------------------------------------------------------------
 
@@ -520,7 +530,10 @@ class Journal:
         the wall time before which lines are deleted."""
         if self._replica.state.stays.erased:
             self._new = list(map(self._without_erased_spellings, self._new))
-        taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
+        gate_cars, erased = self.gate_cars(), self._newly_erased()
+        if erased or self._moved:
+            gate_cars.clear()
+        taken = tuple(self._new), tuple(self._moved), erased, self._forget_before
         self._new, self._moved, self._forget_before, self._deferred = [], [], None, 0
         return taken
 

@@ -1,4 +1,6 @@
-"""Applies the rule of `approaches` to the requests at gates that have a camera.
+"""Applies the rule of `approaches` to the messages of cameras.
+
+The rule is a guess about noisy input. The request of a person or a program is exact, and passes.
 
 The node that has the client screens each reading before it is decided. It answers a rear plate
 itself. Any other reading goes on, with the record of its car (`Earlier`) and with or without the
@@ -19,7 +21,7 @@ from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_ADMITTED
 from parkingd.core.events.records import EFFECT_TIME, EXTRA, EXTRA_FLAGS, GATE
 from parkingd.core.lot.registers import STRICT
-from parkingd.core.plates.normalization import NO_READING, unreadable_key
+from parkingd.core.plates.normalization import NO_READING, is_unreadable, unreadable_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
@@ -86,7 +88,7 @@ class CameraLanes:
                 shared.outbox.reply(handle, uncounted_loops.response(shared, command, now))
                 return None
             return command
-        if (view := self._view(command)) is None:
+        if (view := command.view) is None or not 1 <= command.gate <= state.metadata.gates:
             return command
         effect = command.request and state.stays.request_effect(command.request)
         if effect and shared.event_time_ms(now) - physical_ms(effect[EFFECT_TIME]) >= LIVE_MS:
@@ -113,7 +115,7 @@ class CameraLanes:
                 self._ignore(handle, command, plate, said.WARNING_GONE, now)
                 return None
         car = self._join(old, new, now)
-        earlier = Earlier(car.key, car.denial)
+        earlier = Earlier(car.key, car.denial if self._is_denial_shown(car, old, now) else "")
         ends_stay = bool(plate) and is_inside and not new.is_entry
         is_over = approaches.is_standing(car) and not ends_stay
         shut = said.WARNING_GONE if is_gone else said.WARNING_STANDING if is_over else ""
@@ -124,6 +126,20 @@ class CameraLanes:
             new, noted, before, view.camera, not plate, shut, car.closes_ms is not None
         )
         return replace(command, earlier=earlier)
+
+    def _is_denial_shown(self, car: Approach, old: Approach | None, now: Now) -> bool:
+        """Whether the gate still shows this car's denial, so that another needs no line. A driver
+        who was dismissed, and comes back, is shown anew."""
+        if old is None or not car.denial:
+            return False
+        cars, now_ms = self._shared.journal.gate_cars(), self._shared.clock.cluster_time_ms(now)
+        if (line := cars.last(car.gate, now_ms)) is None:
+            return True
+        known, plate = self._gates[car.gate], line.plate or ""
+        shown = next(reversed(known.values())) if is_unreadable(plate) else known.get(plate)
+        if line.reason != car.denial or shown is None or shown.id != car.id:
+            return False
+        return car.began_ms == old.began_ms or cars.waiting(car.gate, now_ms) is not None
 
     def _screen_loop(self, command: _R, view: CameraView, now: Now) -> _R:
         """A report that is not clearly later than the loop's last car becomes a retry of it."""
@@ -147,20 +163,11 @@ class CameraLanes:
 
     def on_let_in(self, command: LetIn, now: Now) -> None:
         """Begin a new passage, so that the rear plate of this car is no exit."""
-        reading = AskToEnter(command.plate, command.gate, command.request)
-        if (view := self._view(reading)) is not None:
-            plate, new = self._read(reading, view, now)
+        camera = self._shared.replica.state.metadata.devices.camera_at(command.gate, is_entry=True)
+        if camera is not None and command.plate != NO_READING:
+            reading = AskToEnter(command.plate, command.gate, command.request)
+            plate, new = self._read(reading, CameraView(camera), now)
             self._share(new._replace(key=plate, is_recorded=True), now)
-
-    def _view(self, command: _Reading) -> CameraView | None:
-        """None if the rule does not apply to this request."""
-        metadata = self._shared.replica.state.metadata
-        if command.plate == NO_READING or not 1 <= command.gate <= metadata.gates:
-            return None
-        if command.view is not None:
-            return command.view
-        name = metadata.devices.camera_at(command.gate, is_entry=isinstance(command, AskToEnter))
-        return None if name is None else CameraView(name)
 
     def _read(self, command: _Reading, view: CameraView, now: Now) -> tuple[str, Approach]:
         """The key of the plate, which is empty if it is unreadable, and the reading."""

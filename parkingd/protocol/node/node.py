@@ -40,6 +40,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    AtGate,
     CheckDevice,
     Command,
     Leave,
@@ -99,6 +100,7 @@ from parkingd.protocol.lanes.pulses import LIVE_MS
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node.schedule import Schedule
 from parkingd.protocol.node.wiring import wire
+from parkingd.protocol.operator.waiting_drivers import refusal_of_click
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_count import start_count
 from parkingd.protocol.routing.delegated_forms import LaneCommand
@@ -436,6 +438,8 @@ class Node:
             case Opening() | Opened() | BarrierQuery() | ApproachSeen():
                 self._lanes.receive(sender, message, now)
             case PastAsk() | PastChanges() | PastWant() | PastPage() | PastPush() | PastAck():
+                if isinstance(message, PastPush):
+                    shared.journal.gate_cars().note(message.lines)
                 self._past.receive(member, sender.link, message, now)
             case _:
                 assert_never(message)
@@ -533,6 +537,11 @@ class Node:
         self._schedule.wake()
         if until_ms is None:
             self._shared.outbox.reply(handle, TOO_LATE)
+            return
+        if isinstance(command, AtGate) and (
+            refusal := refusal_of_click(self._shared, command, now)
+        ):
+            self._shared.outbox.reply(handle, refusal)
             return
         cameras = self._lanes.cameras
         if isinstance(command, LetIn):

@@ -76,13 +76,15 @@ class Arrivals:
 
     def _listing(self, recipient: Recipient, plate: str, now_ms: int) -> tuple[str, str] | None:
         """Why the recipient wants to hear of this plate, and what the list says about it."""
-        plates, word = self._shared.replica.state.plate_list, re.escape(recipient.marked)
-        for it in map(ticket_of, plates.candidates(plate, now_ms)):
-            about = "; ".join(filter(None, (it.holder, it.group, it.reason)))
-            if recipient.blocked and plates.denies(plate, now_ms):
-                return "blocked", about
-            if word and re.search(rf"(?i)(?<!\w){word}(?!\w)", f"{it.group}\n{it.reason}"):
-                return "marked", about
+        rights = self._shared.replica.state.rights_of(plate, now_ms)
+        if rights.entry is None:
+            return None
+        period, word = ticket_of(rights.entry), re.escape(recipient.marked)
+        about = "; ".join(filter(None, (period.holder, period.group, period.reason)))
+        if recipient.blocked and rights.is_blocked:
+            return "blocked", about
+        if word and re.search(rf"(?i)(?<!\w){word}(?!\w)", f"{period.group}\n{period.reason}"):
+            return "marked", about
         return None
 
 

@@ -21,25 +21,28 @@ from parkingd.core.plates.normalization import (
     region_of,
     without_region,
 )
+from parkingd.core.remarks import Coded
 from parkingd.core.state.erased_spellings import (
     ONE_REGION,
     all_regions_until,
     covered_until,
     lacks_register,
 )
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.access.actions import record_action
-from parkingd.protocol.api.commands import ForgetPlate
+from parkingd.protocol.api.commands import LINES_MAX, ForgetPlate
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.readings.car_repairs import invalid_plate
 
-WARNING_AWAY: Final = "members_away"
+WARNING_AWAY: Final = Coded("members_away", "members_away")
 
 
 def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
-    """Erase the plate, and report what is retained. A car that is inside must leave first."""
+    """Erase the plate, and report what was found and what is retained. A car that is inside must
+    leave first. A plate that this node lacks is erased too, because a member may have it."""
     plate = normalise_plate(text := command.plate)
     if plate is None:
         return invalid_plate(text)
@@ -56,6 +59,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
+    found = _findings(state, keys, len(listed), command.lines)
     dots, now_ms = [], shared.event_time_ms(now)
     for key in keys:
         if key == without_region(plate) and not region_of(plate):
@@ -65,11 +69,34 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         event = shared.replica.mint(Setting(erasure_register(erased_key(key)), value, None), now_ms)
         dots.append((event.origin, event.seq))
     record_action(shared, "forget_plate", command.by, now)
-    what = f"{plate} is forgotten; a hash of it is kept, so that late events are erased too"
-    away = _unreachable(shared)
-    if away:
+    what = f"{plate} is forgotten; found: {', '.join(found) or 'nothing'}"
+    what += "; a hash of it is kept, so that late events are erased too"
+    warnings = [] if found else [_nothing_found(plate, is_sure=command.lines is not None)]
+    if away := _unreachable(shared):
         what += f"; {', '.join(away)} will erase it after reconnecting"
-    return Change((), tuple(dots), (WARNING_AWAY,) if away else (), what)
+        warnings.append(WARNING_AWAY)
+    return Change((), tuple(dots), tuple(warnings), what)
+
+
+def _findings(state: LotState, keys: list[str], periods: int, lines: int | None) -> list[str]:
+    """What this node has about the plate with these keys, in words."""
+    found = []
+    if periods:
+        found.append("its entry in the list of known plates")
+    if lines:
+        count = f"{lines:,} or more" if lines >= LINES_MAX else lines
+        found.append("1 line of the journal" if lines == 1 else f"{count} lines of the journal")
+    elif any(mark[PLATE] == key for key in keys for mark in state.stays.marks_of(key)):
+        found.append("its exit")
+    return found
+
+
+def _nothing_found(plate: str, *, is_sure: bool) -> str:
+    if not is_sure:
+        text = f"the journal could not be searched, and nothing else was found about {plate}"
+        return Coded(text, "journal_unsearched")
+    advice = "check the spelling, or find the plate of a holder with `parkingd-ctl search NAME`"
+    return Coded(f"nothing was found about {plate}: {advice}", "nothing_found", plate=plate)
 
 
 class SpellingErasure:

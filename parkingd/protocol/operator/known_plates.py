@@ -6,17 +6,23 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.core.cars.plate_list import is_denied, terms_of, ticket_of
-from parkingd.core.cars.tickets import governing
+from parkingd.core.cars.plate_list import is_denied, is_over, terms_of, ticket_of
+from parkingd.core.cars.tickets import governing, joined
 from parkingd.core.events.records import GROUP, PLATE, Listed
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import is_same_group
-from parkingd.core.plates.normalization import normalise_plate
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.remarks import Coded, code_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import zone_name
-from parkingd.protocol.api.commands import ListChange, ListPlate, ListPlates, UnlistPlate
+from parkingd.protocol.api.commands import (
+    ListChange,
+    ListPlate,
+    ListPlates,
+    MoveTicket,
+    UnlistPlate,
+)
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import (
     Change,
@@ -29,6 +35,7 @@ from parkingd.protocol.api.outcomes import (
     SkippedRows,
 )
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.list_warnings import EXPIRED, PlateWrite, naming
 from parkingd.protocol.operator.list_writes import LIST_FULL, PERIODS_FULL, ListWrite
 from parkingd.protocol.readings.car_repairs import invalid_plate
 from parkingd.protocol.readings.imports import NOT_A_PLATE
@@ -66,6 +73,8 @@ class KnownPlates:
                 return self._put_one(write, command, now_ms)
             case ListPlates(rows=rows):
                 return self._put_all(write, rows)
+            case MoveTicket():
+                return self._move(write, command, now_ms)
             case UnlistPlate():
                 return self._remove(write, command, now_ms)
 
@@ -75,7 +84,7 @@ class KnownPlates:
         is_edit = command.period_ms is not None
         if key and is_edit and not self._shared.replica.state.plate_list.of(key):
             return _not_listed(key)
-        write.put([row], command.period_ms)
+        write.put([row], command.period_ms, replaces_all=command.replaces_all)
         for _, reason in write.failed:
             code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
             return (
@@ -83,7 +92,7 @@ class KnownPlates:
                 if code_of(reason) == NOT_A_PLATE.code
                 else Failure(code, reason, hint)
             )
-        periods = write.periods
+        periods = joined(write.periods)
         new = periods[governing(periods, row.ticket.start or command.period_ms or now_ms)]
         warnings = [Coded("the entry has already expired and has no effect", "entry_expired")] * (
             new.end <= now_ms
@@ -96,6 +105,7 @@ class KnownPlates:
             what += "; the entry has not begun yet"
         elif row.ticket.start > now_ms:
             what += "; the present period stays in effect"
+            what += " until the new end" if new is periods[0] else ""
         what += f"; the plate has {len(periods)} periods" if len(periods) > 1 else ""
         return Change((), tuple(write.created), (*warnings, *write.warnings()), what)
 
@@ -113,6 +123,8 @@ class KnownPlates:
             else []
         )
         warnings += write.warnings()
+        if expired := ", ".join(write.expired):
+            warnings.append(naming(EXPIRED, expired))
         permits = Counter(filter(None, {row.plate: row.terms.permit for row in rows}.values()))
         for permit, count in permits.most_common(1):
             if count > PERMIT_PLATES_USUAL_MAX:
@@ -127,6 +139,27 @@ class KnownPlates:
         skipped = (SkippedRows("the entry is unchanged", tuple(unchanged)),) if unchanged else ()
         return ImportResult(accepted, len(unchanged), tuple(failed), tuple(warnings), skipped)
 
+    def _move(self, write: ListWrite, command: MoveTicket, now_ms: int) -> Change | Failure:
+        state = self._shared.replica.state
+        typed, new = normalise_plate(command.old_plate), normalise_plate(command.new_plate)
+        if typed is None or new is None or new in UNREAD_WORDS:
+            return invalid_plate(command.old_plate if typed is None else command.new_plate)
+        keys = [it[PLATE] for it in state.plate_list.candidates(typed, now_ms)]
+        if not keys:
+            return _not_listed(typed)
+        if (old := keys[0]) != typed and len(keys) > 1:
+            return Failure(ErrorCode.USAGE, f"{typed} is listed with several regions", "name one")
+        others = (it for it in state.plate_list.candidates(new, now_ms) if it[PLATE] != old)
+        if new == old or not all(is_over(it, now_ms) for it in others):
+            reason = Coded(f"{new} is on the list already", "listed_already", plate=new)
+            return Failure(ErrorCode.USAGE, reason, "remove its entry first; nothing was changed")
+        write.move(old, new)
+        warnings = write.warnings()
+        if state.stays.visible(old):
+            text = f"{old} is inside, and now counts as a visitor"
+            warnings.append(Coded(text, "old_car_inside", plate=old))
+        return Change((), tuple(write.created), tuple(warnings), f"{new} has the entry of {old}")
+
     def _remove(self, write: ListWrite, command: UnlistPlate, now_ms: int) -> Change | Failure:
         key, plates = normalise_plate(command.plate), self._shared.replica.state.plate_list
         if key is None:
@@ -134,14 +167,17 @@ class KnownPlates:
         if not (known := plates.entries_matching(key)):
             return _not_listed(key)
         if (at_ms := command.period_ms) is not None:
-            periods = list(map(ticket_of, plates.periods(key, now_ms)))
+            before = list(map(ticket_of, plates.periods(key, now_ms)))
+            periods = before.copy()
             old = periods.pop(governing(periods, at_ms)) if periods else None
             # Otherwise a retry would remove the period before it.
             if old is None or max(old.start, now_ms) != max(at_ms, now_ms):
                 return _not_listed(f"a period of {key} with this start")
             if periods:
                 write.store(key, periods)
-                return Change((), tuple(write.created), (), f"one period of {key} is removed")
+                write.warn_of_kept(PlateWrite(key, before, periods, (), merges=False))
+                what = f"one period of {key} is removed"
+                return Change((), tuple(write.created), tuple(write.warnings()), what)
         write.remove(key, known)
         return Change((), tuple(write.created), (), f"{key} is not on the list any more")
 
@@ -161,13 +197,10 @@ class KnownPlates:
                 )
             ]
         for start in range(0, max(1, len(entries)), PAGE_ROWS):
-            yield self._page(entries[start : start + PAGE_ROWS], now_ms)
+            yield self.page(entries[start : start + PAGE_ROWS], now_ms)
 
-    def entry(self, key: str, now_ms: int) -> PlateList:
-        """The entry for a car with this key, if there is one. It need not be in effect."""
-        return self._page(self._shared.replica.state.plate_list.candidates(key, now_ms)[:1], now_ms)
-
-    def _page(self, entries: list[Listed], now_ms: int) -> PlateList:
+    def page(self, entries: list[Listed], now_ms: int) -> PlateList:
+        """These entries, each with the later periods of its plate."""
         plates = self._shared.replica.state.plate_list
         terms, holders, later = [], [], []
         for index, entry in enumerate(entries):

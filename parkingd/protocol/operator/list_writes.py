@@ -17,12 +17,13 @@ from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
-from parkingd.core.remarks import Coded, reworded
+from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.list_warnings import PlateWrite, kept_periods, naming
 from parkingd.protocol.readings.imports import NOT_A_PLATE
 from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
 
@@ -57,11 +58,15 @@ class ListWrite:
         self.created: list[Dot] = []
         self.unchanged: list[int] = []
         self.failed: list[tuple[int, str]] = []
+        self.expired: list[str] = []
+        """The written plates whose last period has ended."""
         self.periods: list[Ticket] = []
         """Those of the plate that was written last."""
 
-    def put(self, rows: Sequence[ListRow], period_ms: int | None = None) -> None:
-        """Store these rows. ``period_ms``: see `tickets.written`."""
+    def put(
+        self, rows: Sequence[ListRow], period_ms: int | None = None, *, replaces_all: bool = False
+    ) -> None:
+        """Store these rows. For the other arguments, see `tickets.written`."""
         for row in rows:
             key = normalise_plate(row.plate)
             if key is None or key in UNREAD_WORDS:
@@ -69,16 +74,18 @@ class ListWrite:
             else:
                 self._rows[key].append(row)
         for key in self._rows:
-            self._put_plate(key, period_ms)
+            self._put_plate(key, period_ms, replaces_all=replaces_all)
 
-    def _put_plate(self, key: str, period_ms: int | None) -> None:
+    def _put_plate(self, key: str, period_ms: int | None, *, replaces_all: bool) -> None:
         now_ms, lines, repeats = self._now_ms, list[int](), list[int]()
         before = after = list(map(ticket_of, self._plates.periods(key, now_ms)))
         last: Ticket | None = None
         for row in self._rows[key]:
             new = row.ticket
             try:
-                after = tickets.written(after, new, row.keeps, now_ms, period_ms)
+                after = tickets.written(
+                    after, new, row.keeps, now_ms, period_ms, replaces_all=replaces_all
+                )
             except ValueError as error:
                 self.failed.append((row.line, str(error)))
                 continue
@@ -93,10 +100,33 @@ class ListWrite:
             return
         self.periods = after
         self.unchanged += repeats if self.store(key, after) else lines + repeats
+        if after[-1].end <= now_ms:
+            self.expired.append(key)
+        rows = self._rows[key] if period_ms is None else []  # An edit adds no period.
+        merges = any(it.keeps for it in rows)
+        self.warn_of_kept(PlateWrite(key, before, after, [it.ticket for it in rows], merges))
+        self._warn_of_losses(key, before, after)
+
+    def move(self, old: str, new: str) -> None:
+        """Give the periods of one key to another."""
+        periods = list(map(ticket_of, self._plates.periods(old, self._now_ms)))
+        self.store(new, periods)
+        self.remove(old, self._plates.of(old))
+        self._warn_of_losses(new, [], periods)
+        if tickets.losses(periods, [], self._now_ms).denial_ms:
+            self._named[LIFTS_DENIAL][old] = None
+
+    def warn_of_kept(self, write: PlateWrite) -> None:
+        """Note the periods that stay in effect, although the request does not mention them."""
+        zone = self._replica.state.metadata.time_zone
+        for start, named in kept_periods(write, self._now_ms, zone):
+            self._named[start][named] = None
+
+    def _warn_of_losses(self, key: str, before: list[Ticket], after: list[Ticket]) -> None:
         if self._replica.state.is_erasure_ahead(key):
             self._named[STILL_ERASED][key] = None
         if before and before != after:
-            lost = tickets.losses(before, after, now_ms)
+            lost = tickets.losses(before, after, self._now_ms)
             if lost.denial_ms:
                 self._named[LIFTS_DENIAL][key] = None
             if lost.access_ms or lost.fields:
@@ -110,15 +140,15 @@ class ListWrite:
         if not before:
             self._room -= 1
             if self._room < 0:
-                if not self._expired:
+                if not self._dispensable:
                     return LIST_FULL
-                key = self._expired.pop()
+                key = self._dispensable.pop()
                 self.remove(key, self._plates.of(key))
                 self._named[GAVE_WAY][key] = None
         return None
 
     @cached_property
-    def _expired(self) -> list[str]:
+    def _dispensable(self) -> list[str]:
         """The plates that may give way, the earliest expiry last."""
         over = (it for it in self._plates.counting(self._now_ms) if is_over(it, self._now_ms))
         ordered = sorted(over, key=lambda it: it[UNTIL] or 0, reverse=True)
@@ -163,8 +193,7 @@ class ListWrite:
             text = f"the request takes away {what} from "
             start = Coded(text, "access_shortened" if lost.access_ms else "details_replaced")
             named.setdefault(start, []).append(key)
-        joined = ((start, ", ".join(keys)) for start, keys in named.items())
-        return [reworded(start, start + plates, plates=plates) for start, plates in joined]
+        return [naming(start, ", ".join(keys)) for start, keys in named.items()]
 
 
 def _in_words(lost: Losses, *, has_values: bool) -> str:

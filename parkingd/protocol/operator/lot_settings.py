@@ -22,12 +22,14 @@ from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
     APART_KEY,
+    CLOSED,
     NEAR_MATCH,
     RULES,
     STAY_HOURS,
     THRESHOLD_KEYS,
     TIME_ZONE,
     Thresholds,
+    dismissal_key,
     gate_key,
     gate_name_key,
     named_gate_of,
@@ -38,6 +40,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, Now
 from parkingd.core.time.zones import DAY_MS, NO_ZONE, offset_at, zone_name, zone_rule
 from parkingd.protocol.api.commands import (
+    DismissDriver,
     NameGate,
     PulseGate,
     SetGates,
@@ -63,6 +66,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.waiting_drivers import dismiss_driver, end_wait
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.readings.car_events.near_matches import strangers_warning
 from parkingd.protocol.values.limits import GROUPS_MAX
@@ -113,6 +117,8 @@ class LotSettings:
                 return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
             case PulseGate(gate=gate):
                 return self._unknown_gate(gate) or self._pulse(command, now)
+            case DismissDriver(gate=gate):
+                return self._unknown_gate(gate) or self._dismiss(command, now)
             case NameGate(gate=gate, name=name):
                 refusal = self._unknown_gate(gate) or self._name_taken(gate, name)
                 return refusal or self._set(command, ((gate_name_key(gate), name),), None, now)
@@ -180,7 +186,20 @@ class LotSettings:
             return no_barrier(command.gate)
         key, what = pulse_key(command.gate), f"gate {command.gate}: the barrier has got its pulse"
         outcome = self._set(command, ((key, 1),), None, now, (SettingChange(key, 0, 1),))
-        return replace(outcome, what=what, settings=()) if isinstance(outcome, Change) else outcome
+        if not isinstance(outcome, Change):
+            return outcome
+        if outcome.created:
+            end_wait(self._shared, command, None, now)
+        return replace(outcome, what=what, settings=())
+
+    def _dismiss(self, command: DismissDriver, now: Now) -> Outcome:
+        state, key = self._shared.replica.state, dismissal_key(command.gate)
+        effect = repeated(state, command.request, VERB_SET, key.upper())
+        if effect is None:
+            return dismiss_driver(self._shared, command, now)
+        if isinstance(effect, Failure):
+            return effect
+        return Change((), (), (WARNING_REPEATED,), "the driver was dismissed already")
 
     def _unknown_gate(self, gate: int) -> Failure | None:
         gates = self._record.gates
@@ -280,11 +299,11 @@ class LotSettings:
                 *found,
                 Coded("the list of known plates is empty, so every car is denied", "list_empty"),
             )
-        return (
-            (*found, Coded("the lot is closed at every gate", "all_gates_closed"))
-            if self._record.is_closed()
-            else found
-        )
+        if self._record.is_closed():
+            has_open_exit = len(self._record.gates_in(CLOSED)) < self._record.gates
+            where = "entrance" if has_open_exit else "gate"
+            found = (*found, Coded(f"the lot is closed at every {where}", "all_gates_closed"))
+        return found
 
     # --- reading -------------------------------------------------------------------
 

@@ -224,7 +224,7 @@ class Recording:
         codes = (WARNING_MISSED_EXIT, WARNING_READ_AGAIN, WARNING_CORRECTED, WARNING_UNREADABLE)
         warnings = tuple(it for it in entry.warnings if it not in codes)
         now_ms = self._shared.clock.cluster_time_ms(now)
-        if self._shared.replica.state.plate_list.denies(entry.plate, now_ms):
+        if self._shared.replica.state.rights_of(entry.plate, now_ms).is_blocked:
             warnings += (
                 Coded(f"{entry.plate} is denied in the list of known plates", "plate_denied"),
             )

@@ -13,7 +13,6 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.cars.plate_list import is_denied
 from parkingd.core.events.kinds import MATCHED_NONE
 from parkingd.core.events.records import GATE, MATCHED, PLATE, STAY_FIELDS, Mark, Stay, time_of
 from parkingd.core.plates.normalization import is_unreadable
@@ -69,16 +68,18 @@ class WaitingCars:
 
     def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
         """Whether the list of known plates says so: it denies the new plate, or has both."""
-        find, now_ms = self._shared.replica.state.plate_list.find, self._shared.event_time_ms(now)
-        listed = find(plate, now_ms)
-        return listed is not None and (is_denied(listed) or find(other, now_ms) is not None)
+        state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
+        rights = state.rights_of(plate, now_ms)
+        return rights.is_blocked or bool(
+            rights.in_effect and state.rights_of(other, now_ms).in_effect
+        )
 
     def is_better(self, plate: str, stay: Stay, now: Now) -> bool:
         """Whether a second reading corrects the first: it alone is readable, or a known plate."""
         if plate == stay[PLATE] or is_unreadable(plate):
             return False
-        listed = self._shared.replica.state.plate_list.find(plate, self._shared.event_time_ms(now))
-        return is_unreadable(stay[PLATE]) or listed is not None
+        rights = self._shared.replica.state.rights_of(plate, self._shared.event_time_ms(now))
+        return is_unreadable(stay[PLATE]) or rights.in_effect is not None
 
     def read_again(
         self,

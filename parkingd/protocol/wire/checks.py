@@ -184,7 +184,7 @@ def intervals(value: object, upto: int, count_max: int) -> tuple[Span, ...]:
 
 
 def terms(value: object) -> Terms:
-    """The terms of a known plate. Their texts are only bounded: see `plate_list.phase_of`."""
+    """The terms of a known plate. Their texts are only bounded: see `core.cars.rights`."""
     count = len(Terms._fields)
     from_ms, *texts = fields(value, count - 1, "terms")[:count]
     start = optional_integer(from_ms, 0, WALL_MS_MAX, "from")

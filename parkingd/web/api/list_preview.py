@@ -48,7 +48,7 @@ def list_preview(
     if isinstance(present := ask("list", {}, lambda it: pages.append(json.dumps(it))), Trouble):
         return present
     body: Document = {"items": [], "left_out": [], "columns": {}, "unused": [], "warnings": []}
-    body |= {"offered": {}, "removals": [], "changes": [], "unchanged": 0}
+    body |= {"offered": {}, "car_columns": {}, "removals": [], "changes": [], "unchanged": 0}
     try:
         known = KnownList(io.BytesIO(content), options, now_ms)
     except UnclearList as unclear:
@@ -63,6 +63,7 @@ def list_preview(
             ),
             "removals": [{"plate": key, "period": ms and rfc3339(ms)} for key, ms in plan.removals],
             "left_out": [to_fields(RowFailure(row.line, row.reason)) for row in plan.left_out],
+            "car_columns": known.car_columns,
             "offered": known.offered,
             "columns": known.columns,
             "unused": list(known.unused),

@@ -69,7 +69,7 @@ PATH_VERBS: Final = VERBS | {verb.name: verb for verb in (
           Argument("words", types.nonempty_text(4_096), "`WORD=MEANING`, one on each line"),
           Argument("replace", types.FLAG, "Make the group equal to the file", default=False),
           Argument("deny", types.FLAG, "Deny every plate", default=False)),
-    _like("journal", "report", "The traffic of each hour or day, in the car park's time zone",
+    _like("journal", "report", "The traffic of each hour, day or month, in the car park's zone",
           "Report", Argument("by", Choice(PERIODS), "The period of a row", default=HOUR),
           Argument("since_ms", types.TIME, "The start; default: midnight, or by day 30 days ago"),
           Argument("until_ms", types.TIME, "The end; default: now"),

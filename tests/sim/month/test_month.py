@@ -3,7 +3,14 @@
 from __future__ import annotations
 
 from parkingd.devices.file import read_file
-from parkingd.protocol.api.commands import ApplyDevices, AskToEnter, ReadLot, RecordExit, SetRule
+from parkingd.protocol.api.commands import (
+    ApplyDevices,
+    AskToEnter,
+    CameraView,
+    ReadLot,
+    RecordExit,
+    SetRule,
+)
 from parkingd.protocol.api.outcomes import Change, DeviceChangeList, Exit, Lot
 from tests.sim.month.drivers import device_file, drive
 from tests.sim.month.traffic import CAMERAS, DAY, HOUR, passages
@@ -38,7 +45,8 @@ class Nodes:
 
     def read(self, plate, gate):
         box = self.boxes[gate % len(self.boxes)]
-        handle = box.submit((AskToEnter if gate % 2 else RecordExit)(plate, gate, None))
+        reading = AskToEnter if gate % 2 else RecordExit
+        handle = box.submit(reading(plate, gate, None, view=CameraView(f"gate-{gate}")))
         while (answer := box.answer(handle)) is None:
             self.stage.pass_ms(250)
         return "ok" if isinstance(answer, Exit) else answer.reason

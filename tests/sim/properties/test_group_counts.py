@@ -37,7 +37,7 @@ def recount(state: LotState, now_ms: int) -> Counter[str]:
     permits: set[str] = set()
     for stay in sorted(state.stays.all_visible(), key=lambda it: it[TIME]):
         plate = state.stays.stays_of(stay[PLATE])[-1][PLATE]
-        entry = state.plate_list.find(plate, now_ms)
+        entry = state.rights_of(plate, now_ms).in_effect
         if entry is None or (permit := entry[DETAILS][TERMS].permit.lower()) in permits:
             continue
         permits |= {permit} - {""}

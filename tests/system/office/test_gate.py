@@ -164,3 +164,25 @@ def test_a_picture_needs_a_session_and_ends_with_an_erasure(lot: AttendedLot, de
     lot.last.read("forget", "PIC1")
     desk.sees("No picture", "dialog")
     assert signed_in(node, "late").ask(path).status == 404
+
+
+@pytest.mark.parametrize("size", [(1366, 768), (390, 844)], ids=["desk", "phone"])
+def test_a_button_acts_only_on_the_car_that_it_names(
+    lot: AttendedLot, desk: Desk, size: tuple[int, int]
+) -> None:
+    desk.look_like(*size)
+    pulses, stranger = lot.pulses_at(1), f"STR{size[0]}"
+    arrive(lot, desk, stranger)
+    desk.sees(stranger, ".last-car")
+    place = until(lambda: desk.hold("Let this car in"), "the button is pressed")
+    arrive(lot, desk, "QABL200")
+    node = lot.daemons[0]
+    until(lambda: node.read("office")["gates"][0]["cars"][0]["plate"] == "QABL200", "it is known")
+    desk.mouse("mouseReleased", place)
+    desk.sees("no longer the one at the gate")
+    desk.sees("QABL200", ".last-car")
+    assert desk.flaws("other-car") == []
+    desk.click("Dismiss: North, in")
+    desk.until("!document.querySelector('.gate').matches('.is-waiting')", "nobody waits")
+    desk.sees("dismissed a driver at North, in")
+    assert (lot.pulses_at(1), stranger in node.plates()) == (pulses, False)

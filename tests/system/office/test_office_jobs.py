@@ -88,7 +88,7 @@ def test_the_eight_jobs_survive_the_death_of_a_node(tmp_path: Path) -> None:
             desk.sees("Last count by hand: 17")
         with job(desk):
             desk.evaluate("window.print = () => { window.printed = document.body.innerText; }")
-            desk.click("Week")
+            desk.click("Reports")
             desk.click("Week before")
             desk.place_of("Week after")
             desk.click("Print")

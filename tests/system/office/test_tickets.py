@@ -157,3 +157,72 @@ def test_cancel_stops_an_import(lot: AttendedLot, desk: Desk, tmp_path: Path) ->
     desk.do("Fetch.disable")
     desk.sees("Cancelled. Already imported: 30,")
     assert len(listed(lot, "guests")) == 30
+
+
+@pytest.mark.parametrize("size", [(1366, 768), (390, 844)], ids=["desk", "phone"])
+def test_the_monthly_jobs(lot: AttendedLot, size: tuple[int, int]) -> None:
+    node, old, new, group = lot.daemons[0], f"OLD{size[0]}", f"NEW{size[0]}", f"g{size[0]}"
+    add = ("list", "add", old, "--group", group, "--holder", "Example Ltd")
+    node.read(*add, "--until", "2090-12-31")
+    node.read(*add, "--from", "2091-01-01", "--days", "sat")
+    with Desk() as desk:
+        desk.look_like(*size)
+        lot.sign_in(desk, group, "operator")
+        desk.go_to("plates")
+        desk.click(f"Change: {old}")
+        desk.fill("[name=reason]", "bay 12")
+        desk.click("Save")
+        desk.sees("saved")
+        desk.click(f"Change: {old}")
+        desk.click("Move to another plate")
+        desk.type("plate", new)
+        assert desk.flaws("move") == []
+        desk.click("Save")
+        desk.sees(new, "table")
+        (moved,) = listed(lot, group).values()
+        assert [it["reason"] for it in (moved, *moved["later"])] == ["bay 12"] * 2
+
+        desk.click(f"Change: {new}")
+        set_date(desk, "until", "2089-01-03")
+        desk.fill("[name=reason]", "moves out")
+        desk.sees("Also remove the later periods")
+        assert desk.flaws("shorten") == []
+        desk.click("Save")
+        desk.sees("shorter time")
+        assert listed(lot, group)[new]["later"] == []
+
+        for gate in (1, 2):
+            lot.arrive(new, gate)
+        desk.go_to(f"car={new}")
+        desk.sees("Left", ".story")
+        desk.sees("Not inside", ".car")
+        desk.click("Erase this car")
+        desk.sees("Example Ltd", "dialog")
+        assert desk.flaws("erase") == []
+        desk.click("Erase")
+        desk.sees("not a known plate", ".car")
+        assert node.read("search", new)["items"] == []
+
+        desk.click("Reports")
+        desk.click("Month")
+        desk.sees("peak of each day")
+        assert desk.flaws("month") == []
+        desk.click("Month before")
+        desk.place_of("Month after")
+        assert desk.faults() == []
+
+
+def test_a_second_column_of_plates_can_be_chosen(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    file = tmp_path / "residents.csv"
+    file.write_text("Plate,Second car\nRES101 / RES102,RES103\n")
+    preview(desk, file, "residents")
+    desk.sees("several cars of one holder")
+    desk.evaluate("document.querySelector('select').focus()")
+    for _ in range(3):
+        desk.press("ArrowDown")
+    desk.sees("Plate, Second car → plate")
+    desk.click("Import")
+    desk.sees("Imported: 3.")
+    assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]

@@ -827,7 +827,7 @@ def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServe
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        ("list ABC123", "unknown action 'ABC123': list takes add, remove, import, export"),
+        ("list ABC123", "unknown action 'ABC123': list takes add, move, remove, import, export"),
         ("list add", "PLATE is missing"),
         ("list import", "FILE is missing"),
         ("list --deny", "list takes no --deny"),

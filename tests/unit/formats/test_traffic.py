@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from itertools import accumulate
 from typing import Any
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -156,4 +157,17 @@ def test_a_table_has_weekdays_durations_and_totals() -> None:
         "Sun 2026-10-25 02:00 +0100        0      2       0     2     1h 05m",
         "Sun 2026-10-25 03:00              0      0       0     0          -",
         "total                             3      3       0     3        44m",
+    ]
+
+
+def test_a_month_begins_at_local_midnight_across_a_change_of_the_clocks() -> None:
+    times = ("2026-02-28T22:59", "2026-02-28T23:00", "2026-03-31T21:59", "2026-03-31T22:00")
+    events = [{"time": f"{it}:00.000Z", "type": "entered", "gate": 1} for it in times]
+    span = {"since": datetime(2026, 1, 31, tzinfo=UTC), "until": datetime(2026, 4, 9, tzinfo=UTC)}
+    months = counted(quarters_of(events), "month", inside=4, **span, zone=ZoneInfo("Europe/Berlin"))
+    assert [(it.row()["begins"], it.entries, it.peak) for it in months] == [
+        ("2026-01-01T00:00+01:00", 0, 0),
+        ("2026-02-01T00:00+01:00", 1, 1),
+        ("2026-03-01T00:00+01:00", 2, 3),
+        ("2026-04-01T00:00+02:00", 1, 4),
     ]

@@ -6,7 +6,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping
 from itertools import islice
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.plate_list import is_denied, is_over, phase_of, terms_of
+from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import DETAILS, EXTRA_RAW, PLATE, REASON, TIME
@@ -181,30 +181,22 @@ class OfficeQueries:
         passed_ms = max([since_ms or 0, *left])
         return PlateFacts(since_ms, text, passed_ms, is_gone)
 
+    def is_waiting(self, gate: int, plate: str | None, denied_ms: int, now: Now) -> bool:
+        """See `GateCars.is_waiting`."""
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        return self._shared.journal.gate_cars().is_waiting(gate, plate, denied_ms, now_ms)
+
     def entry(self, key: str, now: Now) -> tuple[PlateList, str] | None:
         """The entry for a car with this key, and its `ListedPlate.state`."""
-        plates, now_ms = (
-            self._shared.replica.state.plate_list,
-            self._shared.clock.cluster_time_ms(now),
-        )
-        entry = plates.find(key, now_ms) or next(iter(plates.candidates(key, now_ms)), None)
-        if entry is None:
-            return None
-        if phase_of(entry, now_ms).applies:
-            state = "blocked" if is_denied(entry) else "valid"
-        elif is_over(entry, now_ms):
-            state = "expired"
-        else:
-            state = "not_begun" if now_ms < (terms_of(entry).from_ms or 0) else "outside_hours"
-        return self._known.entry(entry[PLATE], now_ms), state
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        standing, entry = self._shared.replica.state.rights_of(key, now_ms)
+        return None if entry is None else (self._known.page([entry], now_ms), standing.value)
 
     def alike(self, key: str, now: Now) -> list[str]:
         """A few listed plates that this one resembles: blocked ones, then the most similar."""
-        plates, now_ms = (
-            self._shared.replica.state.plate_list,
-            self._shared.clock.cluster_time_ms(now),
-        )
-        found = sorted(plates.similar_plates(key), key=lambda it: not plates.denies(it, now_ms))
+        state, now_ms = self._shared.replica.state, self._shared.clock.cluster_time_ms(now)
+        similar = state.plate_list.similar_plates(key)
+        found = sorted(similar, key=lambda it: not state.rights_of(it, now_ms).is_blocked)
         return found[:ALIKE_MAX]
 
 

@@ -10,7 +10,9 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.cars.plate_list import is_denied, is_over
+from parkingd.core.cars.rights import (
+    Standing,
+)
 from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
@@ -112,10 +114,12 @@ def likeness_warnings(
     if not plates.entries or is_unreadable(key):
         return ()
     now_ms, reading = shared.clock.cluster_time_ms(now), misread_key(text, key) or key
-    if plates.find(reading, now_ms) is not None:
+    if state.rights_of(reading, now_ms).in_effect:
         return ()
     denied = [
-        it for it in plates.similar_plates(reading, only_denied=True) if plates.denies(it, now_ms)
+        it
+        for it in plates.similar_plates(reading, only_denied=True)
+        if state.rights_of(it, now_ms).is_blocked
     ]
     listed = (
         () if reading != key else plates.similar_plates(key) if is_denied else _matches(state, key)
@@ -141,8 +145,10 @@ def strangers_warning(state: LotState, now_ms: int) -> str:
             "strangers_possible",
         )
     for alike in map(plates.similar_plates, tried):
-        entries = plates.candidates(min(alike), now_ms) if len(alike) == 1 else ()
-        matched += any(not is_denied(it) and not is_over(it, now_ms) for it in entries)
+        if len(alike) == 1:
+            rights = state.rights_of(min(alike), now_ms)
+            if rights.ticket and rights.standing is not Standing.EXPIRED:
+                matched += 1
     count = round(1_000 * matched / len(tried))
     return Coded(
         f"about {count} in 1,000 strangers whose plates resemble"

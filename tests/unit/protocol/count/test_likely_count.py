@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.time.hybrid import HOUR
+from parkingd.protocol.api.commands import CameraView
 from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.journal import count_change
 from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, PLATES, UNREAD, CountedLot, unlike_plates
@@ -163,7 +164,7 @@ def test_a_surplus_car_without_a_plate_expires_while_others_come_and_go(lot):
 def test_a_car_that_waits_at_the_exit_leaves_once(lot):
     lot.apply(BOTH_WAYS)
     lot.come(*PLATES)
-    lot.leave(*["KAPI314"] * 3, *["ZZZ999"] * 3)
+    lot.leave(*["KAPI314"] * 3, *["ZZZ999"] * 3, view=CameraView("gate-2"))
     assert lot.after() == 4
 
 

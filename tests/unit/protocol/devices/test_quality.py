@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.commands import AskToEnter, CameraView
 from tests.unit.protocol.devices.settings import faults
 from tests.unit.protocol.lanes.site import IN, OUT, Site
 
@@ -36,9 +36,9 @@ def test_each_car_counts_once_by_its_best_reading_also_after_a_restart(posts: st
     assert shown == [(4, 0, 0.25, None), (2, 2, 0, 0.5)]
 
 
-def test_a_request_counts_for_the_camera_of_its_lane_for_a_day() -> None:
+def test_a_reading_counts_for_its_camera_for_a_day() -> None:
     site = Site()
-    site.box.submit(AskToEnter(UNREAD, 1, None))
+    site.box.submit(AskToEnter(UNREAD, 1, None, view=CameraView(IN)))
     for hours, share in ((23, 1), (2, None)):
         site.stage.mono_ms += hours * 3_600_000
         assert site.camera(IN).unreadable_share == share

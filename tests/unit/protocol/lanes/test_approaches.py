@@ -93,7 +93,7 @@ def test_the_late_copy_of_a_second_reading_gets_no_pulse_of_its_own() -> None:
     site.read(OUT, CAR)
     for request, boxes in ((b"2" * 16, site.boxes), (b"3" * 16, site.boxes[::-1])):
         for box in boxes:
-            box.submit(RecordExit(CAR, 2, request))
+            box.submit(RecordExit(CAR, 2, request, view=CameraView(OUT)))
             site.stage.pass_ms(600)
     assert site.pulses == 1
 
@@ -130,16 +130,25 @@ def test_a_denied_plate_does_not_pass_as_the_similar_car_before_it() -> None:
     assert site.read(IN, "KAPI317", 1).reason == "plate_denied"
 
 
-@pytest.mark.parametrize(("gate", "cars"), [(1, 1), (2, 2), (4, 2)])
-def test_the_rule_covers_requests_only_where_a_camera_reads_their_lane(
-    gate: int, cars: int
-) -> None:
+@pytest.mark.parametrize("gate", [1, 2, 3, 4])
+def test_a_typed_request_means_the_same_at_every_gate(gate: int) -> None:
     site = Site()
     second = AskToEnter("KAPI317", gate, b"2" * 16)
     for command in (AskToEnter(CAR, gate, None), second, second):
         assert site.box.ask(command, Decision).decision == "admitted"
-    assert len(site.inside) == cars
+    assert len(site.inside) == 2
     assert site.box.ask(RecordExit(CAR, gate, None), Exit).matched == "exact"
+    assert site.box.ask(AskToEnter(CAR, gate, None), Decision).decision == "admitted"
+
+
+def test_a_typed_exit_opens_for_a_car_that_the_camera_takes_for_parked() -> None:
+    site = Site()
+    for _ in range(5):
+        last = site.read(OUT, CAR, 8)
+    pulses = site.pulses
+    assert "standing" in last.warnings
+    assert site.box.ask(RecordExit(CAR, 2, None), Exit).barrier == "opened"
+    assert site.pulses == pulses + 1
 
 
 @pytest.mark.parametrize("kind", [AskToEnter, RecordExit, Track])
@@ -310,7 +319,7 @@ def test_a_pulse_has_its_line_if_a_copy_overtakes_the_opening() -> None:
     site.stage.holds = (Opening,)
     site.relay.fail()
     for box in site.boxes:
-        box.submit(RecordExit(CAR, 2, b"2" * 16))
+        box.submit(RecordExit(CAR, 2, b"2" * 16, view=CameraView(OUT)))
     site.stage.release()
     del site.relay.faults["b"]
     site.stage.pass_ms(2_000)
@@ -431,7 +440,7 @@ def test_a_car_that_is_reported_as_parked_opens_when_it_moves(camera: str) -> No
 def test_a_gate_remembers_a_bounded_number_of_texts_and_none_after_forget() -> None:
     site, rng = Site(names="ab"), Random(1)
     for text in [*(rng.randbytes(5).hex() for _ in range(TEXTS_MAX + 5)), CAR]:
-        site.box.submit(RecordExit(text, 2, None))
+        site.box.submit(RecordExit(text, 2, None, view=CameraView(OUT)))
     gates = [box.node._lanes.cameras._gates for box in site.boxes]
     assert [(len(it[2]), CAR in it[2]) for it in gates] == [(TEXTS_MAX, True)] * 2
     site.box.submit(ForgetPlate(CAR))

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import LetIn, PulseGate
+from parkingd.protocol.api.commands import AskToEnter, DismissDriver, LetIn, PulseGate, SetRule
 from parkingd.protocol.api.outcomes import Change, Failure, Outcome
 from tests.support.scripted import Box
 from tests.unit.protocol.lanes.relay import ID, lane
@@ -81,6 +82,28 @@ def test_a_node_that_is_cut_off_from_its_members_opens(
     assert a.ask(click, Change).warnings == ("repeated",)
     assert [it.node for it in relay.commands] == ["c"]
     assert (b.node.state.inside, authors(b)) == (click is LET_IN, [("anna", "ticket seen")])
+
+
+@each_click
+def test_a_click_is_refused_at_any_node_once_another_car_has_come(click: LetIn | PulseGate) -> None:
+    relay, (a, b) = lane("a", "b")
+    a.ask(SetRule("admit", "known", None), Change)
+    for plate in ("KAPI314", "MUXY907"):
+        a.submit(AskToEnter(plate, 1, None))
+        relay.stage.pass_ms(500)
+    click = replace(click, waiting="KAPI314", denied_ms=a.lines("denied")[0].at_ms)
+    assert [box.ask(click, Failure).code for box in (a, b)] == ["not_current"] * 2
+    assert (relay.commands, a.node.state.inside) == ([], 0)
+
+
+def test_a_dismissal_reaches_every_node_with_its_author() -> None:
+    relay, (a, b) = lane("a", "b")
+    a.ask(SetRule("admit", "known", None), Change)
+    a.submit(AskToEnter("KAPI314", 1, None))
+    relay.stage.pass_ms(500)
+    assert b.ask(DismissDriver(1, ID, "left", by="anna"), Change).warnings == ()
+    assert a.ask(DismissDriver(1, None), Change).warnings == ("no driver waits at gate 1",)
+    assert (authors(a), relay.commands) == ([("anna", "left")], [])
 
 
 def test_a_car_that_is_let_in_on_both_sides_of_a_partition_counts_once() -> None:

@@ -7,12 +7,14 @@ from string import ascii_uppercase
 
 import pytest
 
+from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import (
     ForgetPlate,
     LetIn,
     ListPlates,
+    MoveTicket,
     ReadList,
     ReadLot,
     SetGroupSpaces,
@@ -23,6 +25,7 @@ from parkingd.protocol.api.list_arguments import ListRow, entry_row
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
 from parkingd.protocol.replication.recovery import _listing
 from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
+from tests.support.scripted import Stage
 
 DAY = 86_400_000
 PLATE = "KA314"
@@ -42,6 +45,10 @@ def add(box, first=None, end=None, answer=Change, **args):
     return box.ask(command, answer)
 
 
+def codes(change):
+    return [it.code for it in change.warnings]
+
+
 def items(box):
     handle = box.submit(ReadList(""))
     box.stage.pass_ms(50)
@@ -50,7 +57,7 @@ def items(box):
 
 def groups_on(box, *days):
     """The group of the entry in effect on each day; None if there is none."""
-    found = (box.node.state.plate_list.find(PLATE, day(box, it)) for it in days)
+    found = (box.node.state.rights_of(PLATE, day(box, it)).in_effect for it in days)
     return [it and it[6] for it in found]
 
 
@@ -70,7 +77,7 @@ def test_a_later_period_leaves_the_present_one_in_effect(first, group, expected)
     a.stage.pass_ms(500)
     assert enter(b, PLATE).reason == "ok"
     assert groups_on(b, 1, 25, 384, 385) == expected
-    assert [len(it["later"]) for it in items(b)] == [1]
+    assert [len(it["later"]) for it in items(b)] == [0 if expected[1] == "a" else 1]
     assert add(a, -300, 20, group="a", reason="the same period again").warnings == ()
     assert groups_on(a, 1, 25, 384, 385) == expected
 
@@ -82,6 +89,56 @@ def test_importing_two_periods_is_idempotent(group):
     command = ListPlates(tuple(entry_row(line, PLATE, it) for line, it in enumerate(periods, 1)))
     first, second = a.ask(command, ImportResult), a.ask(command, ImportResult)
     assert (first.accepted, first.warnings, second.accepted, second.warnings) == (2, (), 0, ())
+
+
+@pytest.mark.parametrize("merge", [False, True])
+def test_a_renewal_extends_the_ticket_and_ends_with_it(merge):
+    (a,) = lot_with("a")
+    add(a, end=20, **FACTS)
+    assert codes(add(a, 20, 385, merge=merge, **FACTS)) == ([] if merge else ["earlier_kept"])
+    assert [(it["until"], it["later"]) for it in items(a)] == [(rfc3339(day(a, 385)), [])]
+    assert codes(add(a, end=5, merge=merge, **FACTS)) == ["access_shortened"]
+    assert groups_on(a, 4, 5, 25) == ["season", None, None]
+
+
+def test_an_edit_covers_the_renewal_and_the_old_end_only_names_it():
+    (a,) = lot_with("a")
+    add(a, end=20, group="a")
+    add(a, 20, 385, merge=True)
+    add(a, group="b", merge=True, period_ms=0)
+    assert codes(add(a, end=20, group="b")) == ["later_kept"]
+    assert groups_on(a, 1, 25) == ["b", "b"]
+    a.ask(UnlistPlate(PLATE, day(a, 20)), Change)
+    assert groups_on(a, 1, 25) == ["b", None]
+
+
+def test_shortening_names_a_different_later_period_in_local_time_and_replace_ends_it():
+    (a,) = lot_with("a", timezone="Asia/Tokyo JST-9")
+    add(a, end=20, group="a")
+    add(a, 20, 385, group="b")
+    warning, _ = add(a, end=5, merge=True).warnings
+    assert warning.endswith(f"KA314 ({rfc3339(day(a, 20))[:10]} 09:00)")
+    add(a, 10, 12, group="c", replace=True)
+    assert groups_on(a, 1, 11, 25) == [None, "c", None]
+
+
+def test_rows_that_leave_a_plate_expired_get_a_warning():
+    (a,) = lot_with("a")
+    add(a, end=-5)
+    rows = (entry_row(1, PLATE, {"merge": True, "group": "staff"}),)
+    assert codes(a.ask(ListPlates(rows), ImportResult)) == ["plates_expired"]
+
+
+@pytest.mark.parametrize("admission", ["local", "strong"])
+def test_a_ticket_moves_to_another_plate_with_all_its_periods(admission):
+    a, b = Stage().found("a", "b", admission=admission)
+    add(a, end=20, **FACTS)
+    add(a, 30, 385, group="b")
+    a.track(PLATE)
+    (old,) = items(a)
+    assert codes(a.ask(MoveTicket("ka-314", "m 77"), Change)) == ["old_car_inside"]
+    (new,) = items(b)
+    assert new == old | {"plate": "M77", "time": new["time"]}
 
 
 def test_a_replacing_write_names_what_is_lost():
@@ -110,7 +167,7 @@ def test_a_slightly_shifted_future_period_corrects_the_first(shift, periods):
 def test_a_merging_write_changes_only_what_it_mentions():
     (a,) = lot_with("a")
     add(a, end=20, **FACTS)
-    assert add(a, 30, 385, merge=True).warnings == ()
+    assert codes(add(a, 30, 385, merge=True)) == ["earlier_kept"]
     assert add(a, reason="bay 13", merge=True).warnings == ()
     add(a, merge=True, clear="until")
     (item,) = items(a)
@@ -125,13 +182,13 @@ def test_neither_the_times_of_a_ticket_nor_its_renewal_end_a_block(merge):
     add(a, end=20, days="sat", zone="UTC UTC0")
     add(a, 30, 385)
     assert "days of access" in add(a, access="deny", merge=merge).warnings[0]
-    assert all(a.node.state.plate_list.denies(PLATE, day(a, it)) for it in (1, 2, 25, 40, 999))
+    assert all(a.node.state.rights_of(PLATE, day(a, it)).is_blocked for it in (1, 2, 25, 40, 999))
 
 
 def test_a_later_ticket_leaves_a_block_until_its_start_and_warns():
     (a,) = lot_with("a")
     add(a, access="deny")
-    assert add(a, 30, 385).warnings == ("the request lifts the denial of KA314",)
+    assert add(a, 30, 385).warnings[1:] == ("the request lifts the denial of KA314",)
     assert enter(a, PLATE).reason == "plate_denied"
 
 
@@ -176,7 +233,11 @@ def test_no_sequence_of_writes_takes_access_or_lifts_a_block_in_silence(seed):
     rng, plates = Random(seed), a.node.state.plate_list
 
     def rights():
-        return {(it, e[4]) for it in range(1, 12) if (e := plates.find(PLATE, day(a, it)))}
+        return {
+            (it, e[4])
+            for it in range(1, 12)
+            if (e := a.node.state.rights_of(PLATE, day(a, it)).in_effect)
+        }
 
     for _ in range(150):
         first, end = sorted(rng.sample(range(-2, 11), 2))
@@ -194,7 +255,7 @@ def test_the_entry_that_expired_first_gives_way(monkeypatch):
     (a,) = lot_with("a")
     for plate, end in (("OLD1", -1), ("OLD9", -9), (PLATE, 20)):
         add(a, end=end, plate=plate)
-    assert add(a, 30, 385).warnings == ()
+    assert codes(add(a, 30, 385)) == ["earlier_kept"]
     assert add(a, plate="NEW1").warnings[0].endswith("were removed: OLD9")
     done = a.ask(ListPlates((ListRow(1, "NEW2"), ListRow(2, "OLD1"))), ImportResult)
     assert [it.line for it in done.failed] == [1]
@@ -205,7 +266,9 @@ def test_forget_erases_every_period():
     a, b = lot_with("a", "b")
     add(a, end=20, **FACTS)
     add(a, 30, 385, **FACTS)
-    a.ask(ForgetPlate(PLATE), Change)
+    done = a.ask(ForgetPlate(PLATE, 2), Change)
+    assert "found: its entry in the list of known plates, 2 lines of the journal;" in done.what
+    assert (codes(done), codes(b.ask(ForgetPlate(PLATE, 0), Change))) == ([], ["nothing_found"])
     a.stage.pass_ms(1_000)
     assert items(a) == items(b) == []
 

@@ -34,6 +34,7 @@
  * @property {ListedPlate} [listed]
  * @property {ListedPlate[]} [alike]
  * @property {boolean} [has_passed]
+ * @property {boolean} [is_waiting]
  * @property {string} [picture]
  * @property {string} [inside_since]
  * @property {boolean} [missed_exit]
@@ -86,7 +87,9 @@
  * @typedef {{access: string, group: string, reason: string, until: string | null,
  *   valid_from: string | null, days: string, hours: string, zone: string,
  *   permit: string, holder: string}} Ticket
- * @typedef {Ticket & {plate: string, later: Ticket[], state?: string,
+ * @typedef {Ticket & {plate: string, ticket_ends?: string | null,
+ *   parts?: {valid_from: string | null}[],
+ *   later: Ticket[], state?: string,
  *   is_inside?: boolean}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
@@ -94,6 +97,7 @@
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
  * @typedef {{reason: string, answers: Answer[]}} Question
  * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
+ *   car_columns?: Record<string, string>,
  *   offered: Record<string, string>, removals: {plate: string, period: string | null}[],
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
@@ -162,6 +166,8 @@
  * @property {ImportResult} list_rows
  * @property {List<{node: string, state: string} & Reason>} device_check
  * @property {List<{device: string, change: string, what: string}> & Change} devices_apply
+ * @property {Change} list_move
+ * @property {Change} forget_plate
  * @property {Change} notify_add
  * @property {List<Recipient>} notify_test
  * @property {Change} notify_remove

@@ -1,7 +1,7 @@
 /** What an attendant can do about one car. */
 
-import { change } from "../api/client.js";
-import { office } from "../api/queries.js";
+import { change, post } from "../api/client.js";
+import { office, session } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
@@ -17,9 +17,10 @@ import {
   select,
 } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
+import { banner } from "../widgets/panels.js";
 import { carImage } from "./car-picture.js";
 import { isWaiting, letInButton, letInTyped } from "./gate-actions.js";
-import { openPlateDialog } from "./plate-form.js";
+import { listingText, openPlateDialog } from "./plate-form.js";
 
 /**
  * @typedef {object} Car
@@ -77,7 +78,32 @@ export function carActions(car) {
           openPlateDialog(listed ?? { plate }),
         ),
       ),
+    !isUnread(plate) &&
+      session().value?.role === "operator" &&
+      offer(
+        "erase",
+        button(t("car.erase"), () => openEraseDialog(car), { class: "bad" }),
+      ),
   ];
+}
+
+/** @param {Car} car */
+function openEraseDialog({ plate, stays, listed }) {
+  const title = t("car.erase.title", { plate });
+  if (stays.length > 0) return openDialog({ title, body: () => h("p", {}, t("car.erase.inside")) });
+  const entry = listed && [listed.holder, listingText(listed)].filter(Boolean).join(" · ");
+  openDialog({
+    title,
+    style: "danger",
+    body: () => [
+      h("p", { tabindex: -1, autofocus: true }, t("car.erase.hint")),
+      entry && banner("warn", t("car.erase.entry", { entry })),
+      h("p.soft", {}, t("car.erase.rest")),
+    ],
+    confirm: t("car.erase.confirm"),
+    submit: async () =>
+      showDone(t("car.erase.done", { plate }), await post("forget_plate", { plate })),
+  });
 }
 
 /**
@@ -146,7 +172,7 @@ function openCorrectDialog(old, isInside, deniedAt, last) {
     ],
     confirm: t(isAtGate && !isInside ? "car.correct.and_let_in" : "car.correct.confirm"),
     submit: async ({ plate = "", which }) => {
-      if (isAtGate && which !== "stay") return letInTyped(plate, deniedAt);
+      if (isAtGate && which !== "stay") return letInTyped(plate, deniedAt, last);
 
       showDone(
         t("car.correct.done", { old: plateText({ plate: old }), plate }),

@@ -19,12 +19,27 @@ import { banner } from "../widgets/panels.js";
 /** @type {Gate["mode"][]} */
 const MODES = ["auto", "open", "closed"];
 
-/** After this time, a driver who was denied is assumed to have left the gate. */
+/** How long a denied driver waits at a node of version 0.4.0, which sends no `is_waiting`. */
 const WAITING_S_MAX = 600;
 
 /** @param {JournalEvent | undefined} last A car's last passage. */
 export function isWaiting(last) {
-  return last?.type === "denied" && !last.has_passed && secondsSince(last.time) < WAITING_S_MAX;
+  if (last?.type !== "denied") return false;
+  return last.is_waiting ?? (!last.has_passed && secondsSince(last.time) < WAITING_S_MAX);
+}
+
+/**
+ * The arguments with which the node refuses a click if another car has come to the gate.
+ * @param {JournalEvent | undefined} denial The car that the page showed at the click.
+ */
+function onlyFor(denial) {
+  return denial?.is_waiting ? { waiting: denial.plate, denied: denial.time } : {};
+}
+
+/** @param {JournalEvent} denial */
+export async function dismiss(denial) {
+  const answer = await change("dismiss", { gate: denial.gate, ...onlyFor(denial) });
+  showDone(t("gate.dismiss.done", { gate: gateName(denial.gate) }), answer);
 }
 
 /** The denials whose drivers still wait, by gate. `href("gates", gate)` leads to such a gate. */
@@ -64,10 +79,13 @@ async function passing(blocks, confirm, act) {
   });
 }
 
-/** @param {number} gate */
-export function pulse(gate) {
+/**
+ * @param {number} gate
+ * @param {JournalEvent} [last] The car that the gate's card shows.
+ */
+export function pulse(gate, last) {
   return passing(blocksAt(gate), t("block.open"), async (reason) => {
-    const answer = await change("pulse_gate", { gate, reason });
+    const answer = await change("pulse_gate", { gate, reason, ...onlyFor(last) });
     showDone(t("gate.opened", { gate: gateName(gate) }), answer);
   });
 }
@@ -76,10 +94,11 @@ export function pulse(gate) {
  * @param {string} plate
  * @param {number} gate
  * @param {Parameters<typeof blocksAt>[1]} entries Those that may be of this car.
+ * @param {JournalEvent} [denial]
  */
-function letIn(plate, gate, entries) {
+function letIn(plate, gate, entries, denial) {
   return passing(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
-    const answer = await change("let_in", { plate, gate, reason });
+    const answer = await change("let_in", { plate, gate, reason, ...onlyFor(denial) });
     const car = isUnread(plate) ? t("car.unread") : plateText({ plate });
     showDone(t("gate.let_in.done", { plate: car, gate: gateName(gate) }), answer);
     if (state.route.view === "car") location.hash = href("car", plate);
@@ -89,13 +108,15 @@ function letIn(plate, gate, entries) {
 /**
  * @param {string} plate As a person has given it, so its entry is not known yet.
  * @param {number} gate
+ * @param {JournalEvent} [denial] The waiting car whose plate this corrects.
  */
-export async function letInTyped(plate, gate) {
+export async function letInTyped(plate, gate, denial) {
   const own = (await get("search", { text: plate })).items.filter((it) => it.match === "exact");
   await letIn(
     plate,
     gate,
     own.map((it) => it.listed),
+    denial,
   );
 }
 
@@ -122,7 +143,7 @@ export function letInButton(denial, ticket, label) {
   return actionButton(
     `let in ${gate} ${plate}`,
     `${ticket ? t("gate.let_in_as", { plate }) : label}${isBlocked ? "…" : ""}`,
-    () => letIn(plate, gate, entries),
+    () => letIn(plate, gate, entries, denial),
     { class: isLikely && !isBlocked ? "primary grow" : "grow" },
   );
 }

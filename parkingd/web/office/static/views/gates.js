@@ -25,6 +25,7 @@ import { card, empty, loaded } from "../widgets/panels.js";
 import { carPicture } from "./car-picture.js";
 import { countCard } from "./count.js";
 import {
+  dismiss,
   isWaiting,
   letInButton,
   likelyTicket,
@@ -66,7 +67,13 @@ function gateCard(gate) {
   return h(
     "section.card.gate",
     { key: gate.gate, class: style.filter(Boolean).join(" "), "aria-label": name, tabindex: -1 },
-    h("header", {}, h("h2", {}, h("a", passages, name)), gateBadge(gate)),
+    h(
+      "header",
+      {},
+      h("h2", {}, h("a", passages, name)),
+      dismissButton(last, name),
+      gateBadge(gate),
+    ),
     lastCar(last),
     h(
       "div.buttons",
@@ -75,7 +82,7 @@ function gateCard(gate) {
         actionButton(
           `pulse ${gate.gate}`,
           [icon("up"), t("gate.open")],
-          () => pulse(gate.gate),
+          () => pulse(gate.gate, last),
           about(t("gate.open")),
         ),
       waiting && last && waitingButton(last),
@@ -91,6 +98,24 @@ function gateCard(gate) {
       ? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar))
       : modeNote(gate),
     h("footer.small", {}, down && !isLost() ? h("b.bad", {}, causeText(down)) : gateDevices(gate)),
+  );
+}
+
+/**
+ * @param {JournalEvent | undefined} last
+ * @param {string} name That of the gate.
+ */
+function dismissButton(last, name) {
+  if (!last?.is_waiting) return null;
+  return actionButton(
+    `dismiss ${last.gate} ${last.plate}`,
+    t("gate.dismiss"),
+    () => dismiss(last),
+    {
+      class: "link dismiss",
+      title: t("gate.dismiss.hint"),
+      "aria-label": `${t("gate.dismiss")}: ${name}`,
+    },
   );
 }
 
@@ -123,7 +148,7 @@ function lastCar(event) {
   }
   return h(
     "div.last-car",
-    { class: !event.has_passed && `is-${seen.tone}` },
+    { class: !event.has_passed && event.is_waiting !== false && `is-${seen.tone}` },
     h(
       "div.reading",
       {},

@@ -18,11 +18,11 @@ import { gatesView } from "./gates.js";
 import { insideView } from "./inside.js";
 import { passagesView } from "./passages.js";
 import { platesView } from "./plates.js";
+import { reportView } from "./report.js";
 import { searchBox } from "./search.js";
 import { insecureView, linkView, SIGNED_IN_KEY, signInView } from "./sign-in.js";
 import { statusLine } from "./status.js";
 import { soundButton, waitingText } from "./waiting.js";
-import { weekView } from "./week.js";
 
 /** @typedef {import("../api/documents.js").Session} Session */
 /** @typedef {"gates" | "passages" | "plates" | "week" | "devices"} Tab */
@@ -42,7 +42,7 @@ function currentView() {
   if (SETUP_VIEWS.has(view)) return ["devices", setupView];
   if (view === "plates") return ["plates", platesView];
   if (view === "passages") return ["passages", passagesView];
-  if (view === "week") return ["week", weekView];
+  if (view === "week" || view === "month") return ["week", (day) => reportView(view, day)];
   if (view === "inside") return ["gates", insideView];
   return ["gates", view === "car" && argument ? carView : gatesView];
 }

@@ -1,10 +1,12 @@
 /** One entry of the list of known plates: in words, and as a form. */
 
-import { change, get } from "../api/client.js";
+import { change, get, post } from "../api/client.js";
 import { nowMs, office, query } from "../api/queries.js";
-import { showDone } from "../app/actions.js";
+import { showDone, showRemarks } from "../app/actions.js";
 import { h } from "../app/dom.js";
+import { href, state } from "../app/state.js";
 import { addDays, date, localDate, localMs, translatedDays, zoneName } from "../text/format.js";
+import { remarksIn } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { button, choice, field, plateField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -125,8 +127,9 @@ function edits(initial, typed) {
  * @param {string} plate
  * @param {Values} edited
  * @param {string} [zone]
+ * @param {true} [replace] The other periods of the plate end.
  */
-function merge(plate, edited, zone) {
+function merge(plate, edited, zone, replace) {
   const { until, valid_from: from, days, hours } = edited;
   const parts = {
     until: until ? new Date(localMs(addDays(until, 1))) : null,
@@ -134,7 +137,7 @@ function merge(plate, edited, zone) {
     clear: ["until", "valid_from"].filter((name) => edited[name] === "").join() || null,
     zone: (days || hours) && !zone ? zoneName() : null,
   };
-  return change("list_add", { ...edited, ...parts, plate, merge: true });
+  return change("list_add", { ...edited, ...parts, plate, merge: true, replace });
 }
 
 /** @param {Period} period The value of the argument `period` that selects it. */
@@ -189,28 +192,74 @@ function openPeriodDialog(entry, period) {
       t("plates.then", { period: listingText(next) }),
       button(t("form.change"), () => openPeriodDialog(entry, next), link),
     );
-  const remove = () => openRemoveDialog(plate, isFirst ? undefined : period);
+  const isShortened = (/** @type {Values} */ { until }) =>
+    until && period.access === "allow" && (!period.until || until < `${valuesOf(period).until}`);
+  const mayEndLater = later.length > 0 && later.every((next) => next.access === "allow");
+  const remove = () => openRemoveDialog(entry, isFirst ? undefined : period);
   openDialog({
     title: `${t(isFirst ? "car.edit_listing" : "plates.later")}: ${plate}`,
     body: (typed) => [
       periodFields(initial, typed, period.zone),
       later.map(laterRow),
+      mayEndLater &&
+        isShortened(typed) &&
+        choice(t("plates.end_later"), { name: "ends_later", checked: true }),
       h(
         "div.row",
         {},
         button(t(isFirst ? "plates.remove" : "plates.later.remove"), remove, { class: "link bad" }),
+        isFirst && button(t("plates.move"), () => openMoveDialog(entry), link),
         !hasExpired(entry) && button(t("plates.renew"), () => openRenewalDialog(entry), link),
       ),
     ],
-    submit: async (typed) => {
+    submit: async ({ ends_later: endsLater, ...typed }) => {
       const edited = edits(initial, typed);
-      const answer = await merge(plate, { ...edited, period: startOf(period) }, period.zone);
-      // A renewal must not end a block, or bring back a name that was corrected.
-      for (const name of /** @type {const} */ (["access", "holder"])) {
-        for (const next of later.filter((each) => name in edited && each[name] === period[name]))
-          await merge(plate, { [name]: edited[name] ?? "", period: startOf(next) });
+      const own = { ...edited, period: startOf(period) };
+      const answer = await merge(plate, own, period.zone, endsLater ? true : undefined);
+      for (const next of endsLater ? [] : later) {
+        const shared = sharedEdits(edited, initial, valuesOf(next));
+        if (Object.keys(shared).length > 0)
+          await merge(plate, { ...shared, period: startOf(next) }, next.zone);
       }
-      showDone(t("plates.saved", { plate }), answer);
+      // A block has just been copied to the later periods, so they allow nothing.
+      showSaved(plate, answer, edited.access === "deny" ? "later_kept" : "");
+    },
+  });
+}
+
+/**
+ * The edits that also apply to a later period: those of the fields, other than the dates, in which
+ * the two periods were equal.
+ * @param {Values} edited
+ * @param {Values} present
+ * @param {Values} later
+ */
+function sharedEdits({ until, valid_from, ...edited }, present, later) {
+  const fields = Object.entries(edited);
+  return Object.fromEntries(fields.filter(([name]) => present[name] === later[name]));
+}
+
+/**
+ * @param {string} plate
+ * @param {import("../api/documents.js").Change} answer
+ * @param {string} settled The code of a warning that the dialog has dealt with.
+ */
+function showSaved(plate, answer, settled) {
+  const details = remarksIn(answer).filter(({ code }) => code !== settled);
+  showRemarks(t("plates.saved", { plate }), details);
+}
+
+/** @param {ListedPlate} entry */
+function openMoveDialog({ plate: old }) {
+  openDialog({
+    title: `${t("plates.move")}: ${old}`,
+    body: () => [
+      plateField(t("plates.move.new"), { autofocus: true }),
+      h("p.soft", {}, t("plates.move.hint", { plate: old })),
+    ],
+    submit: async ({ plate = "" }) => {
+      showDone(t("plates.moved", { old, plate }), await post("list_move", { old, new: plate }));
+      if (state.route.view === "car") location.hash = href("car", plate);
     },
   });
 }
@@ -227,7 +276,7 @@ function openRenewalDialog(entry) {
     ],
     submit: async ({ valid_from = "", until = "", ...typed }) => {
       const answer = await merge(plate, { ...edits(initial, typed), valid_from, until }, last.zone);
-      showDone(t("plates.saved", { plate }), answer);
+      showSaved(plate, answer, "earlier_kept");
     },
   });
 }
@@ -241,16 +290,30 @@ function groupNames() {
 }
 
 /**
- * @param {string} plate
+ * The starts of the renewals that have extended a later period.
+ * @param {ListedPlate} entry
+ * @param {Period} period
+ */
+function renewalsOf({ later, parts = [] }, period) {
+  const next = later[later.indexOf(period) + 1];
+  const starts = parts.map((part) => part.valid_from ?? "");
+  return starts.filter((start) => start > startOf(period) && !(next && start >= startOf(next)));
+}
+
+/**
+ * @param {ListedPlate} entry
  * @param {Period} [period] Remove only this one.
  */
-function openRemoveDialog(plate, period) {
+function openRemoveDialog(entry, period) {
+  const { plate } = entry;
   openDialog({
     title: t(period ? "plates.later.remove" : "plates.remove"),
     body: () => h("p", {}, period ? listingText(period) : t("plates.remove.question", { plate })),
     confirm: t("form.remove"),
     style: "danger",
     submit: async () => {
+      for (const start of period ? renewalsOf(entry, period) : [])
+        await change("list_remove", { plate, period: start });
       const answer = await change("list_remove", { plate, period: period?.valid_from });
       showDone(t(period ? "plates.saved" : "plates.removed", { plate }), answer);
     },

@@ -113,6 +113,7 @@ async function base64(file) {
  */
 function openPreview(args, found) {
   const offered = Object.entries(found.offered);
+  const cars = Object.entries(found.car_columns ?? {}).map(([name, use]) => `${use}=${name}\n`);
   let [reading, progress] = [args, ""];
   const reread = async () => {
     const sent = reading;
@@ -121,11 +122,12 @@ function openPreview(args, found) {
   };
   const onchange = () => {
     const chosen = offered.map(([name], index) => `${dialog?.values[index]}=${name}\n`);
+    if (chosen.some((it) => /^(plate|tag)=/.test(it))) chosen.unshift(...cars);
     reading = { ...args, columns: (args.columns ?? "") + chosen.join("") };
     run(crypto.randomUUID(), reread);
   };
   /** @type {[string, string][]} */
-  const uses = ["ignore", "holder", "reason"].map((use) => [use, meaningText(use)]);
+  const uses = ["ignore", "holder", "reason", "plate", "tag"].map((use) => [use, meaningText(use)]);
   const choices = offered.map(([name, use], index) => select(name, String(index), uses, use));
   const body = () => {
     if (progress) return h("p", { role: "status" }, progress);

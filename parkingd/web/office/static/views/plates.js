@@ -52,8 +52,7 @@ export function platesView(group) {
 
 /** @param {ListedPlate} entry */
 function ticketEndMs(entry) {
-  const allowed = [entry, ...entry.later].filter((period) => period.access !== "deny");
-  return Date.parse(allowed.at(-1)?.until ?? "");
+  return Date.parse(entry.ticket_ends ?? "");
 }
 
 /** @param {ListedPlate} entry */

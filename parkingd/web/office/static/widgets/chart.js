@@ -5,18 +5,18 @@ import { HOUR_MS, number } from "../text/format.js";
 import { t } from "../text/translate.js";
 
 /**
- * @param {import("../api/documents.js").Period[]} hours
+ * @param {import("../api/documents.js").Period[]} periods
  * @param {number} spaces
- * @param {{fromMs: number, untilMs: number, labels: [number, string][]}} axis
+ * @param {{fromMs: number, untilMs: number, barMs?: number, labels: [number, string][]}} axis
  */
-export function occupancyChart(hours, spaces, { fromMs, untilMs, labels }) {
-  const peak = Math.max(0, ...hours.map((hour) => hour.peak ?? 0));
+export function occupancyChart(periods, spaces, { fromMs, untilMs, barMs = HOUR_MS, labels }) {
+  const peak = Math.max(0, ...periods.map((period) => period.peak ?? 0));
   const top = Math.max(spaces, peak, 1);
   const x = (/** @type {number} */ ms) =>
     (100 * Math.min(Math.max(ms - fromMs, 0), untilMs - fromMs)) / (untilMs - fromMs);
   const y = (/** @type {number} */ cars) => 100 - (100 * cars) / top;
-  const bars = hours.map(({ begins, peak: cars }) => {
-    const [left, right] = [x(Date.parse(begins)), x(Date.parse(begins) + HOUR_MS)];
+  const bars = periods.map(({ begins, peak: cars }) => {
+    const [left, right] = [x(Date.parse(begins)), x(Date.parse(begins) + barMs)];
     const place = { x: `${left + (right - left) * 0.1}%`, width: `${(right - left) * 0.8}%` };
     const size = { y: `${y(cars ?? 0)}%`, height: `${100 - y(cars ?? 0)}%` };
     return h("rect", { ...place, ...size, rx: 2, class: (cars ?? 0) >= spaces && "full" });

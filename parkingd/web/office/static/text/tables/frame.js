@@ -6,7 +6,7 @@ export const FRAME = {
   "tab.all": { en: "Views", de: "Ansichten" },
   "tab.gates": { en: "Gates", de: "Schranken" },
   "tab.plates": { en: "Known plates", de: "Kennzeichen" },
-  "tab.week": { en: "Week", de: "Woche" },
+  "tab.week": { en: "Reports", de: "Berichte" },
   "tab.devices": { en: "Set-up", de: "Einrichtung" },
   "account.of": { en: "Account: {name}", de: "Konto: {name}" },
   "account.language": { en: "Language", de: "Sprache" },

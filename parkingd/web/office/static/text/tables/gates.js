@@ -22,6 +22,12 @@ export const GATES = {
   },
   "gate.let_in": { en: "Let this car in", de: "Einlassen" },
   "gate.let_in_as": { en: "Let in as {plate}", de: "Einlassen als {plate}" },
+  "gate.dismiss": { en: "Dismiss", de: "Erledigt" },
+  "gate.dismiss.hint": { en: "The driver has left", de: "Das Fahrzeug ist weggefahren" },
+  "gate.dismiss.done": {
+    en: "{gate}: nobody is waiting now.",
+    de: "{gate}: Es wartet niemand mehr.",
+  },
   "gate.choose": { en: "Choose the plate…", de: "Kennzeichen wählen …" },
   "gate.passages": { en: "Passages at this gate", de: "Durchfahrten an dieser Schranke" },
   "block.title": { en: "Pass a block?", de: "Sperre übergehen?" },
@@ -206,6 +212,10 @@ export const GATES = {
     en: "The exit at {gate} was withdrawn.",
     de: "Die Ausfahrt wurde zurückgenommen: {gate}.",
   },
+  "change.dismiss": {
+    en: "dismissed a driver at {gate}",
+    de: "meldete ein Fahrzeug als weggefahren: {gate}",
+  },
   "change.let_in": { en: "let a car in at {gate}", de: "ließ ein Fahrzeug ein: {gate}" },
   "change.invite": { en: "invited a machine", de: "lud einen Rechner ein" },
   "change.forget_plate": { en: "erased a plate", de: "löschte ein Kennzeichen" },
@@ -260,6 +270,7 @@ export const GATES = {
   },
   "count.done": { en: "The count is now {count}.", de: "Der Zähler steht jetzt auf {count}." },
   "chart.day": { en: "Cars inside, last 24 hours", de: "Belegung der letzten 24 Stunden" },
+  "chart.month": { en: "Cars inside, peak of each day", de: "Belegung, Höchstwert jedes Tages" },
   "chart.week": { en: "Cars inside, peak of each hour", de: "Belegung, Höchstwert jeder Stunde" },
   "chart.summary": {
     en: "At most {peak} cars on {spaces} spaces",
@@ -296,6 +307,26 @@ export const GATES = {
   "car.not_inside": { en: "Not inside", de: "Nicht anwesend" },
   "car.not_listed": { en: "not a known plate", de: "nicht in der Kennzeichenliste" },
   "car.conflict": { en: "recorded {count} times", de: "{count}-mal erfasst" },
+  "car.erase": { en: "Erase this car…", de: "Fahrzeugdaten löschen …" },
+  "car.erase.title": { en: "Erase {plate}", de: "{plate} löschen" },
+  "car.erase.hint": {
+    en: "The plate is erased from all passages, on every machine. This cannot be undone.",
+    de: "Das Kennzeichen wird auf allen Rechnern aus allen Durchfahrten gelöscht. Das lässt sich nicht rückgängig machen.",
+  },
+  "car.erase.entry": {
+    en: "Its entry in the list is erased too: {entry}.",
+    de: "Auch sein Eintrag in der Liste wird gelöscht: {entry}.",
+  },
+  "car.erase.rest": {
+    en: "Backups and downloaded files keep the plate. Erase a misread spelling or another car of this person on its own page.",
+    de: "Sicherungen und heruntergeladene Dateien behalten das Kennzeichen. Falsch gelesene Schreibweisen und weitere Fahrzeuge dieser Person löschen Sie auf deren Seite.",
+  },
+  "car.erase.inside": {
+    en: "The car is recorded as inside. Erase it after its exit, or remove it first if it has left.",
+    de: "Das Fahrzeug ist als anwesend erfasst. Löschen Sie es nach der Ausfahrt, oder entfernen Sie es zuerst, falls es schon weg ist.",
+  },
+  "car.erase.confirm": { en: "Erase", de: "Löschen" },
+  "car.erase.done": { en: "{plate} is erased.", de: "{plate} ist gelöscht." },
   "car.story": { en: "What happened", de: "Verlauf" },
   "car.no_story": {
     en: "Nothing is recorded for this plate",

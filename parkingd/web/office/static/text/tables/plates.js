@@ -50,6 +50,20 @@ export const PLATES = {
   "plates.then": { en: "Then: {period}", de: "Danach: {period}" },
   "plates.later": { en: "Later period", de: "Späterer Zeitraum" },
   "plates.later.remove": { en: "Remove this period", de: "Zeitraum entfernen" },
+  "plates.end_later": {
+    en: "Also remove the later periods",
+    de: "Auch die späteren Zeiträume entfernen",
+  },
+  "plates.move": { en: "Move to another plate", de: "Kennzeichen wechseln" },
+  "plates.move.new": { en: "New plate", de: "Neues Kennzeichen" },
+  "plates.move.hint": {
+    en: "The holder, the group, the note and all periods move to the new plate. {plate} leaves the list.",
+    de: "Inhaber, Gruppe, Notiz und alle Zeiträume gehen auf das neue Kennzeichen über. {plate} wird aus der Liste entfernt.",
+  },
+  "plates.moved": {
+    en: "{plate} now has the entry of {old}.",
+    de: "{plate} hat jetzt den Eintrag von {old}.",
+  },
   "plates.renew": { en: "Add a later period", de: "Zeitraum anfügen" },
   "plates.renew.hint": { en: "Before it: {period}.", de: "Davor gilt: {period}." },
   "plates.block.limited": {
@@ -84,6 +98,7 @@ export const PLATES = {
   "import.column": { en: "Column “{name}”: {meaning}", de: "Spalte „{name}“: {meaning}" },
   "import.word": { en: "“{name}”: {meaning}", de: "„{name}“: {meaning}" },
   "import.means.plate": { en: "plate", de: "Kennzeichen" },
+  "import.means.tag": { en: "radio tag", de: "Transponder" },
   "import.means.region": { en: "region", de: "Region" },
   "import.means.access": { en: "allowed or blocked", de: "erlaubt oder gesperrt" },
   "import.means.group": { en: "group", de: "Gruppe" },

@@ -67,6 +67,10 @@ export const PROBLEMS = {
     en: "This exit has been given to another car.",
     de: "Diese Ausfahrt wurde schon einem anderen Fahrzeug zugeordnet.",
   },
+  "error.still_inside": {
+    en: "The car is inside, and must leave first.",
+    de: "Das Fahrzeug parkt noch und muss erst ausfahren.",
+  },
   "error.not_listed": {
     en: "The plate is no longer on the list.",
     de: "Das Kennzeichen steht nicht mehr auf der Liste.",

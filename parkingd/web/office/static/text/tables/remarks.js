@@ -5,7 +5,10 @@ export const REMARKS = {
     en: "The plate is now allowed for a shorter time.",
     de: "Das Kennzeichen ist jetzt kürzer berechtigt.",
   },
-  "remark.all_gates_closed": { en: "All gates are closed.", de: "Alle Schranken sind gesperrt." },
+  "remark.all_gates_closed": {
+    en: "All entrances are closed.",
+    de: "Alle Einfahrten sind gesperrt.",
+  },
   "remark.ambiguous_dates": {
     en: "Choose whether dates begin with the day or the month.",
     de: "Wählen Sie, ob Datumsangaben mit dem Tag oder dem Monat beginnen.",
@@ -21,6 +24,10 @@ export const REMARKS = {
   "remark.camera_only_counts": {
     en: "A camera only counts cars, and does not open its barrier.",
     de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
+  },
+  "remark.cells_split": {
+    en: "Read as several cars of one holder: {cells}.",
+    de: "Als mehrere Fahrzeuge eines Inhabers gelesen: {cells}.",
   },
   "remark.command_toggles": {
     en: "A command that toggles can close the arm on a car.",
@@ -64,6 +71,10 @@ export const REMARKS = {
     en: "Untrusted certificate",
     de: "Zertifikat unbekannt",
   },
+  "remark.earlier_kept": {
+    en: "An earlier period stays in effect for {plates}.",
+    de: "Ein früherer Zeitraum gilt weiter für {plates}.",
+  },
   "remark.ends_before_start": {
     en: "It ends before it begins.",
     de: "Das Ende liegt vor dem Beginn.",
@@ -92,9 +103,17 @@ export const REMARKS = {
     en: "Write hours like 08:00-18:00.",
     de: "Schreiben Sie Zeiten wie 08:00-18:00.",
   },
+  "remark.journal_unsearched": {
+    en: "The passages could not be counted, but they are erased.",
+    de: "Die Durchfahrten ließen sich nicht zählen, werden aber gelöscht.",
+  },
   "remark.just_read": {
     en: "{plate} was just read here. If it is the same car, remove that plate.",
     de: "Hier wurde eben {plate} gelesen. Entfernen Sie es, falls es dasselbe Fahrzeug ist.",
+  },
+  "remark.later_kept": {
+    en: "A later period allows the plate again: {plates}.",
+    de: "Ein späterer Zeitraum berechtigt das Kennzeichen wieder: {plates}.",
   },
   "remark.lines_without_plate": {
     en: "Not read as a plate: {lines}.",
@@ -105,9 +124,21 @@ export const REMARKS = {
     de: "Die Kennzeichenliste ist leer, daher wird niemand eingelassen.",
   },
   "remark.list_full": { en: "The list is full.", de: "Die Liste ist voll." },
+  "remark.list_too_long": {
+    en: "The file is too long. The list holds {count} plates.",
+    de: "Die Datei ist zu lang. Die Liste fasst {count} Kennzeichen.",
+  },
+  "remark.listed_already": {
+    en: "{plate} is on the list already. Take it off the list first.",
+    de: "{plate} steht schon auf der Liste. Entfernen Sie zuerst diesen Eintrag.",
+  },
   "remark.mail_address": {
     en: "An e-mail address is not enough: the car park needs a mailbox to send from. Write mailtos://USER:PASSWORD@DOMAIN?to=ADDRESS.",
     de: "Eine E-Mail-Adresse genügt nicht: Die Anlage braucht ein Postfach zum Senden. Schreiben Sie mailtos://NAME:PASSWORT@DOMAIN?to=ADRESSE.",
+  },
+  "remark.members_away": {
+    en: "A machine is not reachable. It erases the plate when it returns.",
+    de: "Ein Rechner ist nicht erreichbar. Er löscht das Kennzeichen, sobald er zurück ist.",
   },
   "remark.missing_value": { en: "This is required.", de: "Diese Angabe fehlt." },
   "remark.never_valid": {
@@ -135,11 +166,16 @@ export const REMARKS = {
     en: "Choose faults or plates.",
     de: "Wählen Sie Störungen oder Kennzeichen.",
   },
+  "remark.nobody_waits": { en: "Nobody was waiting there.", de: "Dort hat niemand gewartet." },
   "remark.not_a_host": {
     en: "Write it like {example}.",
     de: "Schreiben Sie etwa {example}.",
   },
   "remark.not_a_plate": { en: "This is not a plate.", de: "Das ist kein Kennzeichen." },
+  "remark.not_a_tag": {
+    en: "{cell}: not the number of a radio tag.",
+    de: "{cell}: keine Transpondernummer.",
+  },
   "remark.not_a_time": { en: "Not a date: {cell}", de: "Kein Datum: {cell}" },
   "remark.not_a_zone": {
     en: "Enter a time zone such as Europe/Berlin.",
@@ -149,14 +185,26 @@ export const REMARKS = {
     en: "{cell}: not just a plate.",
     de: "{cell}: nicht nur ein Kennzeichen.",
   },
+  "remark.nothing_found": {
+    en: "Nothing was recorded about {plate}.",
+    de: "Zu {plate} war nichts gespeichert.",
+  },
   "remark.nothing_removed": {
     en: "Nothing is removed, because some lines cannot be read.",
     de: "Es wird nichts entfernt, weil einige Zeilen nicht lesbar sind.",
+  },
+  "remark.old_car_inside": {
+    en: "{plate} is still inside, and now counts as a visitor.",
+    de: "{plate} parkt noch und zählt jetzt als Besucher.",
   },
   "remark.only_a_number": { en: "A number is not enough.", de: "Eine Zahl genügt nicht." },
   "remark.only_owner_records": {
     en: "The messages have no id, so a car can be missed when a machine fails.",
     de: "Die Meldungen haben keine ID. Beim Ausfall eines Rechners kann ein Fahrzeug fehlen.",
+  },
+  "remark.other_car": {
+    en: "This car is no longer the one at the gate, so nothing was done. Look at the gate again.",
+    de: "Dieses Fahrzeug steht nicht mehr an der Schranke, daher ist nichts geschehen. Prüfen Sie die Schranke erneut.",
   },
   "remark.other_zone_kept": {
     en: "One known plate keeps the hours or dates of another time zone. Please check it.|{count} known plates keep the hours or dates of another time zone. Please check them.",
@@ -181,6 +229,14 @@ export const REMARKS = {
   },
   "remark.plate_missing": { en: "The plate is missing.", de: "Das Kennzeichen fehlt." },
   "remark.plates_expired": { en: "Expired: {plates}.", de: "Abgelaufen: {plates}." },
+  "remark.plates_without_digits": {
+    en: "Read as plates, although they have no digit: {cells}.",
+    de: "Als Kennzeichen gelesen, obwohl ohne Ziffer: {cells}.",
+  },
+  "remark.read_as_tags": {
+    en: "The column {name} is read as radio tags.",
+    de: "Die Spalte {name} wird als Transponder gelesen.",
+  },
   "remark.removal_pending": {
     en: "It takes effect on {names} only when that machine is reachable and up to date.",
     de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
@@ -206,6 +262,10 @@ export const REMARKS = {
   "remark.strangers_possible": {
     en: "Strangers with plates like those on the list can be let in.",
     de: "Fremde mit ähnlichen Kennzeichen können eingelassen werden.",
+  },
+  "remark.tags_as_plates": {
+    en: "The column {name} seems to have radio tags, but is read as plates.",
+    de: "Die Spalte {name} scheint Transponder zu enthalten, wird aber als Kennzeichen gelesen.",
   },
   "remark.too_long": {
     en: "At most {max} characters.",

@@ -1,0 +1,148 @@
+"""Answers the question: what may this plate do at this time, and until when?
+
+Admission, the count, groups, permits, the office, notifications and "ends soon" all ask this
+module. `plate_list` stores the entries, and `tickets` says what a write does to them.
+
+An entry is *in effect* between its start and its end, on its days and at its hours. A car *has a
+ticket* between the start and the end of an entry that allows it, at any hour: a car that stays
+overnight keeps its place in the count, and its shared permit.
+
+All times are wall milliseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import StrEnum
+from typing import NamedTuple
+
+from parkingd.core.cars.plate_list import PlateList, is_denied, is_over, terms_of, ticket_of
+from parkingd.core.cars.tickets import NEVER_MS, Ticket
+from parkingd.core.events.records import GROUP, UNTIL, Listed
+from parkingd.core.events.terms import Phase, weekly_phase
+
+
+class Standing(StrEnum):
+    """How the list applies to a car, from the closest relation to none."""
+
+    VALID = "valid"
+    BLOCKED = "blocked"
+    OUTSIDE_HOURS = "outside_hours"
+    NOT_BEGUN = "not_begun"
+    EXPIRED = "expired"
+    UNLISTED = "unlisted"
+
+
+class Rights(NamedTuple):
+    """What one plate may do at one time."""
+
+    standing: Standing
+    entry: Listed | None
+    """The entry in effect, or else the one that explains the standing."""
+
+    @property
+    def in_effect(self) -> Listed | None:
+        """The entry that allows or blocks the car now."""
+        return self.entry if self.standing in (Standing.VALID, Standing.BLOCKED) else None
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the car may not come in."""
+        return self.standing is Standing.BLOCKED
+
+    @property
+    def ticket(self) -> Listed | None:
+        """The entry, unless it is a block. It need not have begun, and may have ended."""
+        return None if self.entry is None or is_denied(self.entry) else self.entry
+
+    @property
+    def has_ticket(self) -> bool:
+        """Whether the car's ticket has begun and not ended."""
+        return self.ticket is not None and self.standing in (Standing.VALID, Standing.OUTSIDE_HOURS)
+
+    @property
+    def group(self) -> str | None:
+        """The group of the entry in effect, which may be empty; None without such an entry."""
+        return None if (entry := self.in_effect) is None else entry[GROUP]
+
+    @property
+    def permit(self) -> str:
+        """The case-insensitive key of the shared permit that the car takes while it is inside."""
+        return terms_of(self.entry).permit.casefold() if self.entry and self.has_ticket else ""
+
+
+_UNLISTED = Rights(Standing.UNLISTED, None)
+
+
+def rights_of(plates: PlateList, key: str, now_ms: int) -> Rights:
+    """The rights of a car with this key. Its text may be listed with and without a region."""
+    lapsed = []
+    for entry in plates.candidates(key, now_ms):
+        rights = Rights(_standing_of(entry, now_ms), entry)
+        if rights.in_effect:
+            return rights
+        lapsed.append(rights)
+    return min(lapsed, key=_distance, default=_UNLISTED)
+
+
+def rights_span(plates: PlateList, key: str, now_ms: int) -> tuple[int, int]:
+    """The start and the end of a time around now in which `rights_of` this key cannot change."""
+    phases = [_phase_of(it, now_ms) for it in plates.entries_matching(key)]
+    since_ms = max((it.since_ms for it in phases), default=0)
+    return since_ms, min((it.until_ms for it in phases), default=NEVER_MS)
+
+
+def ticket_phase(plates: PlateList, key: str, now_ms: int) -> Phase:
+    """`Rights.has_ticket`, between the nearest starts or ends of the plate's periods."""
+    changes_ms = [0, NEVER_MS]
+    for period in map(ticket_of, plates.entries_matching(key)):
+        changes_ms += (period.start, period.end)
+    since_ms = max(it for it in changes_ms if it <= now_ms)
+    until_ms = min(it for it in changes_ms if it > now_ms)
+    # The start of the span, because a weekly block in another spelling may change within it.
+    return Phase(rights_of(plates, key, since_ms).has_ticket, since_ms, until_ms)
+
+
+def ticket_end_ms(periods: Sequence[Ticket]) -> int | None:
+    """When the last of these periods that allows the plate ends, or a block takes its place. None
+    if it has no end, or if all periods are blocks."""
+    next_start_ms = NEVER_MS
+    for period in reversed(periods):
+        if not period.is_denied:
+            end_ms = min(period.end, next_start_ms)
+            return None if end_ms == NEVER_MS else end_ms
+        next_start_ms = period.start
+    return None
+
+
+def _distance(rights: Rights) -> tuple[bool, int]:
+    """Orders the entries that are not in effect: a ticket explains more than a block."""
+    return rights.ticket is None, list(Standing).index(rights.standing)
+
+
+def _standing_of(entry: Listed, now_ms: int) -> Standing:
+    terms = terms_of(entry)
+    if is_over(entry, now_ms):
+        return Standing.EXPIRED
+    if now_ms < (terms.from_ms or 0):
+        return Standing.NOT_BEGUN
+    if terms.is_weekly and not _phase_of(entry, now_ms).applies:
+        return Standing.OUTSIDE_HOURS
+    return Standing.BLOCKED if is_denied(entry) else Standing.VALID
+
+
+def _phase_of(entry: Listed, now_ms: int) -> Phase:
+    """Whether this entry is in effect, and for how long that holds."""
+    terms = terms_of(entry)
+    from_ms, until_ms = terms.from_ms or 0, NEVER_MS if entry[UNTIL] is None else entry[UNTIL]
+    if now_ms >= until_ms:
+        return Phase(False, until_ms, NEVER_MS)
+    if now_ms < from_ms:
+        return Phase(False, 0, min(from_ms, until_ms))
+    if not terms.is_weekly:
+        return Phase(True, from_ms, until_ms)
+    try:
+        weekly = weekly_phase(terms, now_ms)
+    except ValueError:  # A later version wrote the terms. They must not let a car in.
+        weekly = Phase(is_denied(entry), 0, NEVER_MS)
+    return Phase(weekly.applies, max(weekly.since_ms, from_ms), min(weekly.until_ms, until_ms))

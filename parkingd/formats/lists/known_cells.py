@@ -1,0 +1,150 @@
+"""The cars in one cell of a list of known plates: one plate, several plates, or radio tags.
+
+A key has no separators, so two plates in a cell would silently become one that no car has. A cell
+is split only where that is certain. If it may have one plate or several, its row is reported.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
+from typing import Final
+
+from parkingd.core.plates.normalization import TAG, is_resting, is_tag, normalise_plate, tag_key
+from parkingd.core.remarks import Coded
+from parkingd.formats.lists.access_words import denial_in
+from parkingd.formats.lists.column_names import names_of, plain
+from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
+
+WHOLE_LENGTH_MIN: Final = 5
+"""A shorter text beside another may be part of one plate, as in ``MH12 AB1234``."""
+SINGLE_LENGTH_MAX: Final = 11
+"""The longest usual plates in Latin letters are Indian ones."""
+PIECES_MAX: Final = 18
+"""Six plates of three pieces. This bounds the search for the gaps between plates."""
+
+_SEPARATOR: Final = re.compile(
+    "[\n,;|&+/\\\\\N{IDEOGRAPHIC COMMA}\N{FULLWIDTH COMMA}\N{FULLWIDTH SEMICOLON}]"
+    r"|\s(?:and|or|und|oder|et|ou)\s|(?<=.{6})\s(?:AND|OR)\s(?=.{6})"
+)
+"""What people write between plates. A space or a dash may also stand within one."""
+_WORD: Final = re.compile(r"[A-Z][a-z]{2}")
+_PIECE: Final = re.compile(r"[^\W_]+")
+_NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
+_PLATE_AND_NAME: Final = re.compile(r"(?:\S*\d.*|[A-Z][a-z]+) [A-Z][a-z]{2}")
+_PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*\s[a-z]{3}")
+_PLATE_AND_WORD: Final = re.compile(r"(?=\S*\d)[A-Z\d]{6,} [A-Z]{3,}|[A-Z]{4,} [A-Z\d]{6,}")
+"""The word may be a vanity plate, a make or a placeholder."""
+_PLACEHOLDERS: Final = names_of(
+    "tbd tba tbc to_be_determined to_be_confirmed to_be_advised to_follow todo pending missing",
+    "new new_car new_plate no_car no_vehicle not_known not_yet temp temporary rental rental_car",
+    "hire_car various vacant xxx xxxx",
+    "folgt offen unbekannt kein keins kein_Auto neu Neuwagen Mietwagen diverse",
+    "inconnu à_venir pendiente desconocido sconosciuto onbekend",
+)
+
+
+def plates_in(cell: str) -> list[str]:
+    """The text of each plate in this cell, which may have line breaks. Raises ValueError."""
+    parts = _separated(cell)
+    if len(parts) < 2:
+        return _split_at_gaps(tidy(cell), cell)
+    plates = [plate for part in parts for plate in _split_at_gaps(part, cell)]
+    if all(map(is_whole_plate, plates)):
+        return plates
+    are_all_long = all(len(plain(it)) >= WHOLE_LENGTH_MIN for it in plates)
+    if "\n" in cell or are_all_long or any(map(is_whole_plate, plates)):
+        raise not_one_plate(cell)
+    return [cell]  # A plate such as AB/123, or a value that the caller refuses.
+
+
+def tags_in(cell: str) -> list[str]:
+    """The key of each radio tag in this cell. Raises ValueError."""
+    keys = list(map(_tag_of, _separated(cell)))
+    if not keys or None in keys:
+        shown = tidy(cell)[:80]
+        raise ValueError(Coded(f"{shown!r} is not the number of a tag", "not_a_tag", cell=shown))
+    return list(filter(None, keys))
+
+
+def looks_like_tag(cell: str) -> bool:
+    """Whether this cell begins with the number of a tag."""
+    return any(map(_tag_of, _separated(cell)[:1]))
+
+
+def has_more_than_a_plate(text: str) -> bool:
+    """Whether this text has a pattern, a remark, or words beside its plate."""
+    has_words = " " in text and (denial_in(text) or _PLATE_AND_NAME.match(text))
+    return bool(has_words or _NOT_ONE_PLATE.search(text) or _PLATE_AND_REMARK.search(text))
+
+
+def stands_for_no_plate(text: str) -> bool:
+    """Whether people write this while they do not know the plate."""
+    return plain(text) in _PLACEHOLDERS
+
+
+def not_one_plate(cell: str) -> ValueError:
+    """The error for a cell that is not certainly one plate or several."""
+    shown = tidy(cell)[:80]
+    text = f"{shown!r} is not one plate: give each plate in full, in its own cell"
+    return ValueError(Coded(text, "not_one_plate", cell=shown))
+
+
+def _separated(cell: str) -> list[str]:
+    return [tidy(it).strip() for it in _SEPARATOR.split(cell) if it.strip()]
+
+
+def _tag_of(text: str) -> str | None:
+    if text.upper().startswith(TAG):
+        return normalise_plate(text)
+    number, pieces = text.removesuffix(".0"), text.split()
+    may_be_several = len(pieces) > 1 and all(len(it) > WHOLE_LENGTH_MIN for it in pieces)
+    return None if may_be_several or is_resting(number) else tag_key(number)
+
+
+def _split_at_gaps(text: str, cell: str) -> list[str]:
+    """Split at spaces or dashes, if that can be done in only one way. Raises ValueError."""
+    letters, words = plain(text), text.split()
+    if _PLATE_AND_WORD.fullmatch(text) and not text.startswith(TAG):
+        raise not_one_plate(cell)
+    if len(letters) < 2 * WHOLE_LENGTH_MIN or is_tag(normalise_plate(text) or ""):
+        return [text]
+    pieces = _PIECE.findall(text)
+    if not 1 < len(pieces) <= PIECES_MAX or has_more_than_a_plate(text):
+        return [text]
+    ways = [it for it in _groupings(pieces) if len(it) > 1]
+    alike = [way for way in ways if len(set(map(_shape, way))) == 1]
+    if len(alike) == 1:
+        return alike[0]
+    is_too_long = letters.isascii() and len(letters) > SINGLE_LENGTH_MAX and " " in text
+    if is_too_long and ways == [words]:
+        return ways[0]
+    has_other_fault = isinstance(read_plate(text, "", "", None), BadPlate)
+    if ways or (is_too_long and not has_other_fault):
+        raise not_one_plate(cell)
+    return [text]
+
+
+def _groupings(pieces: Sequence[str]) -> Iterator[list[str]]:
+    """Each way to join neighbouring pieces into whole plates."""
+    if not pieces:
+        yield []
+    for count in range(1, len(pieces) + 1):
+        if is_whole_plate(first := " ".join(pieces[:count])):
+            yield from ([first, *rest] for rest in _groupings(pieces[count:]))
+
+
+@lru_cache(maxsize=256)
+def is_whole_plate(text: str) -> bool:
+    """Whether this text is a plate by itself. Each half of a Japanese plate has five characters."""
+    if _WORD.search(text):  # Such as Flat 12.
+        return False
+    key = normalise_plate(text) or ""
+    length_min = WHOLE_LENGTH_MIN if key.isascii() else WHOLE_LENGTH_MIN + 1
+    return len(key) >= length_min and (is_tag(key) or looks_like_plate(text))
+
+
+def _shape(plate: str) -> str:
+    """The order of letters and digits: ``AB 12 CDE`` has the shape ``a0a``."""
+    return re.sub(r"\d+", "0", re.sub(r"\D+", "a", plain(plate)))

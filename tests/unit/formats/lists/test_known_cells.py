@@ -1,0 +1,146 @@
+"""A list is read as its author meant it, or the row is reported."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from parkingd.core.plates.normalization import normalise_plate
+from parkingd.errors import UsageError
+from parkingd.formats.lists import known_list
+from parkingd.formats.lists.known_list import PlateRow
+from parkingd.formats.lists.known_plan import ImportPlan
+from tests.support.workbooks import workbook
+from tests.unit.formats.lists.reading import NOW_MS, known
+
+
+def keys(file):
+    """The key of each row; None for a row that is reported."""
+    return [normalise_plate(it.plate) if isinstance(it, PlateRow) else None for it in file.rows]
+
+
+def codes(file):
+    return [it.code for it in file.warnings]
+
+
+def with_cell(cell):
+    return known(f'Holder,Plate\nFlat 2,"{cell}"\n')
+
+
+@pytest.mark.parametrize("between", [*"\n\t /,;|&+-.\\", " and ", " OR ", " - ", ", ", "\r\n"])
+@pytest.mark.parametrize(
+    "plates",
+    [("ABC123", "DEF456"), ("KA-PI 314", "M-XY 907"), ("AB12 CDE", "FG34 HIJ", "KL56 MNO")],
+)
+def test_several_plates_in_a_cell_are_the_cars_of_one_holder(plates, between):
+    file = with_cell(between.join(plates))
+    assert (keys(file), codes(file)) == (list(map(normalise_plate, plates)), ["cells_split"])
+    assert {it.terms.holder for it in file.rows} == {"Flat 2"}
+
+
+@pytest.mark.parametrize(
+    "cell",
+    [
+        *("ABC123/4", "ABC123, ZOE", "123456/654321", "1234567 7654321", "AB1\nCD2", "ABC123 TBD"),
+        *("DL10C AB1234", "ABC123 MYCAR", "ABC123 / TBD", "TBD", "t.b.a.", "new car", "folgt"),
+        *("ABC123, Flat 12", "ABC123 Flat 12", "ABC123/Golf 7"),
+    ],
+)
+def test_a_doubtful_cell_is_reported(cell):
+    assert keys(with_cell(cell)) == [None]
+
+
+@pytest.mark.parametrize(
+    "cell",
+    [
+        *("KA 12 AB 3456", "MH12 AB1234", "DL 10 CAB 1234", "AB-123-CD", "KA - PI 314", "12/AB/34"),
+        *("品川500 さ1234", "59-X1 123.45", "A123BC 777", "131-D-123456", "RFID 84B8C801 AB12CD"),
+        "OR 02 AB 1234",
+    ],
+)
+def test_a_long_plate_stays_one(cell):
+    assert keys(with_cell(cell)) == [normalise_plate(cell)]
+
+
+def test_a_spreadsheet_and_json_keep_their_line_breaks():
+    cells = ["AB123\n4CDE5", "AB1\nCD2"]
+    for data in (
+        workbook([["Plate"], *([it] for it in cells)]).getvalue(),
+        json.dumps([{"plate": it} for it in cells]),
+    ):
+        assert keys(known(data)) == ["AB123", "4CDE5", None]
+
+
+def test_a_word_among_plates_is_listed_with_a_warning():
+    file = known("plate\nABC123\nDEF456\nZOOM\n")
+    assert (keys(file)[2], codes(file)) == ("ZOOM", ["plates_without_digits"])
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        *("License Plate No.", "Licence Plate No", "Plates", "Reg Number", "Rego", "Car No."),
+        *("Reg Num", "Plate Num", "Vehicle #", "Kennzeichen-Nr.", "Plate Numbers"),
+    ],
+)
+def test_filler_words_do_not_matter_but_displace_no_other_column(name):
+    assert keys(known(f"Holder,{name}\nFlat 1,ABC123\n")) == ["ABC123"]
+    assert keys(known(f"{name},Plate\nABC123,77\n")) == ["77"]
+
+
+def test_a_further_column_of_cars_is_read_only_by_choice():
+    text = "Plate,Second car,UID\nABC123,DEF456,84 B8 C8 01\nGHI789,JKL012,\nMNO345,n/a,\n"
+    assert keys(known(text)) == ["ABC123", "GHI789", "MNO345"]
+    second, tag = (it.partition("add ")[2] for it in known(text).advice)
+    assert (second, tag) == ('--column plate=Plate --column plate="Second car"', "--column tag=UID")
+    chosen = known(text, "plate=Plate", "plate=Second car", "tag=UID")
+    assert keys(chosen) == ["ABC123", "DEF456", "RFID84B8C801", "GHI789", "JKL012", "MNO345"]
+
+
+@pytest.mark.parametrize(
+    ("header", "advice"),
+    [
+        ("plate_type,registered_name", ["registered_name"]),
+        ("RecNo,MasterOfCar", ["MasterOfCar"]),
+        ("Make,Bay", []),
+    ],
+)
+def test_advice_names_a_column_only_with_a_reason(header, advice):
+    file = known(f"plate,{header}\nABC123,Golf 7,Bay 12\n")
+    assert [it.partition("holder=")[2] for it in file.advice] == advice
+    assert "holder" not in file.columns
+
+
+@pytest.mark.parametrize("name", ["UID", "Tag", "RFID", "Card number"])
+@pytest.mark.parametrize("more", ["", ",Holder", ";Holder"])
+def test_a_column_of_tags_lists_tags(name, more):
+    cells = (name, "84 B8 C8 01", "RFID-1539001", "0x0a/0b", "lost")
+    file = known("".join(f"{it}{more}\n" for it in cells))
+    assert keys(file) == ["RFID84B8C801", "RFID1539001", "RFID0A", "RFID0B", None]
+    assert "read_as_tags" in codes(file)
+
+
+def test_tags_that_are_chosen_as_plates_stay_plates_with_a_warning():
+    file = known("UID,Holder\n84 B8 C8 01,Flat 1\n", "plate=UID")
+    assert (keys(file), codes(file)) == (["84B8C801"], ["tags_as_plates"])
+
+
+def test_an_american_tag_is_no_radio_tag():
+    with pytest.raises(UsageError) as raised:
+        known("Tag,Holder\nXYZ123,Flat 1\n")
+    assert "plate=Tag" in raised.value.hint
+
+
+@pytest.mark.parametrize("limit", ["ROWS_MAX", "LISTED_MAX"])
+def test_a_file_that_cannot_fit_is_refused_as_a_whole(limit, monkeypatch):
+    monkeypatch.setattr(known_list, limit, 2)
+    assert len(known("plate\nA1\nA2\n").rows) == 2
+    with pytest.raises(UsageError, match="more than 2"):
+        known("plate\nA1\nA2\nA3\n")
+
+
+def test_of_too_many_periods_the_earliest_are_kept():
+    rows = (f"A1,{year}-01-01,{year}-12-31\n" for year in range(2030, 2054))
+    plan = ImportPlan(known("plate,from,until\n" + "".join(rows)), [], NOW_MS)
+    assert [it.line for it in plan.left_out] == list(range(18, 26))
