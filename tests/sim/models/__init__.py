@@ -1,0 +1,1 @@
+"""Seeded stateful tests that compare a scripted node with a reference."""

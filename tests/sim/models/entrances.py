@@ -1,0 +1,85 @@
+"""The command line, the HTTP API and the office in front of a scripted node, without sockets."""
+
+from __future__ import annotations
+
+import io
+import json
+from contextlib import redirect_stderr, redirect_stdout
+from unittest.mock import patch
+
+from parkingd.cli.ctl import main
+from parkingd.cli.session.ctl_session import Session
+from parkingd.client.control.client import Trouble
+from parkingd.control.list_zones import with_zone_rules
+from parkingd.formats.documents import office
+from parkingd.formats.documents.document_values import envelope
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import VERBS, ListPlate, ListPlates
+from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.values.past import Latest
+from parkingd.storage.past_reader import past_item
+from parkingd.web.api.arguments import parameters_of, wire_arguments
+from parkingd.web.api.list_preview import list_preview
+from tests.support.watching import wait_until
+
+
+class Entrances:
+    def __init__(self, box):
+        self.box = box
+
+    def call(self, verb, args, take_items=None):
+        """A request on the control socket."""
+        box = self.box
+        if verb == "version":
+            return {}
+        if "rows" in args:
+            args = {"rows": json.loads(json.dumps(args["rows"]))}
+        command = parse_command(verb, args)
+        if isinstance(command, ListPlate | ListPlates):
+            command = with_zone_rules(command)
+        handle = box.submit(command)
+        wait_until(box.stage, lambda: box.answer(handle) is not None)
+        if isinstance(outcome := box.answer(handle), Failure):
+            return Trouble(outcome.code, outcome.reason, outcome.hint)
+        kind, body = to_document(outcome)
+        if take_items:
+            take_items(body["items"])
+        return envelope(kind, box.name, box.now.wall_ms, body)
+
+    def http(self, verb, key=None, **body):
+        """A request with this JSON body. ``key`` is its `Idempotency-Key`."""
+        args = wire_arguments(body, parameters_of(VERBS[verb]))
+        return self.call(verb, args | ({"request": key} if key else {}))
+
+    def ctl(self, *words):
+        """A command line that succeeds. Returns its JSON."""
+        with (
+            self._clock(),
+            patch.object(Session, "call", self.call),
+            redirect_stdout(io.StringIO()) as out,
+            redirect_stderr(io.StringIO()) as err,
+        ):
+            status = main([*map(str, words), "--json"])
+        assert status == 0, (words, out.getvalue(), err.getvalue())
+        return json.loads(out.getvalue())
+
+    def upload(self, content):
+        """The requests of the office's import, for a file in base64. Returns the preview."""
+        with self._clock():
+            preview = list_preview(self.call, content, "list.csv", *[None] * 4, False, False)
+        assert (preview["question"], preview["left_out"]) == (None, [])
+        for removal in preview["removals"]:
+            self.http("list_remove", **removal)
+        assert self.http("list_rows", rows=list(preview["items"]))["failed"] == []
+        return preview
+
+    def cars_at(self, gate, lines):
+        """The cars on a gate's card in the office, if the journal has these lines."""
+        latest = Latest(tuple(reversed(lines)), frozenset(), [])
+        past = office.office_past(latest, past_item, 0, 0)
+        past = office.with_record(past, self.box.node.office, lambda _: None, self.box.now)
+        return past.cars.get(gate, [])
+
+    def _clock(self):
+        return patch("time.time_ns", lambda: self.box.now.wall_ms * 1_000_000)
