@@ -230,6 +230,7 @@ def test_the_response_of_every_path_fits_the_openapi_document(
         "exit": {"plate": "ZQX77"},
         "import_rows": {"rows": [{"plate": "ZQX6", "gate": n, "time": LONG_AGO} for n in (1, 9)]},
         "list_rows": {"rows": [{"plate": "ZQX6", "until": "2099-01-01T00:00:00Z"}]},
+        "list_move": {"old": "ZQX6"},
         "list_preview": {"file": b64encode(b"plate\nZQX6\n").decode()},
         "correct_to_exit": {"plate": "ZQX8"},
         "back_out": {"plate": "ZQX55"},

@@ -12,9 +12,7 @@ from itertools import takewhile
 from typing import Final
 
 from parkingd.core.cars.plate_list import PlateList
-from parkingd.core.cars.rights import (
-    ticket_phase,
-)
+from parkingd.core.cars.rights import ticket_phase
 from parkingd.core.cars.stays import Stays
 from parkingd.core.count.history import History
 from parkingd.core.count.visits import Evidence, Reading, UnmatchedExit, Visit, evidence_of

@@ -20,10 +20,7 @@ from heapq import heappop, heappush, nsmallest
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.plate_list import PlateList
-from parkingd.core.cars.rights import (
-    rights_of,
-    rights_span,
-)
+from parkingd.core.cars.rights import rights_of, rights_span
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView

@@ -14,10 +14,7 @@ from enum import Enum
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.cars.plate_list import PlateList, listed_by, without_holder
-from parkingd.core.cars.rights import (
-    Rights,
-    rights_of,
-)
+from parkingd.core.cars.rights import Rights, rights_of
 from parkingd.core.cars.stays import (
     VERB_CORRECT,
     VERB_EXIT,

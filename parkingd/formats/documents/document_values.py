@@ -16,9 +16,6 @@ from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from parkingd.core.cars.rights import (
-    ticket_end_ms,
-)
 from parkingd.core.cars.tickets import Ticket, joined
 from parkingd.core.time.ids import replica_hex
 
@@ -250,6 +247,8 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
 
 def _join_renewals(item: Document) -> None:
     """Show each period of a listed plate with its renewals, and add when the ticket ends."""
+    from parkingd.core.cars.rights import ticket_end_ms  # noqa: PLC0415 - slow to load
+
     stored = periods_of(item) if item["until"] or item["later"] else []
     if (periods := joined(stored)) != stored:
         first, *later = map(period_item, periods)

@@ -10,10 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from parkingd.core.cars.plate_list import is_denied, terms_of
-from parkingd.core.cars.rights import (
-    Rights,
-    Standing,
-)
+from parkingd.core.cars.rights import Rights, Standing
 from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.events.records import DETAILS, PLATE, REASON, Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN

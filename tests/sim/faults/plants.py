@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any, TypeAlias
 
-from parkingd.core.cars import plate_list
+from parkingd.core.cars import rights
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
@@ -566,7 +566,7 @@ def permit_used_by_two_cars() -> Iterator[None]:
 @plant
 def hours_of_permits_ignored() -> Iterator[None]:
     """An entry applies on all days and at all hours."""
-    with replaced(plate_list, "weekly_phase", lambda *_: Phase(True, 0, plate_list.NEVER_MS)):
+    with replaced(rights, "weekly_phase", lambda *_: Phase(True, 0, rights.NEVER_MS)):
         yield
 
 

@@ -180,7 +180,7 @@ def test_a_button_acts_only_on_the_car_that_it_names(
     until(lambda: node.read("office")["gates"][0]["cars"][0]["plate"] == "QABL200", "it is known")
     desk.mouse("mouseReleased", place)
     desk.sees("no longer the one at the gate")
-    desk.sees("QABL200", ".last-car")
+    desk.sees("Not let in: blocked", ".last-car")
     assert desk.flaws("other-car") == []
     desk.click("Dismiss: North, in")
     desk.until("!document.querySelector('.gate').matches('.is-waiting')", "nobody waits")

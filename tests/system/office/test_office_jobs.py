@@ -132,7 +132,7 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
         desk.click("Known plates")
         for file, previewed, listed in (
             (tickets, "Added: 1", "Example Ltd"),
-            (renewal, "Changed: 1", "Then: "),
+            (renewal, "Changed: 1", "Ending within 30 days: 0"),
         ):
             desk.click("Import")
             desk.choose_file(file)
@@ -140,7 +140,7 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
             desk.sees(previewed, "dialog")
             desk.click("Import")
             desk.until("!document.querySelector('dialog')", "the import is done")
-            desk.sees(listed, "table")
+            desk.sees(listed, "main")
 
         lot.arrive("QZNZ7I97", 1)
         desk.until("document.title.includes('QZNZ7I97')", "the title names the driver")

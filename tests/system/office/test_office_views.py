@@ -145,8 +145,9 @@ def test_a_press_applies_to_the_car_that_was_shown_when_it_began(
     desk.until(f"{answers} > {before} + 1", "the page has been refreshed")
     desk.mouse("mouseReleased", place)
     desk.click("Let in anyway")
-    desk.sees("FIRST 1 has been let in")
-    assert "SECOND2" not in lot.daemons[0].plates()
+    desk.sees("no longer the one at the gate", "dialog")
+    desk.click("Cancel")
+    assert {"FIRST1", "SECOND2"}.isdisjoint(lot.daemons[0].plates())
 
 
 def test_the_end_of_a_press_does_not_release_the_next_one(desk: Desk) -> None:

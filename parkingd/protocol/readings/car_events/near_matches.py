@@ -10,9 +10,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.cars.rights import (
-    Standing,
-)
+from parkingd.core.cars.rights import Standing
 from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
