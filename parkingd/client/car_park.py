@@ -484,7 +484,7 @@ class Requests:
         ``until``, on ``days`` such as ``"mon-fri"`` and at ``hours`` such as ``"08:00-18:00"`` in
         ``zone``, by default that of the lot. One car of a shared ``permit`` may be inside. A period
         that begins later leaves the present one in effect. With ``merge``, the entry keeps what the
-        call does not mention, including a denial. With ``replace``, no other period stays."""
+        call does not mention, including a denial. ``replace`` is ``list add --replace``."""
         access = "deny" if deny else None
         args = {"group": group, "until_ms": _bound_ms(until), "reason": reason or None}
         args |= {"valid_from_ms": _bound_ms(valid_from), "days": days, "hours": hours}

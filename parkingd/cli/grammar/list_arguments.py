@@ -48,8 +48,8 @@ _TERM_FLAGS: Final = {
 _SWITCHES: Final = {
     "--merge": "with add: change only what the flags name; an empty value clears a field; default:"
     " replace the entry",
-    "--replace": "with add: remove the plate's other periods, earlier and later; with import and"
-    " --group: remove the plates of that group that the file lacks,"
+    "--replace": "with add: remove the plate's other periods (with --merge and no --from, only the"
+    " later ones); with import and --group: remove the plates of that group that the file lacks,"
     " except denied ones; default: they stay",
     "--dry-run": "with import: show the format, the changes and the invalid rows, but change"
     " nothing",

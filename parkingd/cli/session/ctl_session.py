@@ -112,6 +112,7 @@ _WARNING_TEXTS: Final[Mapping[str, str]] = {
     " (misread_exit)",
     "not_synced": "this node has not synced with the others since it started: its data may be"
     " stale (not_synced)",
+    "members_away": "a member is unreachable, and keeps the plate until it returns (members_away)",
     "future_exit": "an exit has a time in the future, and its car counts as gone (future_exit)",
     "too_old": "entries older than the retained exits were skipped; `track` the cars that are"
     " inside (too_old)",

@@ -102,7 +102,8 @@ def written(
 ) -> list[Ticket]:
     """The periods after a write. ``keeps``: the fields that the row does not mention; a row without
     both dates changes every period. ``period_ms``: the row edits the period that governs then.
-    ``replaces_all``: only the periods that the row writes remain. Raises ValueError."""
+    ``replaces_all``: only the periods that the row writes remain, and the earlier ones if the row
+    keeps its start. Raises ValueError."""
     found = [] if replaces_all else list(periods)
     if period_ms is not None and periods:
         edited = with_renewals(periods[governing(periods, period_ms) :])
@@ -116,6 +117,8 @@ def written(
             keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
         if not _SPAN.issubset(keeps):
             bases = [bases[governing(bases, row.end - 1 if "from_ms" in keeps else row.start)]]
+        if replaces_all and "from_ms" in keeps:
+            found = [it for it in periods if it.start < bases[0].start]
         for base in bases:
             found = _with(found, _merged(base, row, keeps), now_ms)
     found = _without_cut_renewals(periods, found)

@@ -429,7 +429,7 @@ class ListPlate(Attributed):
     period_ms: int | None = None
     """Edit the period that governs at this time, instead of adding one."""
     replaces_all: bool = False
-    """No other period of the plate stays."""
+    """See `tickets.written`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -961,7 +961,7 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("list_add", ListPlate, "Put a plate on the list of known plates, or change it", "Change",
          _STAFF,
          (_PLATE, *ENTRY_ARGUMENTS, _PERIOD,
-          Argument("replace", types.FLAG, "Remove all other periods of the plate")),
+          Argument("replace", types.FLAG, "Drop other periods, except before a kept start")),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import dismissal_key
 from parkingd.core.remarks import Coded
@@ -28,12 +30,14 @@ def refusal_of_click(shared: NodeContext, command: AtGate, now: Now) -> Failure 
 
 def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Change:
     """Record that the driver has left, and who says so."""
-    gate = f"gate {command.gate}"
+    gate, warnings = f"gate {command.gate}", tuple[str, ...]()
     if not (created := end_wait(shared, command, command.request, now)):
-        warning = Coded(f"no driver waits at {gate}", "nobody_waits")
-        return Change((), (), (warning,), "nothing was changed")
+        # The office may show a denial from before this node's start.
+        until_now = replace(command, denied_ms=shared.clock.cluster_time_ms(now))
+        created = end_wait(shared, until_now, command.request, now)
+        warnings = (Coded(f"this node knows of no driver at {gate}", "nobody_waits"),)
     record_action(shared, "dismiss", command.by, now, gate, command.reason)
-    return Change((), created, (), f"{gate}: the driver no longer waits")
+    return Change((), created, warnings, f"{gate}: nobody waits now")
 
 
 def end_wait(

@@ -119,6 +119,9 @@ class Manager:
         if entrance == "office":
             said = self.write(entrance, plate, "merge", "replace", end=end, period=rfc3339(0))
             calendar.erase(plate, end)
+        elif entrance in FORMS and self.rng.random() < 0.5:
+            said = self.write(entrance, plate, "merge", "replace", end=end)
+            calendar.erase(plate, end)
         else:
             repeats_old_end = self.stamp(end) in self.starts(plate)
             said = self.write(entrance, plate, "merge", end=end)

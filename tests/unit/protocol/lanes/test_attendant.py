@@ -102,8 +102,25 @@ def test_a_dismissal_reaches_every_node_with_its_author() -> None:
     a.submit(AskToEnter("KAPI314", 1, None))
     relay.stage.pass_ms(500)
     assert b.ask(DismissDriver(1, ID, "left", by="anna"), Change).warnings == ()
-    assert a.ask(DismissDriver(1, None), Change).warnings == ("no driver waits at gate 1",)
+    assert a.ask(DismissDriver(1, None), Change).warnings == (
+        "this node knows of no driver at gate 1",
+    )
     assert (authors(a), relay.commands) == ([("anna", "left")], [])
+
+
+def test_a_node_that_has_restarted_dismisses_the_driver_too() -> None:
+    relay, (a, b) = lane("a", "b")
+    a.ask(SetRule("admit", "known", None), Change)
+    a.submit(AskToEnter("KAPI314", 1, None))
+    relay.stage.pass_ms(500)
+    b.stop()
+    b.start(knows=["a"])
+    relay.stage.pass_ms(4_000)
+    denial = (1, "KAPI314", a.lines("denied")[0].at_ms)
+    assert a.node.office.is_waiting(*denial, a.now)
+    assert isinstance(outcome(b, DismissDriver(1, ID)), Change)
+    relay.stage.pass_ms(500)
+    assert not a.node.office.is_waiting(*denial, a.now)
 
 
 def test_a_car_that_is_let_in_on_both_sides_of_a_partition_counts_once() -> None:

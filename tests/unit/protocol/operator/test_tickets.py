@@ -122,6 +122,16 @@ def test_shortening_names_a_different_later_period_in_local_time_and_replace_end
     assert groups_on(a, 1, 11, 25) == [None, "c", None]
 
 
+@pytest.mark.parametrize("group", "ab")
+def test_ending_a_ticket_within_a_later_period_keeps_the_time_before(group):
+    (a,) = lot_with("a")
+    add(a, end=20, group="a")
+    add(a, 20, 385, group=group)
+    add(a, 400, 500, group="c")
+    assert codes(add(a, end=100, merge=True, replace=True)) == ["access_shortened"]
+    assert groups_on(a, 1, 99, 100, 450) == ["a", group, None, None]
+
+
 def test_rows_that_leave_a_plate_expired_get_a_warning():
     (a,) = lot_with("a")
     add(a, end=-5)
