@@ -18,9 +18,27 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.config.layers import cookie_warnings, environment_layer, file_layer, full_path
-from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, FILE_VARIABLE, NO_BACKUPS, OPTIONS
+from parkingd.config.options import (
+    BARRIERS,
+    BY_KEY,
+    CAMERAS,
+    DEFAULT_CLUSTER,
+    DEFAULT_JOURNAL_DAYS,
+    DEFAULT_LOG_LEVEL,
+    FILE_VARIABLE,
+    LOG_FORMATS,
+    LOG_LEVELS,
+    NO_BACKUPS,
+    OPTIONS,
+)
 from parkingd.config.values import Settings, Value, quoted
-from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresholds
+from parkingd.core.lot.registers import (
+    DEFAULT_GATES,
+    DEFAULT_SPACES,
+    DEFAULT_THRESHOLDS,
+    PERCENT_MAX,
+    Thresholds,
+)
 from parkingd.devices.barriers.command import CommandRelay, read_command_relays
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import Camera
@@ -52,9 +70,6 @@ _INVALID_WITHOUT: Final = {
 
 _UNUSED_WITHOUT: Final = {("srv",): ("dns",), ("api", "office"): ("api_tokens", "api_cert")}
 """Settings -> those that are ignored without any of them. Giving those causes a warning."""
-
-LOG_LEVELS: Final = ("debug", "info", "warning", "error")
-LOG_FORMATS: Final = ("text", "json")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -194,7 +209,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         or _default_name(host_name)
     )
     join = settings.invitation("join")
-    cluster = settings.name("cluster", join.cluster if join is not None else "default")
+    cluster = settings.name("cluster", join.cluster if join is not None else DEFAULT_CLUSTER)
     if join is not None and cluster != join.cluster:
         chosen = settings.get("cluster")
         assert chosen is not None
@@ -212,8 +227,8 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         cookie_file=cookie_file,
         home=settings.home,
         join=join,
-        spaces=_or(settings.integer("spaces", 1, SPACES_MAX), 100),
-        gates=_or(settings.integer("gates", 1, GATES_MAX), 4),
+        spaces=_or(settings.integer("spaces", 1, SPACES_MAX), DEFAULT_SPACES),
+        gates=_or(settings.integer("gates", 1, GATES_MAX), DEFAULT_GATES),
         admission=admission,
         almost_full=thresholds.almost_full,
         almost_full_clear=thresholds.almost_full_clear,
@@ -235,11 +250,13 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         dns=settings.name_server("dns"),
         data_dir=used_dir,
         ephemeral=ephemeral,
-        journal_days=_or(settings.integer("journal_days", 1, JOURNAL_DAYS_MAX), 30),
+        journal_days=_or(
+            settings.integer("journal_days", 1, JOURNAL_DAYS_MAX), DEFAULT_JOURNAL_DAYS
+        ),
         backup_dir=_backup_dir(settings, ephemeral),
         runtime_dir=settings.path("runtime_dir", is_created=True)
         or default_runtime_dir(settings.environ),
-        log_level=settings.choice("log_level", LOG_LEVELS) or "info",
+        log_level=settings.choice("log_level", LOG_LEVELS) or DEFAULT_LOG_LEVEL,
         log_format=settings.choice("log_format", LOG_FORMATS),
         ops=settings.listener("ops"),
         api=settings.listener("api"),

@@ -7,6 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
+from parkingd.core.lot.registers import DEFAULT_GATES, DEFAULT_SPACES, DEFAULT_THRESHOLDS
+
 DEFAULT: Final = "default"
 """The origin of a value that was not set."""
 
@@ -28,6 +30,11 @@ class Option:
 
 
 NO_BACKUPS: Final = "none"
+DEFAULT_CLUSTER: Final = "default"
+DEFAULT_JOURNAL_DAYS: Final = 30
+DEFAULT_LOG_LEVEL: Final = "info"
+LOG_LEVELS: Final = ("debug", "info", "warning", "error")
+LOG_FORMATS: Final = ("text", "json")
 
 _START: Final = "Getting started"
 _WEB: Final = "Web ports (on loopback unless ADDR is given; IPv6 in brackets)"
@@ -40,9 +47,9 @@ OPTIONS: Final = (
            "Name of this node, unique in its car park.",
            "the name stored in --data-dir, else the host name"),
     Option("spaces", "--spaces", "PARKINGD_SPACES", "N", _START,
-           "Number of spaces of a new car park.", "100"),
+           "Number of spaces of a new car park.", str(DEFAULT_SPACES)),
     Option("gates", "--gates", "PARKINGD_GATES", "N", _START,
-           "Number of gates of a new car park.", "4"),
+           "Number of gates of a new car park.", str(DEFAULT_GATES)),
     Option("join", "--join", "PARKINGD_JOIN", "INVITATION", _START,
            "Join a car park, and save its cookie. Give the output of `parkingd-ctl invite`, a file "
            "that holds it, or - for standard input.", "none"),
@@ -61,7 +68,7 @@ OPTIONS: Final = (
            "File with tokens for this node alone. Each line has a role (read, lane, attendant or "
            "operator), a token and an optional name.", "none"),
     Option("cluster", "--cluster", "PARKINGD_CLUSTER", "NAME", "Membership",
-           "Name of the car park. Nodes of other car parks are ignored.", "default"),
+           "Name of the car park. Nodes of other car parks are ignored.", DEFAULT_CLUSTER),
     Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", "Membership",
            "Secret that all nodes share. Other users can read a command line, so prefer "
            "--cookie-file.", "the cookie file"),
@@ -98,7 +105,7 @@ OPTIONS: Final = (
            "keep the database"),
     Option("journal_days", "--journal-days", "PARKINGD_JOURNAL_DAYS", "N", "Files",
            "Days after which the journal deletes an event, because plates are personal data. "
-           "Traffic counts are kept for another 400 days.", "30"),
+           "Traffic counts are kept for another 400 days.", str(DEFAULT_JOURNAL_DAYS)),
     Option("backup_dir", "--backup-dir", "PARKINGD_BACKUP_DIR", "DIR", "Files",
            "Directory for a verified backup every day, preferably on another disk. The last seven "
            f"are kept; {NO_BACKUPS} turns them off.",
@@ -107,17 +114,17 @@ OPTIONS: Final = (
            "Directory of the control socket, shared by the daemons of this machine.",
            "$XDG_RUNTIME_DIR/parkingd, else a private temporary directory"),
     Option("log_level", "--log-level", "PARKINGD_LOG_LEVEL", "LEVEL", "Service log",
-           "Minimum level: debug, info, warning or error.", "info"),
+           f"Minimum level: {', '.join(LOG_LEVELS[:-1])} or {LOG_LEVELS[-1]}.", DEFAULT_LOG_LEVEL),
     Option("log_format", "--log-format", "PARKINGD_LOG_FORMAT", "FORMAT", "Service log",
-           "Either text or json.", "text on a terminal, else json"),
+           f"Either {' or '.join(LOG_FORMATS)}.", "text on a terminal, else json"),
     Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT", _THRESHOLDS,
-           "Occupancy that is shown as almost full.", "90"),
+           "Occupancy that is shown as almost full.", str(DEFAULT_THRESHOLDS.almost_full)),
     Option("almost_full_clear", "--almost-full-clear", "PARKINGD_ALMOST_FULL_CLEAR", "PERCENT",
            _THRESHOLDS,
            "Occupancy below which that state ends.", "2 less than almost full"),
     Option("full", "--full", "PARKINGD_FULL", "PERCENT", _THRESHOLDS,
            "Occupancy that is shown as full. Cars are still admitted while a space is free.",
-           "100"),
+           str(DEFAULT_THRESHOLDS.full)),
     Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT", _THRESHOLDS,
            "Occupancy below which that state ends.", "the same as full"),
     Option("admission", "--admission", "PARKINGD_ADMISSION", "MODE", _STRONG,

@@ -24,7 +24,7 @@ from parkingd.cli.grammar.lot_arguments import SETTINGS
 from parkingd.cli.grammar.terminal_arguments import NODES
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.client.control.target import places
-from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
+from parkingd.config.options import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.api.settings import ADMISSION_MODES
 from parkingd.system.rundir import find_daemons
