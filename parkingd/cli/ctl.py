@@ -96,17 +96,20 @@ def _run(argv: Sequence[str]) -> int:
 
 
 def _follow_time_zone(command: str, session: Session) -> None:
-    """Use the car park's zone from the first reply on, and ask for a reply if the command reads
-    local times before that. `import` and ``--time`` read the clocks of devices, so they keep the
-    machine's zone."""
+    """Make local times follow the car park's time zone, which every reply of the daemon names.
+
+    A command that parses local times first sends a request to learn the zone. `import` and
+    ``--time`` keep the machine's zone, because their times come from the clocks of devices.
+    """
     given = vars(session.args)
     if command == "import" or given.get("zone"):
         return
     ControlClient.on_zone = use_zone
     has_period = any(isinstance(given.get(name), str) for name in PERIOD_ARGUMENTS)
-    if has_period or (
-        command == "list" and (given["action"] == "import" or given["days"] or given["hours"])
-    ):
+    has_ticket_times = command == "list" and (
+        given["action"] == "import" or given["days"] or given["hours"]
+    )
+    if has_period or has_ticket_times:
         session.greet()
 
 

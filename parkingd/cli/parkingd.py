@@ -73,7 +73,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
-    """``output`` is closed only after the last message has been written."""
+    """Run the command, and report its errors. The caller closes ``output`` after that report."""
     config: Config | None = None
     is_service = str(SERVICE_CONFIG) in arguments
     try:
@@ -112,20 +112,24 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
 
 
 def _means_service(given: argparse.Namespace) -> bool:
-    """Whether no node is described, or root names the file of the service."""
-    if not has_service() or given_flags(given) or environment_layer(os.environ)[0]:
+    """Whether --check-config or --print-config is about this machine's service: the caller gives
+    no setting and no file, or root names the service's file."""
+    from_environment, _ = environment_layer(os.environ)
+    if not has_service() or given_flags(given) or from_environment:
         return False
-    if given.print_config and os.geteuid():
+    is_root = os.geteuid() == 0
+    if given.print_config and not is_root:
         return False  # A user cannot read its settings, and gets a template with a note.
     file = given.config or os.environ.get(FILE_VARIABLE)
-    return not file or (not os.geteuid() and os.path.abspath(file) == str(SERVICE_CONFIG))
+    return not file or (is_root and os.path.abspath(file) == str(SERVICE_CONFIG))
 
 
 def _warn_of_service(config: Config, *, is_start: bool) -> None:
-    meant = (
-        "systemctl start parkingd" if is_start else "parkingd --check-config` or `--print-config"
-    )
-    text = f"this is another node than this machine's service; for that, run `sudo {meant}`"
+    if is_start:
+        command = "`sudo systemctl start parkingd`"
+    else:
+        command = "`sudo parkingd --check-config` or `--print-config`"
+    text = f"this is another node than this machine's service; for that, run {command}"
     print(f"parkingd: note: {text}", file=sys.stderr)
     is_new = config.data_dir is not None and not os.path.exists(config.data_dir)
     if is_start and is_new and declines("Start a second node, without the service's cars?"):

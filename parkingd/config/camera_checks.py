@@ -18,8 +18,11 @@ from parkingd.web.api.tokens import Tokens
 def camera_faults(
     config: Config, cameras: Sequence[Camera], tokens: Tokens | None, gates: int | None
 ) -> list[ConfigError]:
-    """Why the node's own and the replicated cameras cannot work with these tokens (None: no API),
-    in a lot with this many gates (None: no lot yet). All can change while the daemon runs."""
+    """The faults that keep this node's own cameras and the replicated ones from working.
+
+    The tokens are None without an API, and the number of gates is None before the node has a lot.
+    Cameras, tokens and gates can all change while the daemon runs.
+    """
     faults = [fault for camera in cameras for fault in _faults(config, camera, gates)]
     if tokens is not None and not (tokens.may_cameras_post or all(it.topic for it in cameras)):
         what = Coded("no camera can post, because there is no token of the role lane", "no_token")

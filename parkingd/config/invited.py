@@ -15,8 +15,8 @@ SHARED_KEYS: Final = ("api", "office", "ops", "admission", "etcd", "journal_days
 
 
 def shared_settings(config: Config, address: str = NO_ADDRESS) -> dict[str, str]:
-    """Those of `SHARED_KEYS` that are set, as the values of their variables, and the shared
-    address, which `install` checks before it joins."""
+    """The settings that an invitation carries, as text: each of `SHARED_KEYS` that is set, and the
+    shared address, which `install` checks before it joins."""
     shared = {} if address == NO_ADDRESS else {ADDRESS: address}
     return shared | {
         key: _text(getattr(config, key)) for key in SHARED_KEYS if _is_set(config, key)

@@ -34,7 +34,8 @@ class Urls(NamedTuple):
 def urls_of(
     config: Config, port: Port, listener: Address | None, hosts: Sequence[str], shared: str
 ) -> Urls:
-    """``hosts``: the addresses of this machine, the best first. ``shared``: the lot's setting."""
+    """The URLs of one HTTP port. ``hosts``: the addresses of this machine, the best first.
+    ``shared``: the shared address of the car park."""
     if listener is None:
         return Urls()
 

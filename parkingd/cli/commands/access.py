@@ -1,4 +1,4 @@
-"""`token`, `user` and `access`. The name of each verb is that of the command and its action."""
+"""The commands `token`, `user` and `access`. Each sends the verb ``COMMAND_ACTION``."""
 
 from __future__ import annotations
 

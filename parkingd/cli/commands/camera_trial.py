@@ -30,7 +30,7 @@ _SENTENCES: Final = {
 
 
 def try_camera(session: Session) -> int:
-    """Returns `EXIT_NO` if the message would be refused."""
+    """Run `cameras try`. Returns `EXIT_NO` if the message would be refused."""
     with open_file(session.args.file) as source:
         saved = source.read(FILE_BYTES_MAX + 1)
     if len(saved) > FILE_BYTES_MAX:

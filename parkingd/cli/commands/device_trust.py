@@ -20,8 +20,8 @@ _PEM: Final = re.compile(rf"{PEM_START}[^-]+-----END CERTIFICATE-----")
 
 
 def with_ca_files(file: str, folder: Path) -> str:
-    """The file with certificates in place of the names of CA files. The command reads them,
-    because no client may make a node read a file. Raises UsageError."""
+    """The text of a device file, with each name of a CA file replaced by its certificates. This
+    command reads those files, because no client may make a node read a file. Raises UsageError."""
     try:
         document = tomllib.loads(file)
         barriers = (it.get("barrier", {}) for it in document.get("gates", {}).values())
@@ -48,7 +48,7 @@ def offered_certificates(rows: Iterable[dict[str, Any]]) -> set[tuple[str, str]]
 
 
 def pinned_line(barrier: dict[str, Any], port: str, fingerprint: str) -> str:
-    """The line of a barrier that uses this port, and trusts this certificate."""
+    """The TOML line of a barrier that uses this port, and trusts this certificate."""
     table = {key: value for key, value in barrier.items() if key not in TLS_KEYS}
     key, scheme = ("url", "https://") if "url" in table else ("host", "")
     suffix = "" if int(port) == HTTPS_PORT else f":{port}"

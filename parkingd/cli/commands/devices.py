@@ -56,7 +56,7 @@ def _apply(session: Session) -> int:
 
 
 def _has_person(session: Session) -> bool:
-    """Whether somebody can be asked. A program that pipes the file or reads the output is not."""
+    """Whether somebody can be asked. That needs a terminal on all three standard streams."""
     streams = (sys.stdin, session.out, session.err)
     return session.output == "table" and all(it is not None and it.isatty() for it in streams)
 
@@ -77,7 +77,7 @@ def _export(session: Session) -> int:
 
 
 def _test(session: Session) -> int:
-    """Returns `EXIT_NO` unless every node has read the barrier."""
+    """Run `devices test`. Returns `EXIT_NO` unless every node has read the barrier."""
     answer = session.call("device_check", {"gate": int(session.args.subject)})
     status = session.emit(answer)
     if isinstance(answer, Trouble):
@@ -91,7 +91,10 @@ def _propose_fingerprint(session: Session, rows: list[Document]) -> None:
     offers = offered_certificates(rows)
     if len(offers) > 1:
         session.warn(["the nodes see different certificates: check who has the relay's address"])
-    if len(offers) != 1 or isinstance(export := session.call_batch("devices_export", {}), Trouble):
+    if len(offers) != 1:
+        return
+    export = session.call_batch("devices_export", {})
+    if isinstance(export, Trouble):
         return
     gate = str(int(session.args.subject))
     barrier = tomllib.loads(export["file"]).get("gates", {}).get(gate, {}).get("barrier", {})

@@ -42,7 +42,8 @@ def run_doctor(session: Session) -> int:
 
 
 def _lines(session: Session, found: Document) -> Iterator[str]:
-    """The faults come last, where a small window still shows them, and the worst of them first."""
+    """The lines of the report. The faults come at the end, where a small window still shows them,
+    in the order of their severity."""
     items = [Finding(**it) for it in found["items"]]
     faults = sorted((it for it in items if it.state in (WARNING, CRITICAL)), key=_rank)
     for block in ([it for it in items if it not in faults], faults):
@@ -74,7 +75,8 @@ def _block(session: Session, items: list[Finding]) -> Iterator[str]:
 
 
 def _rank(fault: Finding) -> tuple[bool, int]:
-    """What `doctor` has found itself, such as an isolation, explains the node's warnings."""
+    """The sort key of a fault. What `doctor` has found itself, such as an isolation, precedes the
+    node's warnings, because it explains them."""
     return fault.state != CRITICAL, RANKS.get(fault.code, 0)
 
 

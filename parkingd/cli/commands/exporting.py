@@ -55,7 +55,7 @@ def run_export(session: Session) -> int:
 
 
 def _json_lines(page: Reply) -> Iterator[str]:
-    """Events carry the envelope, as ``watch`` shows them; vehicles are bare rows."""
+    """A JSON line for each item. An event has the envelope, as in ``watch``; a car has not."""
     shared = {"api": API, "kind": "Event", "node": page.node, "at": rfc3339(page.at_ms)}
     for item in items_of(page):
         row = shared | item if page.kind == "EventList" else vehicle_row(item)

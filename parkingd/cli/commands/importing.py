@@ -199,8 +199,8 @@ def _wire_rows(
 
 
 def _is_older(client: ControlClient) -> bool:
-    """Whether the daemon rejects the gate of an entry in the row of an exit. The row that tests
-    this has no plate, so it records nothing."""
+    """Whether the daemon is too old to accept an exit row that also has the gate of the entry.
+    The test sends such a row without a plate, which records nothing."""
     (row,) = as_listed([LeftRow(1, "", 1, 0, 0, 2)], 0, "")
     answer = client.call("import_rows", {"rows": [row]})
     return isinstance(answer, Trouble) and answer.code == CODE_USAGE

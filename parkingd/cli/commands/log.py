@@ -110,8 +110,9 @@ def _copies(session: Session, chosen: Selection, limit: int | None) -> list[Docu
 def _with_copies(
     session: Session, chosen: Selection, pages: _Pages, *, is_table: bool
 ) -> list[Document] | Trouble:
-    """The events of the journal, and the copies with the ``seq`` 0. A table is ordered by time.
-    Programs rely on a ``seq`` that never falls, so they get the copies first."""
+    """Merge this node's journal with the events that only other nodes have recorded (``seq`` 0).
+    A table is ordered by time. Programs rely on a ``seq`` that never falls, so they get the events
+    of other nodes first."""
     own: list[Document] = []
     for page in pages:
         if isinstance(page, Trouble):

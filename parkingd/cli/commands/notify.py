@@ -47,11 +47,13 @@ def _read_url() -> str:
 
 
 def _test(session: Session) -> int:
-    """Returns `EXIT_NO` unless there is a recipient, and each has accepted its message."""
+    """Run `notify test`. Returns `EXIT_NO` if there is no recipient, or a delivery has failed."""
     if isinstance(listed := session.call("recipients", {}), Trouble):
         return session.fail(listed)
-    given, rows = session.args.recipient, []
-    for name in [given] if given else [it["name"] for it in listed["items"]]:
+    given = session.args.recipient
+    names = [given] if given else [it["name"] for it in listed["items"]]
+    rows = []
+    for name in names:
         if isinstance(answer := session.call_batch("notify_test", {"name": name}), Trouble):
             return session.fail(answer)
         rows += answer["items"]

@@ -72,17 +72,20 @@ def _show(session: Session) -> int:
 
 
 def _entry_fields(session: Session) -> dict[str, Any]:
-    """The arguments of `list_add`. The zone has its rule, as the daemon may have no zone files."""
+    """The arguments of `list_add`. A time zone is sent with its POSIX rule, because the daemon's
+    machine may have no zone files."""
     given, terms = session.args, _flag_terms(session)
     entry: dict[str, Any] = {"plate": session.plate, "access": "deny" if given.deny else None}
     entry |= {"until_ms": _until_ms(session), "valid_from_ms": terms.from_ms}
     for name in ("group", "reason", "days", "hours", "permit", "holder"):
         entry[name] = getattr(given, name)
-    if given.zone if given.merge else terms.is_weekly:
+    needs_zone = bool(given.zone) if given.merge else terms.is_weekly
+    if needs_zone:
         entry["zone"] = stored_zone(terms.zone, os.environ)
     entry["replace"] = given.replace or None
     if given.merge:
-        cleared = ["until"] * (given.until == "") + ["valid_from"] * (getattr(given, "from") == "")
+        bounds = {"until": given.until, "valid_from": getattr(given, "from")}
+        cleared = [name for name, text in bounds.items() if text == ""]
         entry |= {"merge": True, "clear": ",".join(cleared) or None}
     return {name: value for name, value in entry.items() if value is not None}
 
@@ -91,10 +94,9 @@ def _flag_terms(session: Session) -> Terms:
     """The terms that were given as flags."""
     given = session.args
     start, now_ms = getattr(given, "from"), time.time_ns() // 1_000_000
+    has_no_start = start is None or (given.merge and start == "")
     return Terms(
-        None
-        if start is None or (given.merge and not start)
-        else parse_start("--from", start, now_ms),
+        None if has_no_start else parse_start("--from", start, now_ms),
         _parsed("--days", parse_days, given.days),
         _parsed("--hours", parse_hours, given.hours),
         given.zone or "",
@@ -138,7 +140,8 @@ def _import(session: Session) -> int:
     trouble = present if isinstance(present, Trouble) else None
     entries = [] if isinstance(present, Trouble) else present["items"]
     plan = ImportPlan(known, entries, now_ms, given.group if given.replace else None)
-    warnings, summary = plan.warnings, {} if trouble else plan.summary()
+    warnings = plan.warnings
+    summary = {} if trouble else plan.summary()
     if trouble is not None and given.dry_run:
         warnings.append(f"the file was not compared with the present list: {trouble.reason}")
         trouble = None
@@ -184,7 +187,7 @@ def _print_format(session: Session, known: KnownList) -> None:
     """Print the detected format and the first row."""
     rows = known.rows
     count = "1 row" if len(rows) == 1 else f"{len(rows)} rows"
-    if denied := sum(isinstance(row, PlateRow) and bool(row.is_denied) for row in rows):
+    if denied := sum(1 for row in rows if isinstance(row, PlateRow) and row.is_denied):
         count += f" ({denied} denied)"
     lines = [f"{session.args.file}: {count}, {known.form}"]
     if known.columns:
@@ -215,11 +218,20 @@ def _remove_all(session: Session, plan: ImportPlan) -> Trouble | None:
 
 
 def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
-    """Send each plate within one request. Returns the error that stopped the import, if any."""
-    plates = ((it, _wire_rows(plan, it)) for it in plan.writes)
-    most = max((len(it.after) for it in plan.writes), default=1)
-    for batch in in_batches(plates, lambda it: (" " * ROW_BYTES).join(map(texts_of, it[1])), most):
-        answer = session.call_batch("list_rows", {"rows": [it for _, own in batch for it in own]})
+    """Send the plates in batches, with all periods of a plate in one request. Returns the error
+    that stopped the import, if any."""
+
+    def size_text(plate: tuple[PlannedPlate, list[SentRow]]) -> str:
+        """A text that is as long as the encoded rows of this plate."""
+        _, rows = plate
+        return (" " * ROW_BYTES).join(map(texts_of, rows))
+
+    plates = ((planned, _wire_rows(plan, planned)) for planned in plan.writes)
+    periods_max = max((len(planned.after) for planned in plan.writes), default=1)
+    for batch in in_batches(plates, size_text, periods_max):
+        answer = session.call_batch(
+            "list_rows", {"rows": [row for _, rows in batch for row in rows]}
+        )
         if isinstance(answer, Trouble):
             return answer
         tally.node = answer["node"]
@@ -238,7 +250,7 @@ def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | Non
 
 
 def _beyond_plan(answer: Document) -> list[str]:
-    """The warnings that the plan has not given already."""
+    """The daemon's warnings, without those that the import plan has printed already."""
     warnings = answer.get("warnings", ())
     if "remarks" not in answer:  # Version 0.4.0 or older sends no codes.
         return [
@@ -250,10 +262,13 @@ def _beyond_plan(answer: Document) -> list[str]:
 
 
 def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:
-    """Several periods get the long form, which 0.3.0 refuses: it would keep only the last."""
+    """The rows of `list_rows` for one plate, one for each period. Several periods are sent in the
+    long form of a row, which version 0.3.0 refuses; of short rows it would keep only the last."""
     line, plate = planned.lines[0], planned.plate
     periods = [it._replace(zone=it.zone and plan.stored_zone(it.zone)) for it in planned.after]
+    if len(periods) > 1:
+        return [(line, plate, *period) for period in periods]
     return [
-        (line, plate, *it) if periods[1:] else listed_row(line, plate, *it[:4], it.terms)
+        listed_row(line, plate, it.is_denied, it.until_ms, it.group, it.reason, it.terms)
         for it in periods
     ]

@@ -45,7 +45,7 @@ add_access: Final = _action("access", "first check `tokens` and `users` for remo
 
 
 def check_access(command: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `token`, `user` or `access`. Raises UsageError."""
     actions = _ACTIONS[command]
     if given.action not in actions:
         first, words = next(iter(actions.items()))
@@ -54,7 +54,8 @@ def check_access(command: str, given: argparse.Namespace) -> None:
             did_you_mean(given.action, actions) or f"{PROGRAM} {command} {first} {words}".strip(),
         )
     words = actions[given.action]
-    count = sum(vars(given).get(name) is not None for name in ("name_or_file", "role"))
-    if not len(words.split()) - words.count("[") <= count <= len(words.split()):
+    count = sum(1 for name in ("name_or_file", "role") if vars(given).get(name) is not None)
+    required = [word for word in words.split() if not word.startswith("[")]
+    if not len(required) <= count <= len(words.split()):
         what = f"{command} {given.action} takes {words}"
         raise UsageError(what, f"{PROGRAM} {command} {given.action} {words}")

@@ -138,7 +138,7 @@ def add_correct(parser: argparse.ArgumentParser) -> None:
 
 
 def check_correct(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `correct`. Raises UsageError."""
     if given.exit == (given.new is not None):
         raise UsageError("give either NEW or --exit", f"{PROGRAM} correct ABC123 ABC128")
 
@@ -174,7 +174,7 @@ def add_remove(parser: argparse.ArgumentParser) -> None:
 
 
 def check_remove(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `remove`. Raises UsageError."""
     if given.dot is not None and given.exit is not None:
         raise UsageError("--dot and --exit are mutually exclusive", f"see {PROGRAM} remove --help")
     if [given.plate is not None, given.all, given.older_than is not None].count(True) != 1:

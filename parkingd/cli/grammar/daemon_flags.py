@@ -99,7 +99,7 @@ def add_settings(
 
 
 def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
-    """Raises UsageError, with a hint for a word that is not a flag."""
+    """Parse the command line. Raises UsageError, with a hint for a word that is not a flag."""
     parser = daemon_parser()
     given, unknown = parser.parse_known_args(arguments)
     if unknown:

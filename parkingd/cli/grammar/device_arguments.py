@@ -25,7 +25,7 @@ def add_cameras(parser: argparse.ArgumentParser) -> None:
 
 
 def check_cameras(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `cameras`. Raises UsageError."""
     usages = {"show": f"{PROGRAM} cameras show NAME", "try": f"{PROGRAM} cameras try NAME FILE"}
     if given.action is None:
         return
@@ -36,9 +36,10 @@ def check_cameras(_: str, given: argparse.Namespace) -> None:
         )
     if given.camera is None:
         raise UsageError("the name of the camera is missing", usages[given.action])
-    if (given.file is None) == (given.action == "try"):
-        what = "the file is missing" if given.file is None else "show takes no file"
-        raise UsageError(what, usages[given.action])
+    if given.action == "try" and given.file is None:
+        raise UsageError("the file is missing", usages["try"])
+    if given.action == "show" and given.file is not None:
+        raise UsageError("show takes no file", usages["show"])
 
 
 def add_devices(parser: argparse.ArgumentParser) -> None:
@@ -64,7 +65,7 @@ def add_devices(parser: argparse.ArgumentParser) -> None:
 
 
 def check_devices(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `devices`. Raises UsageError."""
     subjects = {"apply": "FILE", "export": "", "test": "GATE"}
     if (given.dry_run or given.yes or given.reason is not None) and given.action != "apply":
         raise UsageError(
@@ -79,8 +80,9 @@ def check_devices(_: str, given: argparse.Namespace) -> None:
         )
     subject = subjects[given.action]
     usage = f"{PROGRAM} devices {given.action} {subject or '> FILE'}"
-    if (given.subject is None) == bool(subject):
-        what = f"the {subject.lower()} is missing" if subject else "export takes no file"
-        raise UsageError(what, usage)
+    if subject and given.subject is None:
+        raise UsageError(f"the {subject.lower()} is missing", usage)
+    if not subject and given.subject is not None:
+        raise UsageError("export takes no file", usage)
     if subject == "GATE" and not (given.subject.isdecimal() and len(given.subject) < 10):
         raise UsageError(f"{given.subject!r} is not the number of a gate", usage)

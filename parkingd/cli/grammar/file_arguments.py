@@ -57,12 +57,12 @@ def add_file_format_flags(parser: argparse.ArgumentParser, known: Vocabulary) ->
 
 
 def check_import(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `import`. Raises UsageError."""
     check_file_format(given, CARS)
 
 
 def check_file_format(given: argparse.Namespace, known: Vocabulary) -> None:
-    """Parse those flags into ``given.choices``. Raises UsageError."""
+    """Parse the flags of the file format into ``given.choices``. Raises UsageError."""
     given.choices = Choices.parse(given.column or (), given.word or (), known)
     if given.encoding is not None:
         try:

@@ -174,7 +174,7 @@ def _add_filters(parser: argparse.ArgumentParser) -> None:
 
 
 def check_watch(_: str, namespace: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `watch`. Raises UsageError."""
     _check_range("--from", namespace.first, 0, SEQ_MAX)
     _check_range("--count", namespace.count, 1, COUNT_MAX)
     _check_range("--reconnect", namespace.reconnect, 0, SECONDS_MAX)
@@ -186,7 +186,7 @@ def check_watch(_: str, namespace: argparse.Namespace) -> None:
 
 
 def check_log(_: str, namespace: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `log`. Raises UsageError."""
     _check_range("--limit", namespace.limit, 1, COUNT_MAX)
     for flags in (("follow", "until"), ("follow", "shared"), ("local", "shared")):
         if all(getattr(namespace, flag) not in (None, False) for flag in flags):

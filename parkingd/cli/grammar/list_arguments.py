@@ -123,8 +123,12 @@ def add_list(parser: argparse.ArgumentParser) -> None:
     add_file_format_flags(parser, KNOWN_PLATES)
 
 
+def _is_given(flag: str, given: argparse.Namespace) -> bool:
+    return getattr(given, flag.removeprefix("--").replace("-", "_")) not in (None, False)
+
+
 def check_list(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `list`. Raises UsageError."""
     if given.action is not None and given.action not in LIST_ACTIONS:
         raise UsageError(
             f"unknown action {given.action!r}: list takes {', '.join(LIST_ACTIONS)}",
@@ -143,8 +147,8 @@ def check_list(_: str, given: argparse.Namespace) -> None:
     if given.action != "move" and given.new is not None:
         hint = f"put a text with spaces in quotes: {shlex.quote(f'{given.plate} {given.new}')}"
         raise UsageError(f"unexpected argument {given.new!r}", hint)
-    others = sorted(frozenset[str]().union(*_LIST_FLAGS.values()) - _LIST_FLAGS[given.action])
-    wrong = [it for it in others if getattr(given, it[2:].replace("-", "_")) not in (None, False)]
+    all_flags = {flag for flags in _LIST_FLAGS.values() for flag in flags}
+    wrong = sorted(flag for flag in all_flags - _LIST_FLAGS[given.action] if _is_given(flag, given))
     if wrong:
         command = " ".join(filter(None, ("list", given.action)))
         raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")

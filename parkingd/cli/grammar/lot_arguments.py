@@ -94,7 +94,7 @@ def _number_or_word(text: str) -> int | str:
 
 
 def _check_values(given: argparse.Namespace, hint: str | None) -> None:
-    """Whether the values have the type of their setting. Raises UsageError."""
+    """Raise UsageError unless the values have the type of their setting."""
     words = tuple(_ENUM_SETTINGS.get(given.what, ()))
     type_: type = int
     wanted, example = "a whole number", "spaces 120"
@@ -107,21 +107,24 @@ def _check_values(given: argparse.Namespace, hint: str | None) -> None:
     elif given.what == ADDRESS:
         type_, wanted, example = str, "an IPv4 address", f"{ADDRESS} 10.0.0.100"
     for value in (given.number, given.if_current):
-        if value is not None and not (value in words if words else isinstance(value, type_)):
+        is_valid = value in words if words else isinstance(value, type_)
+        if value is not None and not is_valid:
             raise UsageError(
                 f"{given.what} must be {wanted}, not {value!r}", hint or f"{PROGRAM} set {example}"
             )
 
 
 def check_set(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `set`. Raises UsageError."""
     hint = setting_hint(given.what, given.number)
     if given.what not in SETTINGS:
         raise UsageError(
             f"unknown setting {given.what!r}: set takes {', '.join(SETTINGS)}",
             hint or did_you_mean(given.what, SETTINGS) or f"{PROGRAM} set spaces 120",
         )
-    if (given.gate_name is None) == (given.what == GATE_NAME):
+    has_name = given.gate_name is not None
+    needs_name = given.what == GATE_NAME
+    if has_name != needs_name:
         raise UsageError(
             "gate-name takes a gate number and a name; other settings take one value",
             f"{PROGRAM} set gate-name 1 'Nord 1'",
@@ -166,7 +169,7 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
 
 
 def check_gate(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `gate`. Raises UsageError."""
     if given.mode not in MODES:
         raise UsageError(
             f"unknown mode {given.mode!r}: gate takes {', '.join(MODES)}",
@@ -190,7 +193,7 @@ def add_members(parser: argparse.ArgumentParser) -> None:
 
 
 def check_members(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `members`. Raises UsageError."""
     if given.action is None:
         return
     if given.action != "forget":

@@ -42,7 +42,8 @@ add_notify: Final = all_of(
 
 
 def check_notify(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError. No message repeats an argument, which may be a misplaced URL."""
+    """Validate the arguments of `notify`. Raises UsageError. No message repeats an argument,
+    which may be a misplaced URL."""
     usage = f"{PROGRAM} notify {_USAGES.get(given.action, _USAGES['add'])}"
     if given.action not in (None, *_USAGES):
         raise UsageError(f"unknown action: notify takes {', '.join(_USAGES)}", usage)

@@ -38,7 +38,7 @@ def add_top(parser: argparse.ArgumentParser) -> None:
 
 
 def check_top(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `top`. Raises UsageError."""
     if not INTERVAL_S_MIN <= given.interval <= INTERVAL_S_MAX:
         raise UsageError(
             f"{given.interval:g} is not a valid interval",
@@ -81,7 +81,7 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
 
 
 def check_demo(_: str, given: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Validate the arguments of `demo`. Raises UsageError."""
     for flag in ("speed", "seconds", "minutes", "kill_every"):
         value = getattr(given, flag)
         if value is not None and not 0 < value < float("inf"):

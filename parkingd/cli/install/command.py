@@ -1,4 +1,4 @@
-"""The command lines of `parkingd install` and `parkingd uninstall`, and the way to root.
+"""The command lines of `parkingd install` and `parkingd uninstall`, and how they become root.
 
 Both are typed without sudo, which would not find a virtual environment, and would log an
 invitation. They call sudo on their own interpreter, and pass the request on standard input.

@@ -1,4 +1,4 @@
-"""`--check-config` and `--print-config` for the service: its own program answers, as its user."""
+"""`--check-config` and `--print-config` for the service, run by its own program and user."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from parkingd.errors import ConfigError
 
 
 def inspect_service(flag: str) -> int:
-    """Return the exit status. Raises ConfigError."""
+    """Run the service's program with this flag, and return its exit status. Raises ConfigError."""
     if os.geteuid():
         hint = f"run `sudo parkingd {flag}`, or give the --config or the flags of another node"
         raise ConfigError("only root can read the settings of this machine's service", hint)

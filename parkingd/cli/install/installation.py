@@ -23,7 +23,7 @@ from parkingd.cli.install.machine import (
     SYSUSERS,
     UNITS,
     USER,
-    File,
+    PathState,
     Step,
     remove_empty_folders,
     run,
@@ -46,7 +46,7 @@ BACKUP: Final = DATA / "before-upgrade.db"
 
 
 class Installation:
-    """Raises a LocalError on construction if the installation cannot work."""
+    """One run of `parkingd install`. The constructor raises a LocalError if it cannot work."""
 
     def __init__(self, request: Request) -> None:
         self._program = Program()
@@ -66,7 +66,7 @@ class Installation:
         if (trial := self._source.daemon) is not None:
             self._remember_members(trial.socket)
         self._changes = [file for file in self._files() if file.is_change]
-        self._earlier = [File.read(file.path) for file in self._changes]
+        self._earlier = [PathState.read(file.path) for file in self._changes]
         self._is_new_program = not self._program.folder.exists()
         self._kept = {self._program.folder, CURRENT.resolve()}
         self._has_lost_python = CURRENT.exists() and not (CURRENT / "bin/python").exists()
@@ -75,8 +75,8 @@ class Installation:
         self._format_max = max(self._format, 3 if CURRENT.exists() else 0)
 
     def plan(self) -> Iterator[Step]:
-        """The steps. The later ones depend on what the earlier ones have brought, so a dry run
-        shows them as far as they are known before."""
+        """Yield the steps of the installation. Later steps depend on the results of earlier ones,
+        so a dry run shows only the steps that are known in advance."""
         is_current = self._was_active and not service.has_unread_settings(self._control)
         if self._changes or self._restore or not is_current or self._is_new_program:
             yield from self._preparation()
@@ -97,23 +97,24 @@ class Installation:
             yield Step(f"remove {old}", functools.partial(shutil.rmtree, old))
 
     def conclude(self) -> None:
-        """Show the running node."""
+        """Print a summary of the running node."""
         with service.connect(self._control) as park:
             self.notes += print_summary(park, self._config, is_new=not self._source.is_service)
             if self._restore:
                 self._restore.conclude(park.status().warning_codes)
 
-    def _files(self) -> Iterator[File]:
+    def _files(self) -> Iterator[PathState]:
         yield from self._settings.files()
         drop_in = shipped(DROP_IN.name)
         if (folder := self._settings.backup_dir) is not None:
             drop_in += f'ReadWritePaths="-{str(folder).replace("%", "%%")}"\n'
-        yield File(UNITS / SERVICE, shipped(SERVICE).encode())
-        yield File(DROP_IN, drop_in.encode())
+        yield PathState(UNITS / SERVICE, shipped(SERVICE).encode())
+        yield PathState(DROP_IN, drop_in.encode())
         yield from self._program.links()
 
     def _preparation(self) -> Iterator[Step]:
-        """The slow steps come first, while the old daemon still serves its gates."""
+        """The steps before the service starts. The slow ones come first, while the old daemon
+        still serves its gates."""
         program, trial = self._program, self._source.daemon
         if self._is_new_program:
             yield Step(f"copy this program to {program.folder}", program.copy)
@@ -139,7 +140,8 @@ class Installation:
             yield Step("give the cameras of this node to all nodes", self._adopt_cameras)
 
     def _remember_members(self, control: Path) -> None:
-        """A trial that was invited knows its peers only while it runs."""
+        """Add the addresses of the trial's members to the setting ``peers``. A trial that joined
+        by invitation knows them only while it runs."""
         with service.connect(control) as park:
             others = [it for it in park.members().items if it.name != self._config.name]
         known = (it.address for it in others if it.address and "%" not in it.address)
@@ -154,7 +156,7 @@ class Installation:
         draft.replace(BACKUP)
 
     def _create_user(self) -> None:
-        File(SYSUSERS, f'u {USER} - "parkingd" {DATA}\n'.encode()).write()
+        PathState(SYSUSERS, f'u {USER} - "parkingd" {DATA}\n'.encode()).write()
         run("systemd-sysusers", SYSUSERS)
         run("install", "--directory", "--mode=0750", "--owner=root", f"--group={USER}", ETC)
         if (folder := self._settings.backup_dir) is not None:
@@ -266,6 +268,6 @@ def _leave(control: Path) -> None:
 
 
 def _database_format() -> int:
-    """0 without a database."""
+    """The format number of the service's database; 0 if there is no database."""
     path = DATA / DATABASE_FILE
     return read_tables(path, ())[0] if path.exists() else 0

@@ -1,4 +1,4 @@
-"""The places of an installed node, and the changes that are made to this machine."""
+"""The paths of an installed node, and the operations that change files and run programs."""
 
 from __future__ import annotations
 
@@ -47,8 +47,8 @@ class Step(NamedTuple):
     run: Callable[[], object]
 
 
-class File(NamedTuple):
-    """The state of a path."""
+class PathState(NamedTuple):
+    """What is at a path: a file with its content and mode, a symbolic link, or nothing."""
 
     path: Path
     content: bytes | Path | None
@@ -56,8 +56,8 @@ class File(NamedTuple):
     mode: int = 0o644
 
     @classmethod
-    def read(cls, path: Path) -> File:
-        """The present state."""
+    def read(cls, path: Path) -> PathState:
+        """The state that this path has now."""
         if path.is_symlink():
             return cls(path, path.readlink())
         if not path.exists():
@@ -66,8 +66,8 @@ class File(NamedTuple):
 
     @property
     def is_change(self) -> bool:
-        """Whether the path is in another state now."""
-        return self != File.read(self.path)
+        """Whether `write` would change the path."""
+        return self != PathState.read(self.path)
 
     @property
     def step(self) -> Step:
@@ -115,7 +115,7 @@ def is_hidden(path: str | Path) -> bool:
 
 
 def run(*words: str | Path, check: bool = True) -> str:
-    """Run a program beyond the reach of Ctrl-C, and return its output. Raises ConfigError."""
+    """Run a program so that Ctrl-C does not end it, and return its output. Raises ConfigError."""
     ended = subprocess.run(
         words, input="", capture_output=True, text=True, errors="replace", start_new_session=True
     )

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.cli.install.machine import CURRENT, File, is_hidden, run, shipped
+from parkingd.cli.install.machine import CURRENT, PathState, is_hidden, run, shipped
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.errors import ConfigError
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -32,7 +32,8 @@ _COPY: Final = re.compile(r"\d.*-[0-9a-f]{12}(\.new)?")
 
 
 class Program:
-    """The copy that this process would make. Raises ConfigError if none can be made."""
+    """The service's copy of the running parkingd. The constructor only plans the copy, and raises
+    ConfigError if none can be made."""
 
     def __init__(self) -> None:
         self._python = _system_python()
@@ -43,11 +44,11 @@ class Program:
                 digest.update(f"{name}\0".encode() + source.read_bytes())
         self.folder = CURRENT.with_name(f"{parkingd.__version__}-{digest.hexdigest()[:12]}")
 
-    def links(self) -> list[File]:
+    def links(self) -> list[PathState]:
         """The links that make this copy the one in use. They replace no regular file."""
         free = [it for it in COMMANDS if (LINKS / it).is_symlink() or not (LINKS / it).exists()]
-        commands = (File(LINKS / name, CURRENT / "bin" / name) for name in free)
-        return [File(CURRENT, Path(self.folder.name)), *commands]
+        commands = (PathState(LINKS / name, CURRENT / "bin" / name) for name in free)
+        return [PathState(CURRENT, Path(self.folder.name)), *commands]
 
     def copy(self) -> None:
         """Make the copy. It gets its name when it is complete."""
@@ -61,8 +62,8 @@ class Program:
         for command, module in COMMANDS.items():
             script = f"#!{self.folder}/bin/python -I\nfrom {module} import main\n\n"
             script += "raise SystemExit(main())\n"
-            File(draft / "libexec" / command, script.encode(), 0o755).write()
-            File(draft / "bin" / command, self._launcher(command).encode(), 0o755).write()
+            PathState(draft / "libexec" / command, script.encode(), 0o755).write()
+            PathState(draft / "bin" / command, self._launcher(command).encode(), 0o755).write()
         # The service cannot write bytecode, and would compile every module at every start.
         run(self._python, "-I", "-m", "compileall", "-q", packages)
         run("sync", "--file-system", draft)
@@ -86,22 +87,25 @@ def announce() -> bool:
         print("To upgrade, type `parkingd install` without sudo in the new version's environment.")
         return False
     old = current.name.rpartition("-")[0]
-    print(f"Installing parkingd {own} from {sys.prefix}{old and f' over {old}'}.")
+    replaces = f" over {old}" if old else ""
+    print(f"Installing parkingd {own} from {sys.prefix}{replaces}.")
     return _version_order(own) < _version_order(old)
 
 
 def _version_order(version: str) -> tuple[list[int], bool]:
-    """A development version precedes its release."""
-    return [int(it) for it in re.findall(r"\d+", version)[:3]], not re.search("dev|rc", version)
+    """The sort key of a version. A development version precedes its release."""
+    numbers = [int(it) for it in re.findall(r"\d+", version)[:3]]
+    is_release = re.search("dev|rc", version) is None
+    return numbers, is_release
 
 
 def copies() -> list[Path]:
-    """The copies on this machine, complete or not."""
+    """The copies of parkingd on this machine, complete or not."""
     return sorted(it for it in CURRENT.parent.glob("*") if _COPY.fullmatch(it.name))
 
 
 def _copy_file(source: Path, target: Path) -> None:
-    """Keeps the modification time, by which Python knows that bytecode is current."""
+    """Copy a file with its modification time, by which Python knows that bytecode is current."""
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.copyfile(source, target)
     modified_ns = source.stat().st_mtime_ns
@@ -119,7 +123,8 @@ def _system_python() -> Path:
 
 
 def _own_files() -> Iterator[tuple[Path, Path]]:
-    """Each file's name in the copy, and its source. An editable install lists none of them."""
+    """The files of parkingd itself, as (name in the copy, source). They are found by a walk of
+    the package, because the metadata of an editable install does not list them."""
     package = Path(parkingd.__file__).parent
     for path in package.rglob("*"):
         if path.is_file() and "__pycache__" not in path.parts:

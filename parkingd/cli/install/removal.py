@@ -18,7 +18,7 @@ from parkingd.cli.install.machine import (
     SYSUSERS,
     UNITS,
     USER,
-    File,
+    PathState,
     Step,
     property_of,
     remove_empty_folders,
@@ -41,7 +41,7 @@ class Removal:
         self.notes: list[str] = []
 
     def plan(self) -> Iterator[Step]:
-        """The steps."""
+        """Yield the steps of the removal."""
         if self._purge and self._name is not None:
             yield Step("ask for the name of the node", self._confirm)
         yield from shared_address.removal()
@@ -49,20 +49,20 @@ class Removal:
             text = f"stop and disable {SERVICE}; its gates go to the other nodes"
             yield Step(text, lambda: run("systemctl", "disable", "--now", SERVICE))
         links = [LINKS / name for name in COMMANDS]
-        ours = [it for it in links if File.read(it).content == CURRENT / "bin" / it.name]
-        files = [File(path, None) for path in (UNITS / SERVICE, DROP_IN, *ours, CURRENT)]
+        ours = [it for it in links if PathState.read(it).content == CURRENT / "bin" / it.name]
+        files = [PathState(path, None) for path in (UNITS / SERVICE, DROP_IN, *ours, CURRENT)]
         yield from (file.step for file in files if file.is_change)
         data = dict.fromkeys((DATA.resolve(), ETC)) if self._purge else ()
         for folder in (*copies(), *filter(lambda it: it.exists(), data)):
             yield Step(f"delete {folder}", functools.partial(shutil.rmtree, folder))
         if self._purge and DATA.is_symlink():
-            yield File(DATA, None).step
+            yield PathState(DATA, None).step
         if self._purge and SYSUSERS.exists():
-            yield File(SYSUSERS, None).step
+            yield PathState(SYSUSERS, None).step
             yield Step(f"remove the user {USER}", lambda: run("userdel", USER))
 
     def conclude(self) -> None:
-        """Say what is left."""
+        """Reload systemd, and print which data remains on this machine."""
         remove_empty_folders()
         run("systemctl", "daemon-reload")
         run("systemctl", "reset-failed", SERVICE, check=False)

@@ -23,7 +23,8 @@ from parkingd.storage.state.wal_file import wal_of
 
 
 class Restore:
-    """Works on a copy of the file. Raises ConfigError on construction unless that is intact."""
+    """The restore of one backup. The constructor copies the file, and raises ConfigError unless
+    the copy is intact."""
 
     def __init__(self, file: Path, flags: Flags) -> None:
         self._file, self._database = file, DATA / DATABASE_FILE
@@ -31,24 +32,26 @@ class Restore:
         self._copy = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/var/tmp"), DATABASE_FILE)
         atexit.register(shutil.rmtree, self._copy.parent)
         try:
-            own = self._check()
+            own = self._copy_and_verify()
         except (OSError, sqlite3.Error, ConfigError) as error:
             why = getattr(error, "strerror", None) or str(error).replace(f" {self._copy}", "")
             raise ConfigError(f"cannot restore {file}: {why}", "nothing was changed") from error
         self.flags = flags | {"cluster": own["cluster"], "name": own["name"]}
         """The caller's flags, with the node of the backup."""
-        if self.flags | flags != self.flags:
+        if any(key in flags and flags[key] != own[key] for key in ("cluster", "name")):
             what = f"{file} is a backup of {own['name']} of cluster {own['cluster']}"
             raise ConfigError(what, "a node cannot change its name: leave out --name and --cluster")
 
-    def _check(self) -> dict[str, str]:
+    def _copy_and_verify(self) -> dict[str, str]:
+        """Copy and verify the backup. Returns its local values, such as the node's name."""
         if self._file.exists() and not self._file.is_file():
             raise ConfigError("it is not a regular file")
         shutil.copyfile(self._file, self._copy)
         if wal_of(self._file).exists():
             shutil.copyfile(wal_of(self._file), wal_of(self._copy))
         with contextlib.closing(Database.open(self._copy)) as database:
-            if not (own := database.load().own).keys() >= {"cluster", "name"}:
+            own = database.load().own
+            if "cluster" not in own or "name" not in own:
                 raise ConfigError("it has no record")
             if STORE_CHECKSUM in own:
                 check_copy(database.connection)
@@ -61,7 +64,8 @@ class Restore:
         """Refuse to start a second car park, with the same barriers, beside a living member."""
         if settings.has_record or settings.is_cookie_given:
             return
-        for address in filter(is_listening, stored_addresses(self._copy.parent)):
+        address = next(filter(is_listening, stored_addresses(self._copy.parent)), None)
+        if address is not None:
             raise ConfigError(
                 f"a member of this car park answers at {address}, and a backup has no cookie",
                 "use --join instead of --restore, or give the cookie with --cookie-file",
@@ -74,9 +78,11 @@ class Restore:
 
     @property
     def step(self) -> Step:
-        """The step for the stopped service."""
-        kept = f", and keep the present database as {self._aside}" * self._database.exists()
-        return Step(f"restore {self._file}{kept}", self._replace)
+        """The step that replaces the database. The service must be stopped before it."""
+        text = f"restore {self._file}"
+        if self._database.exists():
+            text += f", and keep the present database as {self._aside}"
+        return Step(text, self._replace)
 
     def _replace(self) -> None:
         owner, draft = (f"--owner={USER}", f"--group={USER}"), DATA / "draft"
@@ -92,13 +98,13 @@ class Restore:
         files.recover_replacement(self._database)
 
     def undo(self) -> None:
-        """After the step: give the stopped service its earlier database back."""
+        """Reverse `step`: give the stopped service its earlier database back."""
         files.remove_database(self._database)
         if self._aside.exists():
             files.move_database(self._aside, self._database)
 
     def conclude(self, warning_codes: tuple[str, ...]) -> None:
-        """Say what the restore means."""
+        """Print what the operator has to know and do after the restore."""
         print(
             "\nThe backup is restored. Members that kept their record add all later changes to it."
             "\nWithout such a member, forget again the plates that were forgotten since the backup."

@@ -1,7 +1,7 @@
-"""Starts, stops and questions the service.
+"""Starts, stops and queries the service.
 
-Invariant: a service that `stop` has stopped starts again. From then on, this process outlasts the
-signals that it can catch. If it ends before `start` nevertheless, systemd starts the service.
+Invariant: a service that `stop` has stopped starts again. After `stop`, this process ignores the
+signals that it can catch. If it is killed before `start`, systemd starts the service.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def has_unread_settings(control: Path) -> bool:
 
 
 def resist_signals() -> None:
-    """Let this process finish its plan."""
+    """Ignore Ctrl-C and similar signals, so that this process finishes its plan."""
     note = "parkingd: this cannot be interrupted now, because the node would stay stopped"
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGQUIT, signal.SIGTSTP):
         signal.signal(number, lambda *_: print(note, file=sys.stderr))
@@ -79,8 +79,10 @@ def start(control: Path, *, is_joining: bool = False) -> None:
     run("journalctl", "--sync", check=False)
     log = run("journalctl", f"--unit={SERVICE}", since, "--output=cat", check=False)
     print("The end of the log:", *log.splitlines()[-LOG_LINES:], sep="\n    ")
-    late = f"{'has found no member' if is_joining else 'is not ready'} after {READY_S:.0f} s"
-    raise ConfigError(f"the node {late if is_late else 'ended'}")
+    if not is_late:
+        raise ConfigError("the node ended")
+    state = "has found no member" if is_joining else "is not ready"
+    raise ConfigError(f"the node {state} after {READY_S:.0f} s")
 
 
 def setting(park: CarPark, name: str) -> int | str | None:

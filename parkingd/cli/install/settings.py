@@ -21,7 +21,7 @@ from parkingd.cli.install.machine import (
     ETC,
     PRIVATE,
     USER,
-    File,
+    PathState,
     is_hidden,
 )
 from parkingd.cli.install.sources import Flags, Request, Source
@@ -89,29 +89,36 @@ class Settings:
         if is_first_start(config):
             asyncio.run(refuse_outdated_members(config, derive_keys(self._cookie, config.cluster)))
 
-    def files(self) -> list[File]:
+    def files(self) -> list[PathState]:
         """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""
-        cookie = File(COOKIE, f"{self._cookie}\n".encode(), PRIVATE)
-        files = [*self._copies, *(() if COOKIE.is_symlink() else (cookie,))]
-        added = {"backup_dir": DEFAULT_BACKUPS}
-        if CONFIG.exists() and self._old != self.values == added | self._old:
+        files = list(self._copies)
+        if not COOKIE.is_symlink():
+            files.append(PathState(COOKIE, f"{self._cookie}\n".encode(), PRIVATE))
+        is_changed = self.values != self._old
+        gains_only_backups = (
+            is_changed and self.values == {"backup_dir": DEFAULT_BACKUPS} | self._old
+        )
+        if CONFIG.exists() and gains_only_backups:
             line = f"backup_dir = {toml_value(DEFAULT_BACKUPS)}\n"
-            files.append(File(CONFIG, (line + CONFIG.read_text("utf-8-sig")).encode(), PRIVATE))
-        elif self.values != self._old or not CONFIG.exists():
+            files.append(
+                PathState(CONFIG, (line + CONFIG.read_text("utf-8-sig")).encode(), PRIVATE)
+            )
+        elif is_changed or not CONFIG.exists():
             files.append(self.file({}))
         return files
 
-    def file(self, changes: Mapping[str, object]) -> File:
+    def file(self, changes: Mapping[str, object]) -> PathState:
         """The configuration file, with these values changed."""
         own = {key: it for key, it in self.values.items() if key not in self._overridden}
         values = {**own, **_PLACES, **changes}
         lines = (
             f"{key} = {toml_value(it)}\n" for key, it in values.items() if it not in (None, {})
         )
-        return File(CONFIG, (_HEADER + "".join(lines)).encode(), PRIVATE)
+        return PathState(CONFIG, (_HEADER + "".join(lines)).encode(), PRIVATE)
 
     def _load(self, source: Source) -> Config:
-        """A new service gets the inviter's settings and the default ports for what it lacks."""
+        """Load the configuration. A setting that is not given comes from the invitation, and a new
+        service also gets the default ports."""
         invited = {} if self.invitation is None else self.invitation.settings
         defaults = {} if source.is_service else DEFAULT_PORTS
         defaults = defaults | {key: invited[key] for key in SHARED_KEYS if key in invited}
@@ -131,13 +138,13 @@ class Settings:
             and COOKIE.exists()
             and COOKIE.read_text(encoding="utf-8").strip() != self.invitation.cookie.strip()
         )
-        held = f"{DATA} has the record of {owner['name']} of cluster {owner['cluster']}"
+        existing = f"{DATA} has the record of {owner['name']} of cluster {owner['cluster']}"
         purge = "delete that record with `parkingd uninstall --purge`"
         if is_other_cookie or wanted["cluster"] != owner["cluster"]:
             hint = f"check that this is the right machine, and make a backup; only then {purge}"
-            raise ConfigError(f"{held}, which is another car park", hint)
+            raise ConfigError(f"{existing}, which is another car park", hint)
         if wanted["name"] != owner["name"]:
-            raise ConfigError(f"{held}, not of {wanted['name']}", f"keep that name, or {purge}")
+            raise ConfigError(f"{existing}, not of {wanted['name']}", f"keep that name, or {purge}")
 
     def _find_cookie(self) -> str:
         sources = cookie_sources(self.config)
@@ -164,10 +171,11 @@ class Settings:
         lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
         check_stored_admission(config, None if lot is None else lot.admission)
         has_lot = lot is not None or self.invitation is not None or request.restore is not None
-        held = {} if lot is None else {"spaces": lot.spaces, "gates": lot.gates}
-        held |= {} if lot is None else lot.thresholds._asdict()
+        stored: dict[str, int] = {}
+        if lot is not None:
+            stored = {"spaces": lot.spaces, "gates": lot.gates, **lot.thresholds._asdict()}
         for key in _FOUNDING:
-            is_new = getattr(config, key) not in (held.get(key), self._old.get(key))
+            is_new = getattr(config, key) not in (stored.get(key), self._old.get(key))
             if has_lot and key in request.flags and is_new:
                 raise UsageError(
                     f"{BY_KEY[key].flag} counts only when a car park is founded",
@@ -175,7 +183,8 @@ class Settings:
                 )
 
     def _check_machine(self, running: Config | None) -> None:
-        """``running``: the daemon that the service replaces, whose ports become free."""
+        """Raise a LocalError unless the service can start on this machine. ``running``: the daemon
+        that the service replaces, whose ports become free."""
         config = replace(
             self.config,
             cookie=self._cookie,
@@ -186,8 +195,8 @@ class Settings:
             runtime_dir=Path("/run/parkingd-check"),  # Root may not use that of the service.
         )
         checked = check_machine(config)
-        for fault in checked.faults:
-            raise fault
+        if checked.faults:
+            raise checked.faults[0]
         self.notes += checked.warnings
         for relay in config.barriers:
             if "/" in relay.command[0] and is_hidden(relay.command[0]):
@@ -201,14 +210,14 @@ class Settings:
             if address.port not in held:
                 _require_free(key, address)
 
-    def _copy_named_files(self) -> Iterator[File]:
-        """Also makes `values` name the copies."""
+    def _copy_named_files(self) -> Iterator[PathState]:
+        """Yield a copy in /etc/parkingd of each file that a setting names, and update `values`."""
         for key, value in self.values.items():
             if key in BY_KEY and BY_KEY[key].metavar == "FILE" and value != self._old.get(key):
                 assert isinstance(value, Path)
                 self.values[key] = copy = ETC / key.replace("_", "-")
-                yield File(copy, value.read_bytes(), PRIVATE)
-                if value != copy and File.read(copy).content != value.read_bytes():
+                yield PathState(copy, value.read_bytes(), PRIVATE)
+                if value != copy and PathState.read(copy).content != value.read_bytes():
                     self.notes.append(f"the service reads {copy}, so change that and not {value}")
 
     def _backup_dir(self, uid: int) -> Path | None:
@@ -219,7 +228,8 @@ class Settings:
                 f"daily backups go to {DEFAULT_BACKUPS}, and keep plates for a week; --backup-dir "
                 f"takes a folder on another disk, or {NO_BACKUPS}"
             )
-        if self._old.get("backup_dir") == DEFAULT_BACKUPS != self.values["backup_dir"]:
+        had_default = self._old.get("backup_dir") == DEFAULT_BACKUPS
+        if had_default and self.values["backup_dir"] != DEFAULT_BACKUPS:
             self.notes.append(f"the backups in {DEFAULT_BACKUPS} stay until you delete them")
         folder = self.config.backup_dir
         if folder is None or folder.is_relative_to(DATA):
@@ -229,7 +239,8 @@ class Settings:
             self.values["backup_dir"] = folder = BACKUPS
         if folder.exists() and any(folder.iterdir()):
             owner = folder.stat().st_uid
-            is_ours = owner == uid != 0 or pwd.getpwuid(owner).pw_name == USER
+            is_callers = uid != 0 and owner == uid
+            is_ours = is_callers or pwd.getpwuid(owner).pw_name == USER
             if not is_ours and folder != self._old.get("backup_dir"):
                 hint = f"give --backup-dir a folder of its own, such as {folder / 'parkingd'}"
                 raise ConfigError(f"{folder} has files of another user", hint)
@@ -247,8 +258,10 @@ def _explicit(config: Config) -> dict[str, object]:
     for option in OPTIONS:
         if config.origins[option.key] != DEFAULT and option.key not in _NOT_KEPT:
             values[option.key] = getattr(config, option.key)
-    values |= {"peers": config.peers} if config.peers else {}
-    values |= {"advertise": "none"} if config.dials_out_only else {}
+    if config.peers:
+        values["peers"] = config.peers
+    if config.dials_out_only:
+        values["advertise"] = "none"
     if "backup_dir" in values:
         values["backup_dir"] = config.backup_dir or NO_BACKUPS
     values[CAMERAS] = {camera.name: camera.given for camera in config.cameras}
@@ -260,8 +273,9 @@ def _listeners(config: Config) -> Iterator[tuple[str, Address]]:
     for key in DEFAULT_PORTS:
         if (address := getattr(config, key)) is not None:
             yield key, address
-    for port in (config.port, config.port + 1) if config.port else ():
-        yield "port", Address(config.host or "0.0.0.0", port)
+    if config.port:
+        for port in (config.port, config.port + 1):
+            yield "port", Address(config.host or "0.0.0.0", port)
 
 
 def held_ports(running: Config, *, is_service: bool) -> set[int]:

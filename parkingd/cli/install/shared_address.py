@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.cli.install import service
-from parkingd.cli.install.machine import ETC, UNITS, File, Step, run, shipped
+from parkingd.cli.install.machine import ETC, UNITS, PathState, Step, run, shipped
 from parkingd.config import Config
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.errors import ConfigError
@@ -29,12 +29,19 @@ ADAPTERS: Final = Path("/sys/class/net")
 _IFF_NOARP: Final = 0x80
 _ETH_P_ARP: Final = 0x0806
 _ARP_REQUEST: Final = bytes.fromhex("0001 0800 06 04 0001")
-PROBES, PROBE_S = 3, 0.4
+_ARP_SENDER_MAC: Final = slice(8, 14)
+_ARP_SENDER_IP: Final = slice(14, 18)
+_BROADCAST_MAC: Final = b"\xff" * 6
+PROBES: Final = 3
+PROBE_S: Final = 0.4
 
 
 def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) -> None:
-    """Raise ConfigError if the address would not work. ``is_given``: by --address; otherwise this
-    may be a member that takes no cameras. ``may_be_held``: by another machine of the car park."""
+    """Raise ConfigError if the shared address would not work on this machine.
+
+    ``is_given``: the address comes from --address. Otherwise it is no error that this node takes no
+    cameras. ``may_be_held``: another machine of the car park may hold the address already.
+    """
     if address == NO_ADDRESS:
         return
     try:
@@ -43,11 +50,13 @@ def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) ->
         if is_given:
             raise
         return
-    if (missing := missing_programs()) and not _names(SET_UP_BY_HAND, address):
+    if (missing := missing_programs()) and not _has_address(SET_UP_BY_HAND, address):
         what = f"this machine needs {' and '.join(missing)} to take the shared address {address}"
         hint = f"run `sudo apt install {' '.join(missing)}`, and this command again"
         raise ConfigError(what, hint)
-    if not (may_be_held or _is_shared(address)) and (device := _user_of(IPv4Address(address))):
+    if may_be_held or _is_shared(address):
+        return
+    if device := _answering_device(IPv4Address(address)):
         raise ConfigError(
             f"the address {address} is in use by the device {device}",
             "give --address a free one; if that is a machine of your car park, use --join instead",
@@ -55,7 +64,7 @@ def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) ->
 
 
 def keepalived_conf(address: str, config: Config) -> str:
-    """The example's configuration with this node's values. Raises ConfigError if this node cannot
+    """The text of keepalived's configuration for this node. Raises ConfigError if this node cannot
     hold the address."""
     api = config.api
     if api is None or api.host not in ("0.0.0.0", "::") or not api.port:
@@ -77,12 +86,12 @@ def keepalived_conf(address: str, config: Config) -> str:
 
 def steps(address: str, config: Config) -> Iterator[Step]:
     """The steps that make the unit agree with the setting. Raises ConfigError."""
-    if address == NO_ADDRESS or _names(SET_UP_BY_HAND, address):
+    if address == NO_ADDRESS or _has_address(SET_UP_BY_HAND, address):
         yield from removal()
         return
     files = (
-        File(KEEPALIVED_CONF, keepalived_conf(address, config).encode()),
-        File(UNITS / UNIT, shipped(UNIT).encode()),
+        PathState(KEEPALIVED_CONF, keepalived_conf(address, config).encode()),
+        PathState(UNITS / UNIT, shipped(UNIT).encode()),
     )
     changes = [file.step for file in files if file.is_change]
     yield from changes
@@ -94,7 +103,7 @@ def removal() -> Iterator[Step]:
     """The steps that remove the unit, if it exists."""
     if (UNITS / UNIT).exists():
         yield Step(f"stop {UNIT}", lambda: run("systemctl", "disable", "--now", UNIT))
-        yield from (File(path, None).step for path in (UNITS / UNIT, KEEPALIVED_CONF))
+        yield from (PathState(path, None).step for path in (UNITS / UNIT, KEEPALIVED_CONF))
 
 
 def missing_programs() -> list[str]:
@@ -109,10 +118,10 @@ def _restart() -> None:
 
 
 def _is_shared(address: str) -> bool:
-    return _names(KEEPALIVED_CONF, address) or _names(SET_UP_BY_HAND, address)
+    return _has_address(KEEPALIVED_CONF, address) or _has_address(SET_UP_BY_HAND, address)
 
 
-def _names(conf: Path, address: str) -> bool:
+def _has_address(conf: Path, address: str) -> bool:
     text = conf.read_text(encoding="utf-8", errors="replace") if conf.exists() else ""
     return re.search(rf"(?m)^\s*{re.escape(address)}(?!\d)", text) is not None
 
@@ -132,23 +141,27 @@ def _interface(address: IPv4Address) -> str:
             f"the shared address {address} is in no network of this machine",
             "give --address a free address of the cameras' network",
         )
-    name = min(found)[2]
+    _, _, name = min(found)
     if int((ADAPTERS / name / "flags").read_text(encoding="ascii"), 16) & _IFF_NOARP:
         what = f"the shared address {address} cannot move on {name}, which has no ARP"
         raise ConfigError(what, "give --address a free address of an Ethernet network")
     return name
 
 
-def _user_of(address: IPv4Address) -> str | None:
+def _answering_device(address: IPv4Address) -> str | None:
     """The hardware address that answers an ARP probe (RFC 5227), as even a firewalled host does."""
     link = (_interface(address), _ETH_P_ARP)
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as probe:
         probe.bind(link)
-        request = _ARP_REQUEST + probe.getsockname()[4] + bytes(10) + address.packed
+        *_, own_mac = probe.getsockname()
+        no_sender_ip = bytes(4)
+        no_target_mac = bytes(6)
+        request = _ARP_REQUEST + own_mac + no_sender_ip + no_target_mac + address.packed
         for _ in range(PROBES):
-            probe.sendto(request, (*link, 0, 0, b"\xff" * 6))
+            probe.sendto(request, (*link, 0, 0, _BROADCAST_MAC))
             until_s = time.monotonic() + PROBE_S
             while select.select([probe], [], [], max(0, until_s - time.monotonic()))[0]:
-                if (packet := probe.recv(64))[14:18] == address.packed:
-                    return packet[8:14].hex(":")
+                packet = probe.recv(64)
+                if packet[_ARP_SENDER_IP] == address.packed:
+                    return packet[_ARP_SENDER_MAC].hex(":")
     return None

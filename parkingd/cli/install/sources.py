@@ -69,7 +69,7 @@ class Source:
 
 
 def find_source(request: Request) -> Source:
-    """Raises a LocalError if it is not clear which node is meant."""
+    """Find the node that the service continues. Raises a LocalError if that is ambiguous."""
     runtime_dirs = [Path(it) for it in request.runtime_dirs if Path(it) != SYSTEM_DIR]
     running = find_daemons(runtime_dirs, None)
     is_service = (DATA / DATABASE_FILE).exists() or CONFIG.exists()

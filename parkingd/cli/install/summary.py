@@ -26,18 +26,14 @@ DEVICES_S: Final = 3.0
 
 
 def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
-    """Returns the notes on what is left to do. A new service in a car park without an account
-    creates the first one."""
+    """Print the summary, and return notes on what the operator still has to do. A new service in a
+    car park without an account also creates the first account."""
     notes = []
     lot, address = park.lot(), str(service.setting(park, ADDRESS) or NO_ADDRESS)
     print(f"\n{config.name} runs as a service; {lot.inside} of {lot.spaces} spaces are taken.")
     if not park.wait("synced", timeout=1):
         notes.append("this node has not caught up yet; see `sudo parkingd-ctl status`")
-    for member in park.members().items:
-        version = f", version {member.version}" if member.version else ""
-        _row("member", f"{member.name}: {member.state}{version}")
-    for it in _devices(park, config.name):
-        _row("device", f"{it.device}: {it.state}" + (f" ({it.reason})" if it.reason else ""))
+    _print_members_and_devices(park, config.name)
     hosts = advertised_addresses(config.host)
     office = urls_of(config, "office", config.office, hosts, address)
     for label, urls in (
@@ -54,7 +50,8 @@ def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
                 _row(FIRST_ACCOUNT, f"sets a password within an hour at {link}")
         except Error as error:
             notes.append(f"the office has no account: {error}")
-    notes += [] if lot.time_zone else [_zone_proposal()]
+    if not lot.time_zone:
+        notes.append(_zone_proposal())
     if address == NO_ADDRESS:
         notes.append(
             "the car park has no shared address, so a camera that posts to one machine's address "
@@ -66,6 +63,15 @@ def print_summary(park: CarPark, config: Config, *, is_new: bool) -> list[str]:
             here = (link or office.shared).replace(office.shared, office.own)
             _row("for now", f"while no node holds {address}, open {here}")
     return notes
+
+
+def _print_members_and_devices(park: CarPark, node: str) -> None:
+    for member in park.members().items:
+        version = f", version {member.version}" if member.version else ""
+        _row("member", f"{member.name}: {member.state}{version}")
+    for device in _devices(park, node):
+        reason = f" ({device.reason})" if device.reason else ""
+        _row("device", f"{device.device}: {device.state}{reason}")
 
 
 def _why_not_held(park: CarPark, address: str) -> str | None:
@@ -96,7 +102,8 @@ def _devices(park: CarPark, name: str) -> list[Device]:
 
 
 def _zone_proposal() -> str:
-    """A machine on UTC has usually just not been set up, so its zone is not proposed."""
+    """The note with the command that sets the time zone. It proposes this machine's zone, but not
+    UTC, which usually means that nobody has set the zone."""
     name = ""
     with suppress(UsageError):
         name = zone_name(stored_zone("", os.environ))

@@ -19,7 +19,7 @@ from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
 
 
 def retired(trial: Path) -> Path:
-    """The name that the data directory of a trial gets."""
+    """The path to which the data directory of a trial is renamed after the take-over."""
     return trial.with_name(f"{trial.name}.installed")
 
 

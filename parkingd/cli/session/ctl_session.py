@@ -169,8 +169,9 @@ class Session:
         return self._client
 
     def greet(self) -> None:
-        """Get a first reply. Its failure becomes that of the next request, so that errors in the
-        arguments are still reported first, and a command that needs no daemon still runs."""
+        """Send a first request, whose reply names the time zone. If it fails, the next request
+        reports the failure. So errors in the arguments are still reported first, and a command
+        that needs no daemon still runs."""
         with suppress(UsageError):  # `connect` raises it again.
             if isinstance(answer := self.call("version", {}), Trouble) and answer.node is None:
                 self._unreachable = answer

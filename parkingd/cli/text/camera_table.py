@@ -68,16 +68,20 @@ def camera_details(document: Document) -> Iterator[str]:
             "refusal": refusal and _refusal(camera, document["at"]),
             "hint": refusal and refusal["ongoing"] and refusal["hint"],
         }
-        yield from [""] * bool(place)
+        if place > 0:
+            yield ""
         for field, text in fields.items():
             yield from _wrapped(text or "-", f"{field:<12}", " " * 12)
         yield f"{'message':<12}{printable(camera['message'] or '-')}"  # One line, to be copied.
 
 
 def _last_day(camera: Document) -> str:
-    shares = {"unreadable": "unreadable_share", "of exits unmatched": "unmatched_share"}
-    known = (f"{camera[key]:.1%} {it}" for it, key in shares.items() if camera[key] is not None)
-    return ", ".join((f"{camera['cars']} {'car' if camera['cars'] == 1 else 'cars'}", *known))
+    parts = ["1 car" if camera["cars"] == 1 else f"{camera['cars']} cars"]
+    if camera["unreadable_share"] is not None:
+        parts.append(f"{camera['unreadable_share']:.1%} unreadable")
+    if camera["unmatched_share"] is not None:
+        parts.append(f"{camera['unmatched_share']:.1%} of exits unmatched")
+    return ", ".join(parts)
 
 
 def _ignored(camera: Document, at: str) -> Iterator[str]:
@@ -115,7 +119,7 @@ def _offset(seconds: float) -> str:
 
 
 def _duration(seconds: float) -> str:
-    """In the largest unit of which it has about two: ``90s``, ``15m``, ``5h``."""
+    """A duration in the largest unit that fits about twice: ``90s``, ``15m``, ``5h``."""
     for unit, unit_s in _UNITS_S.items():
         if seconds >= 1.9 * unit_s:
             return f"{round(seconds / unit_s)}{unit}"

@@ -1,4 +1,4 @@
-"""A question that only a person is asked, so that scripts run on."""
+"""Asks a person at a terminal for confirmation. A script is not asked, and continues."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import sys
 
 
 def declines(question: str) -> bool:
-    """Whether a person is at the terminal, and does not answer yes."""
+    """Ask the question, and return True unless the answer is yes. False without a terminal."""
     try:
         # Reading would suspend a job in the background.
         if any(os.tcgetpgrp(stream) != os.getpgrp() for stream in range(3)):

@@ -12,9 +12,10 @@ from parkingd.formats.lists.records import ITEMS_SHOWN_MAX
 
 
 def change_lines(summary: Document) -> Iterator[str]:
-    """Every change that takes something away, the first of the others, and the counts."""
+    """The lines that describe an import: every change that takes something away from a plate,
+    the first few other changes, and the totals."""
     changes = summary["changes"]
-    shown = sum(it["takes_away"] for it in changes) + ITEMS_SHOWN_MAX
+    shown = sum(1 for it in changes if it["takes_away"]) + ITEMS_SHOWN_MAX
     for it in changes[:shown]:
         yield f"{it['change']} {it['plate']}: {_difference(it['before'], it['after'])}"
     if len(changes) > shown:
@@ -26,13 +27,15 @@ def change_lines(summary: Document) -> Iterator[str]:
 def _difference(before: list[Document], after: list[Document]) -> str:
     def values(periods: list[Document], field: str) -> str:
         texts = [local_time(it[field] or "none").removesuffix(":00.000") for it in periods]
-        return " then ".join(texts if len(set(texts)) > 1 else texts[:1])
+        is_constant = len(set(texts)) == 1
+        return texts[0] if is_constant else " then ".join(texts)
 
     if before and before == after[: len(before)]:
         return f"a later period is added: {_difference([], after[len(before) :])}"
     parts = []
     for field in LIST_COLUMNS[1:]:
         old, new = values(before, field), values(after, field)
-        if old != new and old + new != "none":
+        is_unset = {old, new} == {"", "none"}  # An added or removed plate lacks this field.
+        if old != new and not is_unset:
             parts.append(f"{field} {' -> '.join(filter(None, (old, new)))}")
     return ", ".join(parts)

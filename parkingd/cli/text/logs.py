@@ -97,7 +97,8 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
 
 
 def is_journal(stream: TextIO) -> bool:
-    """Whether journald reads this stream. A redirected child inherits the variable too."""
+    """Whether journald reads this stream. ``JOURNAL_STREAM`` must name this very stream, because
+    a child process with redirected output inherits the variable too."""
     try:
         status = os.fstat(stream.fileno())
     except (OSError, ValueError):
@@ -107,7 +108,8 @@ def is_journal(stream: TextIO) -> bool:
 
 def print_fatal(line: str) -> None:
     """Write the reason why the process ends to standard error."""
-    print(_PRIORITIES["ERROR"] * is_journal(sys.stderr) + line, file=sys.stderr)
+    priority = _PRIORITIES["ERROR"] if is_journal(sys.stderr) else ""
+    print(priority + line, file=sys.stderr)
 
 
 def _lost_lines_record(count: int) -> logging.LogRecord:
@@ -142,7 +144,7 @@ class _EventFormatter(logging.Formatter):
         self.has_priority = False
 
     def format(self, record: logging.LogRecord) -> str:
-        """The line, after its priority if journald reads it."""
+        """The record as one line. For journald, the line begins with its priority."""
         priority = _PRIORITIES.get(record.levelname, "") if self.has_priority else ""
         return priority + self.formatMessage(record)
 

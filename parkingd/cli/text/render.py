@@ -202,7 +202,7 @@ def _tsv_cell(value: object) -> str:
 
 
 def as_table(document: Document, colour: bool) -> Iterator[str]:
-    """Aligned lines."""
+    """The document as a table with aligned columns."""
     kind = document["kind"]
     if kind == "Decision":
         yield _decision(document, colour)
@@ -247,7 +247,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
 
 
 def _report_table(report: Document) -> Iterator[str]:
-    """Numbers are aligned to the right."""
+    """The lines of a report, with its numbers aligned to the right."""
     rows = report_rows(report)
     first, *widths = (max(map(len, cells)) for cells in zip(*rows, strict=True))
     for period, *numbers in rows:
@@ -381,7 +381,7 @@ def _groups(groups: Sequence[Document]) -> str:
 
 
 def _parts(parts: Document) -> str:
-    """The sum, and in a second line the last count by hand."""
+    """The parts of the count as a sum, and in a second line the last count by hand."""
     text = "{recorded} recorded - {probably_gone} probably gone + {without_plate} without a plate"
     notes = [f"free but reserved: {parts['reserved']}"] if parts["reserved"] else []
     if parts["counted_at"]:

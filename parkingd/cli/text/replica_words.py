@@ -101,7 +101,7 @@ def path_words(path: str) -> str:
 
 
 def received(replicas: ReplicaList) -> dict[str, str]:
-    """By path, its name and its count, such as ``gap repair 2``."""
+    """For each delivery path, its name and its number of events, such as ``gap repair 2``."""
     paths = dict.fromkeys((*_PATHS, *replicas.received))
     return {path: f"{path_words(path)} {replicas.received.get(path, 0)}" for path in paths}
 

@@ -83,7 +83,10 @@ def test_a_machine_notices_an_address_in_use_and_a_pulled_cable(lab: NetLab) -> 
 
     mac = run(*relay.prefix, "cat", "/sys/class/net/eth0/address").strip()
     for address, user in ((relay.address, mac), (ADDRESS, "None")):
-        assert value("cli.install.shared_address", f"_user_of(it.IPv4Address('{address}'))") == user
+        assert (
+            value("cli.install.shared_address", f"_answering_device(it.IPv4Address('{address}'))")
+            == user
+        )
     link = ("peers.discovery.addresses", f"has_link_to('{ADDRESS}')")
     assert value(*link) == "True"
     lab.network.set_carrier(machine, is_up=False)

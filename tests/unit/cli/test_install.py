@@ -13,7 +13,7 @@ import pytest
 
 from parkingd.cli.install import settings, shared_address, summary
 from parkingd.cli.install.command import install_parser
-from parkingd.cli.install.machine import File
+from parkingd.cli.install.machine import PathState
 from parkingd.config import Config, load_config
 from parkingd.config.invited import own_files, shared_settings
 from parkingd.core.lot.registers import HostAddresses
@@ -94,13 +94,13 @@ def test_an_invitation_carries_the_ports_without_the_addresses_of_the_inviter() 
 
 @pytest.mark.parametrize("before", [None, b"old", Path("target")], ids=str)
 def test_a_file_gets_its_earlier_state_back(tmp_path: Path, before: bytes | Path | None) -> None:
-    File(tmp_path / "file", before).write()
-    earlier, new = File.read(tmp_path / "file"), File(tmp_path / "file", b"new", 0o600)
+    PathState(tmp_path / "file", before).write()
+    earlier, new = PathState.read(tmp_path / "file"), PathState(tmp_path / "file", b"new", 0o600)
     assert new.is_change
     new.write()
     assert not new.is_change
     earlier.write()
-    assert File.read(tmp_path / "file").content == before
+    assert PathState.read(tmp_path / "file").content == before
 
 
 def test_a_running_service_can_be_given_the_port_that_it_has_by_default() -> None:
