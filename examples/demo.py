@@ -2,7 +2,7 @@
 """A day at a car park on the dashboard: `parkingd-ctl demo`, with the same flags.
 
 python examples/demo.py
-python examples/demo.py --speed 60 --minutes 10 --kill-every 60
+python examples/demo.py --speed 60 --seconds 600 --kill-every 60
 """
 
 from __future__ import annotations

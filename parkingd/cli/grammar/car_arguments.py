@@ -18,8 +18,6 @@ from parkingd.errors import UsageError
 PLATE: Final = "the licence plate: 1 to 16 letters or digits"
 _GATE_NUMBER: Final = re.compile(r"[0-9]{1,18}")
 
-GATE_FLAG: Final = "the gate, as a flag; default: the GATE argument"
-
 
 def add_plate(parser: argparse.ArgumentParser) -> None:
     """A plate and its region."""
@@ -41,19 +39,12 @@ def add_search(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--limit", metavar="N", type=int, help="show at most N plates; default: 8")
 
 
-def add_where(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `where`."""
-    more = "; * matches any characters"
-    parser.add_argument("plate", metavar="PLATE", help=PLATE + more)
-    add_region(parser)
-
-
 def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
     """A plate and a gate, which may also be given by a flag."""
     parser.add_argument("plate", metavar="PLATE", nargs="?", help=PLATE)
     add_region(parser)
     parser.add_argument("gate", metavar="GATE", type=int, nargs="?", help="the gate number, from 1")
-    parser.add_argument("--gate", metavar="N", type=int, dest="gate_flag", help=GATE_FLAG)
+    parser.add_argument("--gate", metavar="N", type=int, dest="gate_flag", help=argparse.SUPPRESS)
     parser.add_argument(
         "--no-plate",
         action="store_true",

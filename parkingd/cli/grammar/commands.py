@@ -2,6 +2,9 @@
 
 Only the parser of the given command is built, with the global flags added. Building all parsers
 would take longer than the daemon takes to respond.
+
+A flag whose help is suppressed is a synonym, is superseded, or is for developers. It keeps working,
+and has a row in docs/reference/commands.md#forms-that-the-help-omits.
 """
 
 from __future__ import annotations
@@ -116,8 +119,8 @@ _EVERYDAY: Final = {
     "where": CommandHelp(
         "PLATE",
         "Show one car; exit status 5 when it is not inside.",
-        ("where ABC123", "where ABC123 --json", "where 'KA*314'"),
-        car_arguments.add_where,
+        ("where ABC123", "where ABC123 --json"),
+        car_arguments.add_plate,
     ),
     "search": CommandHelp(
         "TEXT",
@@ -160,7 +163,7 @@ _EVERYDAY: Final = {
         sends=("plate", "gate", "reason"),
     ),
     "gate": CommandHelp(
-        "open|close|auto|pulse N",
+        f"{'|'.join(lot_arguments.MODES)} N",
         "Hold a gate open or closed, or open it once.",
         (
             "gate close 2 --reason 'barrier is broken'",
@@ -201,7 +204,7 @@ _CARS: Final = {
         "Record that a car entered, with no admission check.",
         (
             "track ABC123 1",
-            "track 'KA 12 AB 3456' --gate 2",
+            "track 'KA 12 AB 3456' 2",
             "track ABC123 1 --json",
             "track ABC123 1 --time 2h",
             "track --no-plate 1",
@@ -229,7 +232,7 @@ _CARS: Final = {
         "Record that a car left, even an unknown one.",
         (
             "exit ABC123 1",
-            "exit ABC123 --gate 2 --json",
+            "exit ABC123 2 --json",
             "exit --no-plate 2",
             f"exit ABC123 1 --request-id {_ID}",
         ),
@@ -294,7 +297,7 @@ _CARS: Final = {
     "export": CommandHelp(
         "",
         "Export the cars inside, in a form that import reads.",
-        ("export > cars.csv", "export --format jsonl", "export --log"),
+        ("export > cars.csv", "export --format jsonl"),
         file_arguments.add_export,
     ),
     "forget": CommandHelp(
@@ -398,9 +401,9 @@ _ACCESS: Final = {
         "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"
     ),
     "token": CommandHelp(
-        "add|remove|adopt ...",
+        "add|remove ...",
         "Add or remove a token on all nodes.",
-        ("token add north-camera lane", "token remove north-camera", "token adopt tokens.txt"),
+        ("token add north-camera lane", "token remove north-camera"),
         access_arguments.add_token,
         access_arguments.check_access,
     ),
@@ -530,7 +533,7 @@ _TOOLS: Final = {
     "demo": CommandHelp(
         "",
         "Replay a real day on three temporary nodes.",
-        ("demo", "demo --speed 60 --minutes 10 --kill-every 60", "demo --day trier"),
+        ("demo", "demo --speed 60 --seconds 600 --kill-every 60", "demo --day trier"),
         terminal_arguments.add_demo,
         terminal_arguments.check_demo,
     ),

@@ -15,6 +15,7 @@ from parkingd.config.options import (
     FILE_FLAG,
     FILE_VARIABLE,
     OPTIONS,
+    SUPERSEDED,
 )
 from parkingd.errors import UsageError
 from parkingd.peers.secrets.invitation import MARK, is_complete
@@ -94,7 +95,8 @@ def add_settings(
         elif not option.metavar:
             const = not option.flag.startswith("--no-")
             given = {"action": "store_const", "const": const}
-        given["help"] = description if is_listed else argparse.SUPPRESS
+        is_in_help = is_listed and option.group != SUPERSEDED
+        given["help"] = description if is_in_help else argparse.SUPPRESS
         groups[option.group].add_argument(option.flag, dest=option.key, **given)
 
 

@@ -75,12 +75,7 @@ def check_file_format(given: argparse.Namespace, known: Vocabulary) -> None:
 
 def add_export(parser: argparse.ArgumentParser) -> None:
     """The arguments of `export`."""
-    parser.add_argument(
-        "--log",
-        action="store_true",
-        help="write the events that some node has not saved to disk yet; for the journal, use the"
-        " log command",
-    )
+    parser.add_argument("--log", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument(
         "--format",
         metavar="FORMAT",

@@ -120,11 +120,7 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
         help="with --shared, list only what people did at gates: pulses, changes of mode, and cars"
         " that they let in",
     )
-    parser.add_argument(
-        "--local",
-        action="store_true",
-        help="with --plate, omit the events that only other nodes have recorded (seq 0)",
-    )
+    parser.add_argument("--local", action="store_true", help=argparse.SUPPRESS)
 
 
 def add_report_flags(parser: argparse.ArgumentParser) -> None:

@@ -27,7 +27,7 @@ _COMMANDS: Final = {
     "open": f"`{PROGRAM} gate open N` holds a gate open, even when the car park is full",
     "close block": f"`{PROGRAM} gate close N` closes a gate",
     "auto": f"`{PROGRAM} gate auto N` resets a gate",
-    "find search locate lookup plate car": f"`{PROGRAM} where PLATE` finds a car; * matches a part",
+    "find locate lookup plate car": f"`{PROGRAM} where PLATE` finds a car; `search` takes a part",
     "free count spaces occupancy full": f"`{PROGRAM} lot` shows the free and the taken spaces",
     "cars ls inside plates": f"`{PROGRAM} vehicles` lists the cars inside",
     "nodes peers cluster": f"`{PROGRAM} members` lists the nodes",
@@ -110,7 +110,7 @@ _DAEMON_FLAGS: Final = {
     "--bind --listen --ip --address": "did you mean --host?",
     "--invite --invitation": "did you mean --join?",
     "--capacity --places": "did you mean --spaces?",
-    "--camera --cameras": "cameras are tables [cameras.NAME] in the file of --config",
+    "--camera --cameras": f"`{PROGRAM} devices apply FILE` adds cameras: see docs/lane/camera.md",
     "--http --web --metrics": "--ops serves the page and the metrics, and --api the HTTP API",
 }
 

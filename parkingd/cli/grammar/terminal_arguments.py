@@ -32,9 +32,7 @@ def add_top(parser: argparse.ArgumentParser) -> None:
         default=1.0,
         help="how often to poll the daemon, 0.1 to 3600 seconds; default: 1",
     )
-    parser.add_argument(
-        "--demo", action="store_true", help="show sample data; needs --once or --svg"
-    )
+    parser.add_argument("--demo", action="store_true", help=argparse.SUPPRESS)
 
 
 def check_top(_: str, given: argparse.Namespace) -> None:
@@ -68,9 +66,7 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--seconds", metavar="S", type=float, help="how long to run; default: until the day is over"
     )
-    parser.add_argument(
-        "--minutes", metavar="M", type=float, help="the same in minutes; default: as --seconds"
-    )
+    parser.add_argument("--minutes", metavar="M", type=float, help=argparse.SUPPRESS)
     parser.add_argument(
         "--kill-every",
         metavar="SECONDS",

@@ -90,7 +90,7 @@ _LINE_KINDS: Final[Mapping[str, str]] = {
 ``Gate``."""
 
 _EMPTY: Final[Mapping[str, str]] = {
-    "CameraList": "(none: no node has a table [cameras.NAME]; see docs/lane/camera.md)",
+    "CameraList": "(none: `parkingd-ctl devices apply FILE` adds one; see docs/lane/camera.md)",
     "DeviceList": "(none: `parkingd-ctl devices apply FILE` sets them)",
     "RecipientList": "(none: `parkingd-ctl notify add NAME URL` adds one)",
     "TokenList": "(none: `parkingd-ctl token add NAME ROLE` adds one)",

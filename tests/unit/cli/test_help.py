@@ -19,6 +19,8 @@ from parkingd.cli.text.flag_parser import Example, FlagParser, HelpPage, as_text
 from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S, setting_of
 from parkingd.protocol.api.arguments import Choice, Number
 from parkingd.protocol.api.commands import VERBS
+from tests import ROOT
+from tests.support.markdown import text_of
 from tools.docs import reference
 from tools.docs.shell import typed
 
@@ -137,7 +139,7 @@ def test_the_help_of_the_daemon_begins_with_the_first_steps_and_ends_with_etcd()
     assert needed <= set(first_screen("parkingd").split())
     flags = [entry.flags.split()[0] for it in help_page().sections for entry in it.entries]
     assert flags[:6] == ["--name", "--spaces", "--gates", "--join", "--api", "--office"]
-    assert flags.index("--data-dir") < flags.index("--almost-full") < flags.index("--etcd")
+    assert flags.index("--data-dir") < flags.index("--log-level") < flags.index("--etcd")
 
 
 def test_the_help_of_set_is_a_table() -> None:
@@ -165,13 +167,32 @@ def test_a_help_calls_the_car_park_by_one_name(name: str) -> None:
     assert not re.findall(r"\b(?:the|a|its|other)\s+(?:lot|cluster)s?\b", as_text(PAGES[name]))
 
 
+def omitted_flags(parser: FlagParser) -> set[str]:
+    omitted = (action for action in parser._actions if action.help == argparse.SUPPRESS)
+    return {flag for action in omitted for flag in action.option_strings}
+
+
+@pytest.mark.parametrize("name", [name for name in PARSERS if omitted_flags(PARSERS[name])])
+def test_an_omitted_flag_is_in_the_table_of_the_reference_and_in_no_guide(name: str) -> None:
+    table = text_of(ROOT / "docs/reference/commands.md").split("## Forms that the help omits")[1]
+    forms = [set(re.findall(r"[\w-]+", it)) for it in re.findall(r"(?m)^\|(.*?)\|", table)]
+    folders = ("start", "lane", "office", "operate", "programs")
+    guides = "".join(text_of(page) for it in folders for page in ROOT.glob(f"docs/{it}/*.md"))
+    command = name.split()[-1]
+    for flag in omitted_flags(PARSERS[name]):
+        assert any({command, flag} <= form for form in forms), flag
+        assert flag not in re.findall(r"[\w-]+", as_text(PAGES[name]))
+        assert not re.findall(rf"\b{command} [^`\n]*{flag}(?![\w-])", guides)
+
+
 def test_the_reference_names_every_flag_under_its_command() -> None:
     text = reference.commands()
     everywhere = text.partition("\n## Flags, before")[2].partition("\n#")[0]
     for name in COMMANDS:
         parser = parser_of(name)
         own = text.partition(f"### `{reference.synopsis(parser.page())}`")[2].partition("\n#")[0]
-        assert set(parser._option_string_actions) <= set(re.findall(r"-[\w-]+", own + everywhere))
+        listed = set(parser._option_string_actions) - omitted_flags(parser)
+        assert listed <= set(re.findall(r"-[\w-]+", own + everywhere))
 
 
 @pytest.mark.parametrize("name", INSTALLERS)
