@@ -7,6 +7,7 @@ import functools
 import shutil
 import sys
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from parkingd.cli.install import service, shared_address
 from parkingd.cli.install.machine import (
@@ -32,12 +33,21 @@ from parkingd.storage.disk.data_dir import stored_name
 from parkingd.system.rundir import SYSTEM_DIR, find_daemons
 
 
+class _Peers(NamedTuple):
+    """What the running node knows about the other members."""
+
+    alive: list[str]
+    is_synced: bool
+    """Whether those members have the same record as this node."""
+
+
 class Removal:
     """Removes what `parkingd install` has created, and with ``purge`` also the node's data."""
 
     def __init__(self, *, purge: bool) -> None:
         self._purge = purge
         self._name = stored_name(DATA)
+        self._peers = _ask_for_peers()
         self.notes: list[str] = []
 
     def plan(self) -> Iterator[Step]:
@@ -71,18 +81,22 @@ class Removal:
         if not self._purge:
             print(f"The cars stay in {DATA}, and the cookie and the settings in {ETC}.")
             print("`parkingd install` brings the node back.")
-        self.notes.append(
-            f"only if no machine will join as {self._name} again, run `parkingd-ctl members forget "
-            f"{self._name}` on another node"
-        )
+        # A node that does not run may be a clone, whose name belongs to a living machine.
+        if self._peers is not None and self._peers.alive:
+            self.notes.append(
+                f"only if no machine will join as {self._name} again, run `sudo parkingd-ctl "
+                f"members forget {self._name}` on {self._peers.alive[0]}"
+            )
 
     def _confirm(self) -> None:
-        others = _members_with_record()
-        print(
-            f"The record of the car park stays on {', '.join(others)}."
-            if others
-            else "No other member is known to have the record: all cars and their past may be lost."
-        )
+        if self._peers is None:
+            print("This node does not run. Its cars are lost, unless another machine has them.")
+        elif self._peers.alive and self._peers.is_synced:
+            print(f"The record of the car park stays on {', '.join(self._peers.alive)}.")
+        else:
+            print(
+                "No other member is known to have the record: all cars and their past may be lost."
+            )
         if DEFAULT_BACKUPS.exists():
             print(f"The daily backups in {DEFAULT_BACKUPS} are deleted too.")
         print(f"Type {self._name} to delete its cars, cookie and settings: ", end="", flush=True)
@@ -90,10 +104,11 @@ class Removal:
             raise UsageError("that is not the name of this node", "nothing was changed")
 
 
-def _members_with_record() -> list[str]:
+def _ask_for_peers() -> _Peers | None:
+    """Ask the service's node for its members; None if it does not run, or does not respond."""
     for daemon in find_daemons([SYSTEM_DIR], None):
         with contextlib.suppress(Error), service.connect(daemon.socket) as park:
-            if park.wait("synced", timeout=5):
-                alive = (it.name for it in park.members().items if it.state == "alive")
-                return [name for name in alive if name != daemon.name]
-    return []
+            is_synced = bool(park.wait("synced", timeout=5))
+            alive = (it.name for it in park.members().items if it.state == "alive")
+            return _Peers([name for name in alive if name != daemon.name], is_synced)
+    return None

@@ -33,6 +33,7 @@ from parkingd.config.toml_text import toml_value
 from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.errors import ConfigError, UsageError
+from parkingd.peers.discovery.local import FILE_BYTES_MAX, SUFFIX, AddressFile
 from parkingd.peers.secrets.invitation import DEFAULT_PORT, Invitation, read_invitation
 from parkingd.peers.secrets.keys import (
     COOKIE_RANDOM_BYTES,
@@ -81,7 +82,8 @@ class Settings:
         self._overridden = environment_layer(source.environ)[0] if source.is_service else {}
         self.values = _explicit(config)
         self._refuse_ineffective(request)
-        self._check_machine(before if source.daemon or find_daemons([SYSTEM_DIR], None) else None)
+        replaced = source.daemon or next(iter(find_daemons([SYSTEM_DIR], None)), None)
+        self._check_machine(held_ports(before, replaced.socket) if before and replaced else set())
         self._copies = list(self._copy_named_files())
         self.backup_dir = self._backup_dir(request.uid)
         if self.invitation is not None:
@@ -182,9 +184,9 @@ class Settings:
                     "leave it out, and use `parkingd-ctl set`",
                 )
 
-    def _check_machine(self, running: Config | None) -> None:
-        """Raise a LocalError unless the service can start on this machine. ``running``: the daemon
-        that the service replaces, whose ports become free."""
+    def _check_machine(self, freed_ports: set[int]) -> None:
+        """Raise a LocalError unless the service can start on this machine. ``freed_ports``: the
+        ports of the daemon that the service replaces."""
         config = replace(
             self.config,
             cookie=self._cookie,
@@ -202,12 +204,11 @@ class Settings:
             if "/" in relay.command[0] and is_hidden(relay.command[0]):
                 what = f"the service cannot read {relay.command[0]}, which opens gate {relay.gate}"
                 raise ConfigError(what, "move it to /usr/local/bin")
-        held = set() if running is None else held_ports(running, is_service=bool(self._old))
         for key, address in _listeners(config):
             if 0 < address.port < 1024 and self.values.get(key) != self._old.get(key):
                 what = f"the service may not listen on port {address.port} ({BY_KEY[key].flag})"
                 raise ConfigError(what, "give a port above 1023")
-            if address.port not in held:
+            if address.port not in freed_ports:
                 _require_free(key, address)
 
     def _copy_named_files(self) -> Iterator[PathState]:
@@ -278,15 +279,16 @@ def _listeners(config: Config) -> Iterator[tuple[str, Address]]:
             yield "port", Address(config.host or "0.0.0.0", port)
 
 
-def held_ports(running: Config, *, is_service: bool) -> set[int]:
-    """The ports that become free when this daemon stops.
+def held_ports(running: Config, control: Path) -> set[int]:
+    """The ports of the running daemon with this configuration and control socket.
 
-    A service without `port` is assumed to have the default pair: if that is wrong, its start fails
-    and is undone. The take-over of a trial cannot be undone.
+    Without the setting ``port``, the daemon has chosen a free pair, which its address file names.
     """
-    if is_service and running.port is None:
-        running = replace(running, port=DEFAULT_PORT)
-    return {address.port for _, address in _listeners(running)}
+    ports = {address.port for _, address in _listeners(running)}
+    with contextlib.suppress(OSError), control.with_suffix(SUFFIX).open("rb") as file:
+        if published := AddressFile.decode_untrusted(file.read(FILE_BYTES_MAX)):
+            ports |= {published.port, published.pub_port}
+    return ports
 
 
 def _require_free(key: str, address: Address) -> None:

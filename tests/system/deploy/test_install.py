@@ -332,7 +332,7 @@ def test_a_running_trial_becomes_the_service_with_all_that_it_has(site: Site) ->
     assert one.type(FILES) == before
     assert one.type("parkingd-ctl vehicles").count("ABC123") == 1
 
-    assert "no shared address" in one.type("parkingd install")
+    assert "no shared address" in one.type("parkingd install --port 7744")
     assert not one.type("find . ~/.local -user root")
     one.machine.run("rm -r /home/tech/parkingd/.venv /home/tech/.local; systemctl restart parkingd")
     one.type("sudo parkingd-ctl wait --for ready --for inside=1 --timeout 30")

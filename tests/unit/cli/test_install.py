@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import shlex
 import subprocess
 import sys
@@ -11,13 +12,14 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import settings, shared_address, summary
+from parkingd.cli.install import removal, settings, shared_address, summary
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.machine import PathState
 from parkingd.config import Config, load_config
 from parkingd.config.invited import own_files, shared_settings
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError
+from parkingd.peers.discovery.local import AddressFile
 from parkingd.peers.secrets.invitation import Invitation, read_invitation
 from parkingd.protocol.wire.messages import Address
 
@@ -103,10 +105,44 @@ def test_a_file_gets_its_earlier_state_back(tmp_path: Path, before: bytes | Path
     assert PathState.read(tmp_path / "file").content == before
 
 
-def test_a_running_service_can_be_given_the_port_that_it_has_by_default() -> None:
-    assert settings.held_ports(config_of(api="9745"), is_service=True) == {7744, 7745, 9745}
-    assert settings.held_ports(config_of(port="8000"), is_service=True) == {8000, 8001}
-    assert settings.held_ports(config_of(), is_service=False) == set()
+def test_the_service_can_be_given_the_ports_that_the_replaced_daemon_has(tmp_path: Path) -> None:
+    def held(**flags: str) -> set[int]:
+        return settings.held_ports(config_of(**flags), tmp_path / "a.ctl")
+
+    assert held(port="8000") == {8000, 8001}
+    assert held() == set()
+    # Another program had 7744, so the daemon has chosen the next pair.
+    (tmp_path / "a.addr").write_bytes(AddressFile("a", "10.0.0.1", 7746, 7747, 1, "").encode())
+    assert held(api="9745") == {7746, 7747, 9745}
+
+
+@pytest.mark.parametrize(
+    ("members", "is_advised", "said"),
+    [
+        (["a", "b"], True, "The record of the car park stays on b."),
+        (["a"], False, "No other member"),
+        (None, False, "This node does not run"),
+    ],
+    ids=["a member", "the only node", "a clone that has exited"],
+)
+def test_a_purge_advises_forgetting_only_a_node_that_ran_beside_others(
+    members, is_advised, said, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    connect = MagicMock()
+    rows = [SimpleNamespace(name=name, state="alive") for name in members or ()]
+    connect().__enter__().members().items = rows
+    daemons = [SimpleNamespace(name="a", socket=None)] if members else []
+    monkeypatch.setattr(removal.service, "connect", connect)
+    monkeypatch.setattr(removal, "find_daemons", lambda *_: daemons)
+    monkeypatch.setattr(removal, "stored_name", lambda _: "a")
+    for name in ("run", "remove_empty_folders"):
+        monkeypatch.setattr(removal, name, MagicMock())
+    monkeypatch.setattr(sys, "stdin", io.StringIO("a\n"))
+    job = removal.Removal(purge=True)
+    next(job.plan()).run()  # Only the question.
+    job.conclude()
+    assert any("members forget a" in note for note in job.notes) == is_advised
+    assert said in capsys.readouterr().out
 
 
 def test_the_examples_of_the_help_parse() -> None:
