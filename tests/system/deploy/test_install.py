@@ -40,7 +40,7 @@ pytestmark = [pytest.mark.needs_containers, pytest.mark.timeout(1_200)]
 
 PAGE = ROOT / "docs/start/install.md"
 UPGRADING = ROOT / "docs/operate/upgrading.md"
-SHARED, RELAY = "10.0.0.100", "10.0.0.21"
+SHARED, RELAY, EXIT_RELAY = "10.0.0.100", "10.0.0.21", "10.0.0.22"
 PACKAGES = "sudo keepalived curl"
 TRIAL = """\
 name = "lane-1"
@@ -111,7 +111,7 @@ class Terminal:
 
 
 class Site:
-    """A network with a relay, into which machines are plugged."""
+    """A network with one relay for both gates, into which machines are plugged."""
 
     def __init__(self, engine: Engine, cleanup: contextlib.ExitStack, folder: Path) -> None:
         self._engine, self._cleanup = engine, cleanup
@@ -123,9 +123,10 @@ class Site:
         self._ip(
             "link add switch address 02:00:00:00:00:21 up type bridge",
             f"address add {RELAY}/24 dev switch",
+            f"address add {EXIT_RELAY}/24 dev switch",
         )
         self._inside = ["ip", "netns", "exec", self._name]
-        words = [sys.executable, ROOT / "examples/relay.py", f"{RELAY}:80", "--log", self._pulses]
+        words = [sys.executable, ROOT / "examples/relay.py", "0.0.0.0:80", "--log", self._pulses]
         relay = cleanup.enter_context(subprocess.Popen([*self._inside, *words]))
         cleanup.callback(relay.terminate)
 
@@ -160,9 +161,9 @@ class Site:
         words = ["curl", "-fsS", "--noproxy", "*", "-m", "6", "-u", f"camera:{token}", url]
         return not subprocess.run([*self._inside, *words, "-d", CAR.format(plate)]).returncode
 
-    def opens_for(self, token: str, plate: str) -> None:
+    def opens_for(self, token: str, plate: str, gate: int = 1) -> None:
         """The camera repeats its message until a node takes it."""
-        (url,) = re.findall(r"`(http://\S+/plates)`", PAGE.read_text())
+        (url,) = re.findall(rf"`(http://\S+/{gate}/plates)`", PAGE.read_text())
         before = self.count_pulses()
         until(lambda: self.post(url, token, plate), "a node takes the plate", START_S)
         until(lambda: self.count_pulses() > before, "the relay gets a pulse", START_S)
@@ -227,20 +228,25 @@ def traffic(site: Site, token: str, passed: dict[str, float]) -> Iterator[None]:
 
 
 def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site: Site) -> None:
-    first, devices, second, notify, backup = blocks(PAGE, "bash")
-    assert sum(len(it.splitlines()) for it in blocks(PAGE, "bash")) == 14
+    first, devices, count, second, notify, backup = blocks(PAGE, "bash")
+    assert sum(len(it.splitlines()) for it in blocks(PAGE, "bash")) == 16
     one, two = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
     assert "#link=" in one.type(first)
     one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
     printed = one.type(devices)
     (token,) = re.findall(r"(?m)^[A-Za-z0-9]{16}$", printed)
     (invitation,) = re.findall(r"(?m)^parkingd install --name lane-2 --join .*", printed)
+    one.type(count)
     joined = two.type(second, stdin=f"{invitation}\n")
     assert "lane-1: alive" in joined
     assert "#link=" not in joined
     assert "parkingd1." not in two.type("sudo journalctl; sudo cat /etc/parkingd/parkingd.toml")
     site.opens_for(token, "KAPI314")
     until(lambda: "KAPI314" in plates(two), "the second machine has the car", START_S)
+    assert two.ask("lot")["inside"] == 38
+    site.opens_for(token, "PARKED77", gate=2)
+    until(lambda: two.ask("lot")["inside"] == 37, "a counted car has left", START_S)
+    until(lambda: two.ask("status")["failover"]["state"] == "yes", "failover", START_S)
 
     inbox = site.start_inbox()
     one.type(f"sudo parkingd-ctl notify add hook json://{RELAY}:8080/hook")
@@ -389,7 +395,8 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
         it.type("python3 -m venv .venv; .venv/bin/pip install --quiet .")
         it.type("rm -r $(ls /previous); cp -r ~/new/* .")  # `git pull` also leaves build/.
     one.type(f"parkingd install --name lane-1 --spaces 2000 --gates 2 --address {SHARED}")
-    one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
+    entrance, _ = blocks(PAGE, "toml")[0].split("[gates.2]")
+    one.type("cat > devices.toml", stdin=entrance)
     one.ask("devices apply devices.toml")
     token = one.type("sudo parkingd-ctl token add camera lane 2> /dev/null").strip()
     one.ask("list add SEASON1 --group season --days mon-fri")

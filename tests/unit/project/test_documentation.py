@@ -41,7 +41,12 @@ EVENT_PAGE = ROOT / "docs/reference/events.md"
 COMMAND_PAGE = ROOT / "docs/reference/commands.md"
 CONFIGURATION_PAGE = ROOT / "docs/reference/configuration.md"
 TESTING = ROOT / "docs/internals/testing.md"
-MANUAL = (README, ROOT / "examples/README.md", *sorted(DOCS.rglob("*.md")))
+MANUAL = (
+    README,
+    ROOT / "CONTRIBUTING.md",
+    ROOT / "examples/README.md",
+    *sorted(DOCS.rglob("*.md")),
+)
 PAGES = (*MANUAL, CHANGELOG)
 
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
@@ -280,6 +285,16 @@ def test_every_page_that_a_message_an_alert_the_chart_or_a_comment_names_exists(
     assert linked
     assert [page for page, _ in linked if not (DOCS / page).exists()] == []
     assert [it for it in linked if it[1] and it[1] not in anchors(DOCS / it[0])] == []
+
+
+def test_every_name_in_the_tour_is_in_a_file_that_its_section_links() -> None:
+    page = DOCS / "internals/how-it-works.md"
+    stops = text_of(page).split("## The tour")[1].split("\n## ")[0].split("\n### ")[1:]
+    assert stops
+    for stop in stops:
+        code = "".join(text_of(page.parent / it) for it in re.findall(r"\]\((.+?\.py)\)", stop))
+        for name in re.findall(r"`(?:\w+\.)?(\w+)`", stop):
+            assert re.search(rf'(def |class |= "){name}\b', code), name
 
 
 def described_packages() -> list[str]:
