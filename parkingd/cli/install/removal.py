@@ -94,9 +94,7 @@ class Removal:
         elif self._peers.alive and self._peers.is_synced:
             print(f"The record of the car park stays on {', '.join(self._peers.alive)}.")
         else:
-            print(
-                "No other member is known to have the record: all cars and their past may be lost."
-            )
+            print("No other member is known to have the record: its cars and journal may be lost.")
         if DEFAULT_BACKUPS.exists():
             print(f"The daily backups in {DEFAULT_BACKUPS} are deleted too.")
         print(f"Type {self._name} to delete its cars, cookie and settings: ", end="", flush=True)
