@@ -56,6 +56,18 @@ need() { # PROGRAM...: install those that are missing
     done
 }
 
+# An installed service runs on Debian's Python, so the checks do too. It is also faster than a build
+# without profile-guided optimisation, such as that of pyenv.
+use_debian_python() {
+    if ! /usr/bin/python3 -c 'import ensurepip' 2>/dev/null; then
+        apt_get update
+        apt_get install -y --no-install-recommends python3-venv
+    fi
+    # Not a symbolic link: a virtual environment would point to it, and outlives the scratch folder.
+    printf '#!/bin/sh\nexec /usr/bin/python3 "$@"\n' >"$scratch/bin/python3"
+    chmod +x "$scratch/bin/python3"
+}
+
 conda_install() { # NAME PACKAGE...
     [[ -d $scratch/$1/bin ]] ||
         retry micromamba create --quiet --yes --channel conda-forge --prefix "$scratch/$1" "${@:2}"
