@@ -18,6 +18,7 @@ from parkingd.cli.top.model import LOCAL, NO_EVENTS, STALE_AFTER_S, Model, Momen
 from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
+from parkingd.core.lot.registers import AUTO, CLOSED, OPEN
 from parkingd.core.plates.normalization import mask_plate
 
 WIDE_GAP_WIDTH: Final = 76
@@ -47,7 +48,7 @@ STATE_STYLES: Final = {
     "full": "bad",
     "closed": "bad",
 }
-_MODE_STYLES: Final = {"open": "warn", "closed": "bad"}
+_MODE_STYLES: Final = {OPEN: "warn", CLOSED: "bad"}
 """The style of a gate that an operator holds open or closed."""
 _MEMBER_RANK: Final = {"suspect": 0, "dead": 1, "alive": 2, "left": 3}
 _GATE_RANK: Final = {"unowned": 0, "contested": 1, "moving": 2, "served": 3}
@@ -268,7 +269,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("gate", 4, lambda g: (str(g.gate), "strong"), right=True),
         *((name,) if name_width else ()),
         Column("state", 9, lambda g: (g.state, STATE_STYLES.get(g.state, "plain"))),
-        *((mode,) if any(gate.mode != "auto" for gate in model.gates) else ()),
+        *((mode,) if any(gate.mode != AUTO for gate in model.gates) else ()),
         Column("owner", 0, lambda g: _owner(g, ui.glyphs)),
         Column("epoch", 5, lambda g: str(g.epoch), epoch_from_width, right=True),
     ]
@@ -284,18 +285,18 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     ]
     held = [
         f"{count} held {mode}"
-        for mode in ("open", "closed")
+        for mode in (OPEN, CLOSED)
         if (count := sum(gate.mode == mode for gate in model.gates))
     ]
     return Drawing(", ".join((*held, *counts)), head, rows)
 
 
 def _mode(gate: Gate) -> Part:
-    return ("-", "dim") if gate.mode == "auto" else (gate.mode, _MODE_STYLES.get(gate.mode, "warn"))
+    return ("-", "dim") if gate.mode == AUTO else (gate.mode, _MODE_STYLES.get(gate.mode, "warn"))
 
 
 def _gate_words(gate: Gate, glyphs: Glyphs) -> tuple[object, ...]:
-    mode = "" if gate.mode == "auto" else gate.mode
+    mode = "" if gate.mode == AUTO else gate.mode
     return (gate.gate, gate.name, gate.state, mode, _owner(gate, glyphs))
 
 

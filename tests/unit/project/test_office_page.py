@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from string import Formatter
 
 from parkingd.core.lot.device_tables import MODBUS
+from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
@@ -74,6 +75,27 @@ def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> Non
 def test_no_text_has_an_internal_word() -> None:
     internal = re.compile(r"(?<!\{)\b(lot|node|member|replica|dot|quorum|daemon|Knoten)s?\b")
     assert [key for key, texts in TEXTS.items() if internal.search(" ".join(texts))] == []
+
+
+def test_the_page_shows_every_setting_except_the_shared_address() -> None:
+    (listed,) = re.findall(r"SETTINGS = [^[]*\[([^]]*)", SOURCES["setup/settings.js"])
+    shown = set(re.findall(r"[\w-]+", listed))
+    names = {rule.name for rule in RULES.values()}
+    assert names - shown == {ADDRESS}
+    assert shown - names == {"spaces", "gates", "almost-full", "full"}
+
+
+def test_every_choice_of_a_setting_has_a_text() -> None:
+    choices = {
+        f"choice.{rule.name}.{word}"
+        for rule in RULES.values()
+        if isinstance(rule.values, Mapping)
+        for word in rule.values
+    }
+    assert {key for key in TEXTS if key.startswith("choice.")} == {
+        *choices,
+        "choice.time-zone.none",
+    }
 
 
 def test_the_device_form_offers_every_camera_format_and_relay() -> None:

@@ -52,9 +52,9 @@
  * @property {number} gate
  * @property {string} name
  * @property {string | null} owner
- * @property {"in" | "out" | "both" | null} direction
+ * @property {(typeof import("./choices.js").GATE_DIRECTIONS)[number] | null} direction
  * @property {boolean} has_barrier
- * @property {"auto" | "open" | "closed"} mode
+ * @property {(typeof import("./choices.js").GATE_MODES)[number]} mode
  * @property {string} mode_reason
  * @property {string | null} mode_by
  * @property {string | null} mode_since

@@ -1,16 +1,17 @@
 /** The accounts of people and the tokens of programs. */
 
+import { ACCOUNT_ROLES, TOKEN_ROLES } from "../api/choices.js";
 import { post } from "../api/client.js";
 import { office, query, session } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { remarks, remarksIn } from "../text/problems.js";
 import { lookUp, t } from "../text/translate.js";
-import { button, choice, copyable, field } from "../widgets/controls.js";
+import { button, choice, copyable, field, withFirst } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner, card, empty, loaded, table } from "../widgets/panels.js";
 
-/** @typedef {"attendant" | "operator" | "read" | "lane"} Role */
+/** @typedef {(typeof TOKEN_ROLES)[number]} Role */
 
 export const NAME_FIELD = {
   name: "name",
@@ -35,12 +36,14 @@ export function rowButton(label, name, onClick) {
 }
 
 export function accessView() {
+  const accountRoles = withFirst(ACCOUNT_ROLES, ["attendant", "operator"]);
+  const tokenRoles = withFirst(TOKEN_ROLES, ["lane"]);
   const addUser = () =>
-    openAddDialog(t("access.add_user"), ["attendant", "operator", "read"], async (args) =>
+    openAddDialog(t("access.add_user"), accountRoles, async (args) =>
       showLink(await post("user_add", args)),
     );
   const addToken = () =>
-    openAddDialog(t("access.add_token"), ["lane", "read", "attendant", "operator"], async (args) =>
+    openAddDialog(t("access.add_token"), tokenRoles, async (args) =>
       showToken((await post("token_add", args)).token),
     );
   return [
@@ -107,7 +110,7 @@ function tokens(rows) {
 
 /**
  * @param {string} title
- * @param {Role[]} roles
+ * @param {Role[]} roles The first is selected.
  * @param {(args: object) => Promise<void>} submit
  */
 function openAddDialog(title, roles, submit) {

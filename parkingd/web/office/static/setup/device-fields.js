@@ -1,5 +1,6 @@
 /** The part of a form that edits one device: its kind, and the fields of that kind. */
 
+import { HTTP_METHODS } from "../api/choices.js";
 import { h } from "../app/dom.js";
 import { update } from "../app/state.js";
 import { lookUp, t } from "../text/translate.js";
@@ -87,7 +88,7 @@ function control(draft, { name, text, required }) {
  * @param {string} text
  */
 function optionsOf({ role, kind }, name, text) {
-  if (name === "method") return ["", "GET", "POST", "PUT", "PATCH"];
+  if (name === "method") return ["", ...HTTP_METHODS];
   const both = kind in TWO_WAY || text === "both" ? ["both"] : [];
   if (name === "way") return ["", "in", "out", ...both];
   if (name !== "trust") return undefined;

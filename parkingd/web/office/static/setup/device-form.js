@@ -1,5 +1,6 @@
 /** Changing devices: one table by a form, or all of them as a file. */
 
+import { GATE_DIRECTIONS } from "../api/choices.js";
 import { get, post, RequestError } from "../api/client.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
@@ -17,8 +18,6 @@ import { roleOf } from "./device-health.js";
 
 /** @typedef {{port: string, fingerprint: string}} Offer The certificate that a relay has shown. */
 
-const DIRECTIONS = /** @type {const} */ (["in", "out", "both"]);
-
 /**
  * @param {number} gate
  * @param {Offer} [offer]
@@ -35,7 +34,7 @@ export async function openLaneDialog(gate, offer) {
       select(
         t("device.direction"),
         "lane",
-        DIRECTIONS.map((each) => [each, t(`device.direction.${each}`)]),
+        GATE_DIRECTIONS.map((each) => [each, t(`device.direction.${each}`)]),
         lane,
       ),
       !tables.has("mqtt") &&

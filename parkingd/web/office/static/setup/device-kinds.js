@@ -3,6 +3,8 @@
  * away. A field is a key of the device's table, except for `trust`, which chooses a key of TLS.
  */
 
+import { TWO_WAY_FORMATS } from "../api/choices.js";
+
 const WEB = "host* relay user password trust";
 
 /** @type {Record<"source" | "barrier" | "sign" | "broker", Record<string, string>>} */
@@ -45,15 +47,7 @@ export const KINDS = {
 };
 
 /** @type {Record<string, object>} What a camera that reports both directions starts with. */
-export const TWO_WAY = {
-  axis: { direction: "carMoveDirection" },
-  dahua: { direction: "Picture.SnapInfo.Direction", directions: { obverse: "in", reverse: "out" } },
-  hikvision: { direction: "ANPR.direction", directions: { forward: "in", reverse: "out" } },
-  milesight: { direction: "direction", directions: { approach: "in", away: "out" } },
-  openalpr: { direction: "travel_direction" },
-  platerecognizer: { direction: "data.results.direction" },
-  own: { direction: "" },
-};
+export const TWO_WAY = { ...TWO_WAY_FORMATS, own: { direction: "" } };
 
 /** @type {Record<string, string | boolean>} The value that each checkbox gives its key. */
 export const CHECKED = {

@@ -1,5 +1,6 @@
 /** The recipients of notifications. */
 
+import { DISPLAY_NAME_MAX } from "../api/choices.js";
 import { post } from "../api/client.js";
 import { query } from "../api/queries.js";
 import { showDone, showError } from "../app/actions.js";
@@ -84,7 +85,11 @@ function openAddDialog(kind, others) {
       !heartbeat && [
         choice(t("notify.warnings"), { name: "warnings", checked: true }),
         choice(t("notify.blocked"), { name: "blocked" }),
-        field(t("notify.marked"), { name: "marked", maxlength: 40 }, t("notify.marked.hint")),
+        field(
+          t("notify.marked"),
+          { name: "marked", maxlength: DISPLAY_NAME_MAX },
+          t("notify.marked.hint"),
+        ),
       ],
       others.some((it) => it.name === name) && banner("warn", t("notify.replaces")),
     ],

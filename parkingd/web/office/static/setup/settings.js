@@ -1,5 +1,6 @@
 /** The settings of the car park, the names of its gates, and the spaces of groups. */
 
+import { RULES } from "../api/choices.js";
 import { change } from "../api/client.js";
 import { office, query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
@@ -21,23 +22,25 @@ import { rowButton } from "./access.js";
  * @property {(value: string | number) => object} args
  */
 
-/** The key of each setting, the argument of its verb, and its choices. The first is the default. */
+/** The settings that the page shows, in this order. */
 const SETTINGS = /** @type {const} */ ([
-  ["title", "title"],
-  ["time-zone", "time_zone"],
-  ["spaces", "spaces"],
-  ["gates", "gates"],
-  ["almost-full", "percent"],
-  ["full", "percent"],
-  ["admit", "admit", "all", "known"],
-  ["near-match", "near_match", "off", "look-alikes", "on"],
-  ["pictures", "pictures", "off", "on"],
-  ["policy", "policy", "soft", "strict", "forgiving"],
-  ["count", "count", "listed", "likely"],
-  ["stay-hours", "stay_hours"],
-  ["reread-seconds", "reread_seconds"],
-  ["apart", "apart", "admit", "share"],
+  "title",
+  "time-zone",
+  "spaces",
+  "gates",
+  "almost-full",
+  "full",
+  "admit",
+  "near-match",
+  "pictures",
+  "policy",
+  "count",
+  "stay-hours",
+  "reread-seconds",
+  "apart",
 ]);
+/** The verbs of these settings take `percent`. Any other argument has the name of its setting. */
+const THRESHOLDS = ["almost-full", "full"];
 
 /** Proposes the browser's time zone until the car park has one. */
 export function zoneProposal() {
@@ -52,32 +55,47 @@ export function settingsView() {
   return loaded(office(), sections);
 }
 
+/**
+ * @param {(typeof SETTINGS)[number]} key
+ * @param {string | number} [stored] The node omits some settings until they are set.
+ * @returns {Setting}
+ */
+function generalSetting(key, stored) {
+  const rule = RULES[key];
+  const name = key.replaceAll("-", "_");
+  const argument = THRESHOLDS.includes(key) ? "percent" : name;
+  return {
+    title: t(`setting.${key}`),
+    hint: t(`setting.${key}.hint`),
+    value: stored ?? rule?.default ?? "",
+    choices: rule?.choices.map((word) => [word, lookUp(`choice.${key}.${word}`) ?? word]),
+    verb: `set_${name}`,
+    args: (given) => ({ [argument]: given }),
+  };
+}
+
+/**
+ * The time zone. An empty field stands for the default, which is no zone.
+ * @param {string} zone
+ * @returns {Setting}
+ */
+function zoneSetting(zone) {
+  return {
+    ...generalSetting("time-zone", zone),
+    args: (given) => ({ time_zone: given || RULES["time-zone"]?.default }),
+  };
+}
+
 /** @param {import("../api/documents.js").Office} now */
 function sections({ gates, lot }) {
-  const general = loaded(query("settings"), ({ items }) =>
-    list(
-      SETTINGS.filter(
-        ([key]) => key !== "stay-hours" || items.some((item) => item.key === key),
-      ).map(([key, argument, ...names]) => {
-        const isZone = key === "time-zone";
-        const stored = isZone ? lot?.time_zone : items.find((item) => item.key === key)?.value;
-        const value = stored ?? names[0] ?? "";
-        const choices = names.map(
-          (name) =>
-            /** @type {[string, string]} */ ([name, lookUp(`choice.${key}.${name}`) ?? name]),
-        );
-        const verb = `set_${key.replace("-", "_")}`;
-        return {
-          title: t(`setting.${key}`),
-          hint: t(`setting.${key}.hint`),
-          value,
-          choices,
-          verb,
-          args: (given) => ({ [argument]: isZone ? given || "none" : given }),
-        };
-      }),
-    ),
-  );
+  const general = loaded(query("settings"), ({ items }) => {
+    const stored = new Map(items.map(({ key, value }) => [key, value]));
+    const keys = SETTINGS.filter((key) => key !== "stay-hours" || stored.has(key));
+    const zone = zoneSetting(lot?.time_zone ?? "");
+    return list(
+      keys.map((key) => (key === "time-zone" ? zone : generalSetting(key, stored.get(key)))),
+    );
+  });
   const names = list(
     gates.map(({ gate, name: value }) => ({
       title: t("gate.numbered", { number: gate }),

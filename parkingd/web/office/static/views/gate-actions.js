@@ -1,5 +1,6 @@
 /** What an attendant can do at a gate. */
 
+import { GATE_MODES } from "../api/choices.js";
 import { change, get } from "../api/client.js";
 import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
@@ -8,7 +9,7 @@ import { href, state } from "../app/state.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { secondsSince } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { actionButton, choice, reasonField } from "../widgets/controls.js";
+import { actionButton, choice, reasonField, withFirst } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 
@@ -16,8 +17,7 @@ import { banner } from "../widgets/panels.js";
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 
-/** @type {Gate["mode"][]} */
-const MODES = ["auto", "open", "closed"];
+const MODES = withFirst(GATE_MODES, ["auto"]);
 
 /** How long a denied driver waits at a node of version 0.4.0, which sends no `is_waiting`. */
 const WAITING_S_MAX = 600;

@@ -1,5 +1,6 @@
 /** One entry of the list of known plates: in words, and as a form. */
 
+import { HOLDER_LENGTH_MAX, REASON_LENGTH_MAX } from "../api/choices.js";
 import { change, get, post } from "../api/client.js";
 import { nowMs, office, query } from "../api/queries.js";
 import { showDone, showRemarks } from "../app/actions.js";
@@ -79,12 +80,12 @@ function periodFields(initial, typed, zone, needsStart = false) {
   const isLimited = typed.access && (typed.until || typed.days || typed.hours);
   const groups = groupNames().map((value) => h("option", { value }));
   return [
-    field(t("plates.holder"), input("holder", { maxlength: 100 })),
+    field(t("plates.holder"), input("holder", { maxlength: HOLDER_LENGTH_MAX })),
     h(
       "div.pair",
       {},
       field(t("plates.group"), input("group", { ...group, autofocus: Boolean(initial.plate) })),
-      field(t("plates.note"), input("reason", { maxlength: 200 })),
+      field(t("plates.note"), input("reason", { maxlength: REASON_LENGTH_MAX })),
       field(t("plates.first_day"), input("valid_from", { ...day, ...start })),
       field(
         t("plates.last_day"),

@@ -1,5 +1,6 @@
 /** Signing in, and choosing a password with a link. */
 
+import { PASSWORD_LENGTH_MIN } from "../api/choices.js";
 import { post } from "../api/client.js";
 import { cached, setSession } from "../api/queries.js";
 import { run } from "../app/actions.js";
@@ -13,7 +14,6 @@ import { banner, loaded } from "../widgets/panels.js";
 /** @typedef {import("../api/documents.js").Session} Session */
 /** @typedef {import("../app/dom.js").Child} Child */
 
-const PASSWORD_LENGTH_MIN = 15;
 const VERBATIM = { required: true, autocapitalize: "none", spellcheck: "false" };
 /** Set while this tab has a session, so that the sign-in can explain its end. */
 export const SIGNED_IN_KEY = "parkingd-signed-in";

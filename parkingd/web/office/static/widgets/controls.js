@@ -1,5 +1,6 @@
 /** Buttons, links and the fields of forms. */
 
+import { REASON_LENGTH_MAX } from "../api/choices.js";
 import { isLost, session } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
@@ -115,7 +116,7 @@ export function plateField(label, attributes) {
 }
 
 export function reasonField() {
-  return field(t("form.reason"), { name: "reason", maxlength: 200 });
+  return field(t("form.reason"), { name: "reason", maxlength: REASON_LENGTH_MAX });
 }
 
 /**
@@ -140,6 +141,16 @@ export function select(label, name, options, initial) {
 export function choice(label, attributes, hint) {
   const text = h("span", {}, label, hint && h("small", {}, hint));
   return h("label.choice", { key: label }, h("input", { type: "checkbox", ...attributes }), text);
+}
+
+/**
+ * All choices, with some of them moved to the front.
+ * @template {string} Word
+ * @param {readonly Word[]} choices
+ * @param {NoInfer<Word>[]} first
+ */
+export function withFirst(choices, first) {
+  return [...first, ...choices.filter((word) => !first.includes(word))];
 }
 
 /**
