@@ -1,4 +1,9 @@
-"""Converts lane requests and their outcomes to and from the messages of `delegation`."""
+"""Converts lane requests and their outcomes to and from the messages of `delegation`.
+
+One message, `DelegatedAnswer`, carries five types of outcome, and some of its fields have another
+meaning for each type. So each type has its own pair of conversions here, and all other code sees
+only the outcome.
+"""
 
 from __future__ import annotations
 
@@ -24,27 +29,36 @@ LaneCommand: TypeAlias = Track | RecordExit | AskToEnter | BackOut | LetIn | Pul
 ENTER, EXIT, TRACK, BACK_OUT = "enter", "exit", "track", "back_out"
 LET_IN, PULSE_GATE = "let_in", "pulse_gate"
 CHANGED, FAILED = "changed", "failed"
+_VERBS: dict[type[LaneCommand], str] = {
+    AskToEnter: ENTER,
+    RecordExit: EXIT,
+    Track: TRACK,
+    BackOut: BACK_OUT,
+    LetIn: LET_IN,
+    PulseGate: PULSE_GATE,
+}
 _READINGS: dict[str, type[Reading]] = {TRACK: Track, EXIT: RecordExit, BACK_OUT: BackOut}
 
 
 def request_of(nonce: int, command: LaneCommand, deadline_ms: int, now: Now) -> DelegatedRequest:
     """One attempt to delegate this command, which must have a request id."""
     assert command.request is not None
-    remaining_ms = min(max(0, deadline_ms - now.mono_ms), REMAINING_MS_MAX)
-    if isinstance(command, LetIn | PulseGate):
-        verb, plate = (LET_IN, command.plate) if isinstance(command, LetIn) else (PULSE_GATE, "")
-        asked = (verb, plate, command.gate, command.request, remaining_ms, now.wall_ms)
-        return DelegatedRequest(nonce, *asked, by=command.by, reason=command.reason)
-    age_ms = _age_ms(command.asked_ms, now)
-    fields = (command.plate, command.gate, command.request, remaining_ms, now.wall_ms, age_ms)
-    if isinstance(command, AskToEnter):
-        car = (command.seen, command.passage, command.by)
-        read_age_ms = _age_ms(command.read_ms, now)
-        return DelegatedRequest(nonce, ENTER, *fields, None, *car, read_age_ms=read_age_ms)
-    verb = next(verb for verb, reading in _READINGS.items() if isinstance(command, reading))
-    return DelegatedRequest(
-        nonce, verb, *fields, command.time_ms, passage=command.passage, by=command.by
+    request = DelegatedRequest(
+        nonce=nonce,
+        verb=_VERBS[type(command)],
+        plate="" if isinstance(command, PulseGate) else command.plate,
+        gate=command.gate,
+        request=command.request,
+        remaining_ms=min(max(0, deadline_ms - now.mono_ms), REMAINING_MS_MAX),
+        wall_ms=now.wall_ms,
+        by=command.by,
     )
+    if isinstance(command, LetIn | PulseGate):
+        return request._replace(reason=command.reason)
+    request = request._replace(age_ms=_age_ms(command.asked_ms, now), passage=command.passage)
+    if isinstance(command, AskToEnter):
+        return request._replace(seen=command.seen, read_age_ms=_age_ms(command.read_ms, now))
+    return request._replace(time_ms=command.time_ms)
 
 
 def _age_ms(since_ms: int | None, now: Now) -> int:
@@ -68,50 +82,127 @@ def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
 def answer_of(nonce: int, outcome: Outcome) -> DelegatedAnswer:
     """The message for the outcome of a lane request."""
     if isinstance(outcome, Failure):
-        return DelegatedAnswer(
-            nonce, FAILED, reason=outcome.code, detail=outcome.reason, hint=outcome.hint
-        )
+        return _failure_to_wire(nonce, outcome)
     if isinstance(outcome, Change):
-        dot = next(iter(outcome.created), None)
-        answer = DelegatedAnswer(nonce, CHANGED, warnings=outcome.warnings, dot=dot)
-        return answer._replace(detail=outcome.what)
-    assert isinstance(outcome, Entry | Exit | Decision), outcome
-    warnings = outcome.warnings[:WARNINGS_MAX]
-    answer = DelegatedAnswer(nonce, TRACK, outcome.plate, outcome.gate, warnings)
+        return _change_to_wire(nonce, outcome)
     if isinstance(outcome, Entry):
-        return answer._replace(dot=outcome.dot, time_ms=outcome.time)
+        return _entry_to_wire(nonce, outcome)
     if isinstance(outcome, Exit):
-        stay_ms = None if outcome.stay_s is None else round(outcome.stay_s * 1000)
-        return answer._replace(
-            answer=EXIT, dot=outcome.dot, time_ms=stay_ms, reason=outcome.matched
-        )
-    return answer._replace(
-        answer=ENTER,
-        reason=outcome.reason,
-        detail=outcome.decision,
-        hint=outcome.hint,
-        epoch=outcome.epoch,
-        owner=outcome.owner,
-        free=outcome.free,
-        fence=outcome.fence,
-        group=outcome.group,
+        return _exit_to_wire(nonce, outcome)
+    assert isinstance(outcome, Decision), outcome
+    return _decision_to_wire(nonce, outcome)
+
+
+def outcome_of(message: DelegatedAnswer, command: LaneCommand) -> Outcome | None:
+    """The outcome in this message; None if it does not fit the command."""
+    if message.answer == FAILED:
+        return _failure_from_wire(message)
+    if message.answer == CHANGED and isinstance(command, BackOut | LetIn | PulseGate):
+        return _change_from_wire(message)
+    if message.answer == TRACK and isinstance(command, Track):
+        return _entry_from_wire(message)
+    if message.answer == EXIT and isinstance(command, RecordExit):
+        return _exit_from_wire(message)
+    if message.answer == ENTER and isinstance(command, AskToEnter):
+        return _decision_from_wire(message, command.request)
+    return None
+
+
+def _failure_to_wire(nonce: int, failure: Failure) -> DelegatedAnswer:
+    return DelegatedAnswer(
+        nonce, FAILED, reason=failure.code, detail=failure.reason, hint=failure.hint
     )
 
 
-def outcome_of(it: DelegatedAnswer, command: LaneCommand) -> Outcome | None:
-    """The outcome in this message; None if it does not fit the command."""
-    if it.answer == FAILED:
-        return Failure(it.reason, it.detail, it.hint)
-    if it.answer == ENTER and isinstance(command, AskToEnter):
-        car = (it.plate, it.gate, it.epoch, it.owner, it.free, it.fence)
-        return Decision(it.detail, it.reason, *car, it.warnings, it.hint, it.group, command.request)
-    if it.answer == CHANGED and isinstance(command, BackOut | LetIn | PulseGate):
-        return Change((), () if it.dot is None else (it.dot,), it.warnings, it.detail)
-    if it.dot is None:
+def _failure_from_wire(message: DelegatedAnswer) -> Failure:
+    return Failure(code=message.reason, reason=message.detail, hint=message.hint)
+
+
+def _change_to_wire(nonce: int, change: Change) -> DelegatedAnswer:
+    dot = change.created[0] if change.created else None
+    return DelegatedAnswer(nonce, CHANGED, warnings=change.warnings, dot=dot, detail=change.what)
+
+
+def _change_from_wire(message: DelegatedAnswer) -> Change:
+    created = () if message.dot is None else (message.dot,)
+    return Change(closed=(), created=created, warnings=message.warnings, what=message.detail)
+
+
+def _entry_to_wire(nonce: int, entry: Entry) -> DelegatedAnswer:
+    return DelegatedAnswer(
+        nonce,
+        TRACK,
+        plate=entry.plate,
+        gate=entry.gate,
+        warnings=entry.warnings[:WARNINGS_MAX],
+        dot=entry.dot,
+        time_ms=entry.time,
+    )
+
+
+def _entry_from_wire(message: DelegatedAnswer) -> Entry | None:
+    if message.dot is None or message.time_ms is None:
         return None
-    if it.answer == EXIT and isinstance(command, RecordExit):
-        stay_s = None if it.time_ms is None else it.time_ms / 1000
-        return Exit(it.plate, it.gate, it.reason, stay_s, it.dot, it.warnings)
-    if it.answer == TRACK and isinstance(command, Track) and it.time_ms is not None:
-        return Entry(it.plate, it.gate, it.dot, it.time_ms, it.warnings)
-    return None
+    return Entry(message.plate, message.gate, message.dot, message.time_ms, message.warnings)
+
+
+def _exit_to_wire(nonce: int, exit_: Exit) -> DelegatedAnswer:
+    stay_ms = None if exit_.stay_s is None else round(exit_.stay_s * 1000)
+    return DelegatedAnswer(
+        nonce,
+        EXIT,
+        plate=exit_.plate,
+        gate=exit_.gate,
+        warnings=exit_.warnings[:WARNINGS_MAX],
+        dot=exit_.dot,
+        time_ms=stay_ms,
+        reason=exit_.matched,
+    )
+
+
+def _exit_from_wire(message: DelegatedAnswer) -> Exit | None:
+    if message.dot is None:
+        return None
+    return Exit(
+        plate=message.plate,
+        gate=message.gate,
+        matched=message.reason,
+        stay_s=None if message.time_ms is None else message.time_ms / 1000,
+        dot=message.dot,
+        warnings=message.warnings,
+    )
+
+
+def _decision_to_wire(nonce: int, decision: Decision) -> DelegatedAnswer:
+    return DelegatedAnswer(
+        nonce,
+        ENTER,
+        plate=decision.plate,
+        gate=decision.gate,
+        warnings=decision.warnings[:WARNINGS_MAX],
+        reason=decision.reason,
+        detail=decision.decision,
+        hint=decision.hint,
+        epoch=decision.epoch,
+        owner=decision.owner,
+        free=decision.free,
+        fence=decision.fence,
+        group=decision.group,
+    )
+
+
+def _decision_from_wire(message: DelegatedAnswer, request: bytes | None) -> Decision:
+    return Decision(
+        decision=message.detail,
+        reason=message.reason,
+        plate=message.plate,
+        gate=message.gate,
+        epoch=message.epoch,
+        owner=message.owner,
+        free=message.free,
+        fence=message.fence,
+        warnings=message.warnings,
+        hint=message.hint,
+        group=message.group,
+        request=request,
+    )

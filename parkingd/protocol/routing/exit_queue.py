@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from hashlib import blake2b
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.kinds import Exit as ExitEvent
@@ -50,6 +50,48 @@ CLOCK_WAIT_MS: Final = 10_000
 members may not have reconnected yet. If doubled, the spaces of these cars stay taken for longer."""
 
 
+class QueuedExit(NamedTuple):
+    """An exit that waits for a quorum."""
+
+    key: str
+    """The normal form of the plate."""
+    raw: str | None
+    """The plate as the client gave it."""
+    gate: int
+    request: bytes | None
+    left_ms: int
+    """When the car left, as a wall time."""
+    left_mono_ms: int | None = None
+    """When the car left, by the monotonic clock; None if the client supplied the time."""
+    boot: bytes | None = None
+    """Identifies the boot of the machine during which ``left_mono_ms`` is valid."""
+
+    def pack(self) -> bytes:
+        """The form on disk: an exit event, whose fields ``since`` and ``causes`` carry the
+        monotonic time and the boot."""
+        causes = () if self.boot is None else (self.boot,)
+        body = ExitEvent(
+            self.key, self.gate, self.request, causes=causes, since=self.left_mono_ms, raw=self.raw
+        )
+        return pack_event(Event(AGREED, 1, from_ms(self.left_ms), body))
+
+    @classmethod
+    def unpack(cls, packed: bytes) -> QueuedExit:
+        """The inverse of `pack`. Raises WireError."""
+        event = unpack_event_untrusted(AGREED, 1, packed)
+        body = event.body
+        assert isinstance(body, ExitEvent)
+        return cls(
+            key=body.plate,
+            raw=body.raw,
+            gate=body.gate,
+            request=body.request,
+            left_ms=physical_ms(event.time),
+            left_mono_ms=body.since,
+            boot=body.causes[0] if body.causes else None,
+        )
+
+
 class ExitQueue:
     """The durable queue of exits that one node has yet to record."""
 
@@ -58,12 +100,9 @@ class ExitQueue:
         self._consensus = consensus
         self._recording = recording
         self._queued: dict[bytes, bytes] = {}
-        """Request id -> the exit, packed as an event. Unless the client supplied the time,
-        ``since`` holds the monotonic milliseconds and ``causes`` the machine's boot id."""
+        """Request id -> the `QueuedExit`. It is kept packed, because each change saves them all."""
         for packed in unframed(shared.replica.saved_values[META_EXIT_QUEUE]):
-            body = unpack_event_untrusted(AGREED, 1, packed).body
-            assert isinstance(body, ExitEvent)
-            self._queued[body.request or b""] = packed
+            self._queued[QueuedExit.unpack(packed).request or b""] = packed
         self._submitted: set[bytes] = set()
         boot = shared.settings.boot or str(shared.incarnation)
         self._boot = blake2b(boot.encode(), digest_size=REQUEST_ID_BYTES).digest()
@@ -94,10 +133,10 @@ class ExitQueue:
         late_ms = backdating_ms(self._shared, command, now)
         at_ms = command.time_ms or self._shared.event_time_ms(now) - late_ms
         gate = command.gate if command.gate <= GATES_MAX else 0
-        body = ExitEvent(plate, gate, request, raw=command.plate)
+        queued = QueuedExit(plate, command.plate, gate, request, at_ms)
         if command.time_ms is None:
-            body = body._replace(causes=(self._boot,), since=max(0, now.mono_ms - late_ms))
-        self._queued[request] = pack_event(Event(AGREED, 1, from_ms(at_ms), body))
+            queued = queued._replace(left_mono_ms=max(0, now.mono_ms - late_ms), boot=self._boot)
+        self._queued[request] = queued.pack()
         self._save()
         return self._response(plate, command)
 
@@ -107,12 +146,9 @@ class ExitQueue:
 
     def as_events(self, now: Now) -> Iterator[Event]:
         """The queued exits with their present times, for the handover of a node that must exit."""
-        for packed in self._queued.values():
-            event = unpack_event_untrusted(AGREED, 1, packed)
-            body = event.body
-            assert isinstance(body, ExitEvent)
-            left_ms = self._left_ms(physical_ms(event.time), body, now)
-            yield event._replace(time=from_ms(left_ms), body=body._replace(causes=(), since=None))
+        for queued in map(QueuedExit.unpack, self._queued.values()):
+            body = ExitEvent(queued.key, queued.gate, queued.request, raw=queued.raw)
+            yield Event(AGREED, 1, from_ms(self._left_ms(queued, now)), body)
 
     def adopt(self, events: Iterable[Event], now: Now) -> bool:
         """Queue the exits among the events of a handover. Returns False if the queue is full."""
@@ -140,17 +176,13 @@ class ExitQueue:
         for request, packed in self._queued.items():
             if request not in self._submitted:
                 self._submitted.add(request)
-                self._record(request, packed, now)
+                self._record(request, QueuedExit.unpack(packed), now)
 
-    def _record(self, request: bytes, packed: bytes, now: Now) -> None:
-        event = unpack_event_untrusted(AGREED, 1, packed)
-        body = event.body
-        assert isinstance(body, ExitEvent)
-
+    def _record(self, request: bytes, queued: QueuedExit, now: Now) -> None:
         def decide(now: Now) -> None:
-            left_ms = self._left_ms(physical_ms(event.time), body, now)
-            plate = body.raw or body.plate
-            self._recording.perform(RecordExit(plate, body.gate, request, left_ms), now)
+            left_ms = self._left_ms(queued, now)
+            plate = queued.raw or queued.key
+            self._recording.perform(RecordExit(plate, queued.gate, request, left_ms), now)
             self._shared.replies.when_decided(done)
 
         def done() -> None:
@@ -163,14 +195,14 @@ class ExitQueue:
 
         self._consensus.submit(Request(decide, retry_later, now.mono_ms + ATTEMPT_MS), now)
 
-    def _left_ms(self, queued_ms: int, body: ExitEvent, now: Now) -> int:
+    def _left_ms(self, queued: QueuedExit, now: Now) -> int:
         """When the car left, according to the current cluster time."""
         now_ms = self._shared.event_time_ms(now)
-        if body.since is not None and body.causes == (self._boot,):
-            left_ms = max(0, now_ms - (now.mono_ms - body.since))
-            if abs(left_ms - queued_ms) > self._shared.settings.clock_spread_ms_max:
+        if queued.left_mono_ms is not None and queued.boot == self._boot:
+            left_ms = max(0, now_ms - (now.mono_ms - queued.left_mono_ms))
+            if abs(left_ms - queued.left_ms) > self._shared.settings.clock_spread_ms_max:
                 return left_ms
-        return min(queued_ms, now_ms)
+        return min(queued.left_ms, now_ms)
 
     def _save(self) -> None:
         self._shared.replica.saved_values[META_EXIT_QUEUE] = framed(self._queued.values())
