@@ -181,6 +181,15 @@ class ReadLatest(NamedTuple):
     midnight_ms: int
 
 
+class GateTraffic(NamedTuple):
+    """The cars that passed one gate in one quarter."""
+
+    quarter: int
+    gate: int
+    entries: int
+    exits: int
+
+
 class Latest(NamedTuple):
     """The answer to `ReadLatest`."""
 
@@ -188,8 +197,7 @@ class Latest(NamedTuple):
     """Newest first."""
     failed: frozenset[str]
     """The latest request ids for which a barrier has not opened, as hex digits."""
-    counts: list[list[int]]
-    """Each begins with quarter, gate, entries and exits."""
+    counts: list[GateTraffic]
 
 
 PastQuery: TypeAlias = (

@@ -258,7 +258,11 @@ class History:
         key = query, self.connection.total_changes
         if self._last_latest is None or self._last_latest[0] != key:
             lines, failed = yield from self._latest.read()
-            counts = self._quarters.read(query.midnight_ms).gates
+            rows = self._quarters.read(query.midnight_ms).gates
+            counts = [
+                values.GateTraffic(quarter, gate, entries, exits)
+                for quarter, gate, entries, exits, *_ in rows
+            ]
             self._last_latest = key, values.Latest(lines, failed, counts)
         return self._last_latest[1]
 

@@ -103,4 +103,4 @@ def test_the_latest_cars_do_not_wait_until_an_import_is_counted() -> None:
     history = history_of(*(it._replace(at_ms=MONDAY_MS + it.seq) for it in rows))
     first = history.run(ReadLatest(0))
     assert (first.lines[0].plate, first.counts) == ("C600", [])
-    assert [it[2] for it in history.run(ReadLatest(0)).counts] == [600]
+    assert [it.entries for it in history.run(ReadLatest(0)).counts] == [600]
