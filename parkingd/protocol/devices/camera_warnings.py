@@ -19,11 +19,12 @@ from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.devices.contacts import RECURRING
-from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
+from parkingd.protocol.devices.exchange import GRACE_MS, Report, ReportExchange
 from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.devices.quality import UNMATCHED, UNREADABLE
+from parkingd.protocol.devices.states import CameraState
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
-from parkingd.protocol.wire.messages import DeviceReport, DeviceState, Quality
+from parkingd.protocol.wire.messages import Quality
 
 MISSED_HEARTBEATS: Final = 3
 
@@ -43,9 +44,9 @@ class CameraWarnings:
         self._shared, self._exchange = shared, exchange
         self._machines, self._faults = machines, faults
 
-    def all(self, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
+    def all(self, reports: list[Report[CameraState]], now: Now) -> Iterator[NodeWarning]:
         """The warnings about the camera, the most urgent first."""
-        latest = reports[0].report
+        latest = reports[0]
         name = latest.state.name
         yield from self.outages(reports, now)
         for report in self.refusals(reports):
@@ -64,19 +65,21 @@ class CameraWarnings:
         elif quality.worse == UNMATCHED:
             yield WarningKind.CAMERA_UNMATCHED.of(name=name)
         offset_s = round((clock_offset_ms(reports) or 0) / 1000)
-        if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self._exchange.is_current(latest):
+        if abs(offset_s) > DEVICE_CLOCK_TOLERANCE_S and self._exchange.is_current(latest.node):
             way = "fast" if offset_s > 0 else "slow"
             yield WarningKind.CAMERA_CLOCK.of(name=name, count=abs(offset_s), way=way)
 
-    def outages(self, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
+    def outages(self, reports: list[Report[CameraState]], now: Now) -> Iterator[NodeWarning]:
         """The warnings that mean that no node gets the camera's cars."""
         if any(it.is_configured for it in _states(reports)):
-            name = reports[0].report.state.name
+            name = reports[0].state.name
             yield from self._offline(name, reports, now)
             yield from self._refused_everywhere(name, reports, now)
             yield from self._silent(name, reports, now)
 
-    def _offline(self, name: str, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
+    def _offline(
+        self, name: str, reports: list[Report[CameraState]], now: Now
+    ) -> Iterator[NodeWarning]:
         subject = f"offline {name}"
         latest = next(self._current_states(reports), None)
         if latest is not None and latest.is_offline:
@@ -87,12 +90,12 @@ class CameraWarnings:
             yield WarningKind.CAMERA_OFFLINE.of(name=name)
 
     def _refused_everywhere(
-        self, name: str, reports: list[Held], now: Now
+        self, name: str, reports: list[Report[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
         faults, subject = self._faults, f"refused {name}"
         for report in self.refusals(reports):
             state, cause = report.state, CAUSES[report.state.cause]
-            others = [it for it in reports if it.report is not report]
+            others = [it for it in reports if it is not report]
             seen_ms = state.refused_ms - SAME_MESSAGE_MS
             if _accepted_ms(others, cause) < seen_ms and not _is_stray(state, reports):
                 faults.open(subject, f"{cause.code} {report.node} {state.refused_sender}", seen_ms)
@@ -104,9 +107,11 @@ class CameraWarnings:
                 if faults.get(subject):
                     yield _refused(name, CAUSES[code], node, sender)
 
-    def _silent(self, name: str, reports: list[Held], now: Now) -> Iterator[NodeWarning]:
+    def _silent(
+        self, name: str, reports: list[Report[CameraState]], now: Now
+    ) -> Iterator[NodeWarning]:
         subject, interval_ms = f"silent {name}", self.interval_ms(reports)
-        quiet_ms = now.mono_ms - max(held.heard_ms for held in reports)
+        quiet_ms = now.mono_ms - max(it.heard_mono_ms for it in reports)
         if interval_ms and quiet_ms > _silence_ms(interval_ms) and self._would_hear(reports, now):
             seen_ms = self._shared.clock.cluster_time_ms(now) - _silence_ms(interval_ms) // 2
             self._faults.open(subject, "silent", seen_ms)
@@ -115,16 +120,16 @@ class CameraWarnings:
         if self._faults.get(subject):
             yield WarningKind.CAMERA_SILENT.of(name=name)._replace(age_ms=quiet_ms)
 
-    def _would_hear(self, reports: list[Held], now: Now) -> bool:
+    def _would_hear(self, reports: list[Report[CameraState]], now: Now) -> bool:
         """Whether this node would know of a heartbeat. Across a partition it would not."""
-        latest = reports[0].report
+        latest = reports[0]
         if self._machines.has_unheard_holder:
             return False
-        if self._exchange.is_current(latest):
-            return self._exchange.is_current(latest, now)
+        if self._exchange.is_current(latest.node):
+            return self._exchange.is_current(latest.node, now)
         return not self._machines.answers(latest.node)
 
-    def interval_ms(self, reports: list[Held]) -> int:
+    def interval_ms(self, reports: list[Report[CameraState]]) -> int:
         """The interval of the heartbeats; 0 if it is unknown, or the camera goes on without them.
         A new measurement is stored."""
         states = sorted(_states(reports), key=lambda it: -it.heartbeat_ms)
@@ -139,44 +144,44 @@ class CameraWarnings:
             registers.put(key, str(interval_ms))
         return interval_ms
 
-    def quality(self, reports: list[Held]) -> Quality:
+    def quality(self, reports: list[Report[CameraState]]) -> Quality:
         """Every node counts all cars, so the one that has missed fewest is right."""
         return max((it.quality for it in self._current_states(reports)), default=Quality())
 
-    def refusals(self, reports: list[Held]) -> Iterator[DeviceReport]:
+    def refusals(self, reports: list[Report[CameraState]]) -> Iterator[Report[CameraState]]:
         """The reports whose refusal needs action, unless the camera has moved to another node."""
-        for report in (held.report for held in reports):
+        for report in reports:
             cause = CAUSES.get(report.state.cause)  # A later version may know more causes.
-            if cause and report.state.needs_action and self._exchange.is_current(report):
-                others = [it for it in reports if it.report is not report]
+            if cause and report.state.needs_action and self._exchange.is_current(report.node):
+                others = [it for it in reports if it is not report]
                 if _accepted_ms(others, cause) <= report.state.refused_ms + SAME_MESSAGE_MS:
                     yield report
 
-    def _current_states(self, reports: list[Held]) -> Iterator[DeviceState]:
-        return (it.report.state for it in reports if self._exchange.is_current(it.report))
+    def _current_states(self, reports: list[Report[CameraState]]) -> Iterator[CameraState]:
+        return (it.state for it in reports if self._exchange.is_current(it.node))
 
 
-def clock_offset_ms(reports: list[Held]) -> int | None:
+def clock_offset_ms(reports: list[Report[CameraState]]) -> int | None:
     """How far the camera's clock was ahead when it last gave its time."""
     offsets = (it.clock_offset_ms for it in _states(reports))
     return next((it for it in offsets if it is not None), None)
 
 
-def _states(reports: list[Held]) -> list[DeviceState]:
-    return [held.report.state for held in reports]
+def _states(reports: list[Report[CameraState]]) -> list[CameraState]:
+    return [it.state for it in reports]
 
 
 def _silence_ms(interval_ms: int) -> int:
     return MISSED_HEARTBEATS * interval_ms + GRACE_MS
 
 
-def _accepted_ms(reports: list[Held], cause: Cause | None = None) -> int:
+def _accepted_ms(reports: list[Report[CameraState]], cause: Cause | None = None) -> int:
     """The time of the last accepted message; with a cause, of the last one that disproves it."""
     needs_car = cause is not None and cause.is_about_content
     return max((it.car_ms if needs_car else it.accepted_ms for it in _states(reports)), default=0)
 
 
-def _is_stray(refused: DeviceState, reports: list[Held]) -> bool:
+def _is_stray(refused: CameraState, reports: list[Report[CameraState]]) -> bool:
     """Whether a refusal may be an accident: a garbled message, or a test from another computer."""
     if refused.refusals >= RECURRING:
         return False

@@ -29,9 +29,10 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.devices.rhythm import Rhythm
+from parkingd.protocol.devices.states import CameraState
 from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import DeviceState, Ignored
+from parkingd.protocol.wire.messages import Ignored
 
 STRANGERS_MAX: Final = 8
 
@@ -82,7 +83,7 @@ class Contacts:
         for kind, name in list(self._configured):
             if kind == fact.kind and name not in fact.names:
                 slot = self._configured.pop((kind, name)).slot
-                self._exchange.put(slot, DeviceState(kind, "", False), now)
+                self._exchange.put(slot, CameraState("", is_configured=False), now)
         taken = {device.slot for device in self._configured.values()}
         slots = range(STRANGERS_MAX, CAMERA_REPORTS_MAX)
         free = (it for it in slots if it not in taken)
@@ -90,7 +91,7 @@ class Contacts:
             if (fact.kind, name) not in self._configured and (slot := next(free, 0)):
                 self._configured[fact.kind, name] = _Device(slot)
                 place = fact.places.get(name, CameraPlace())
-                state = DeviceState(fact.kind, name[:NAME_LENGTH_MAX], True, place=place)
+                state = CameraState(name[:NAME_LENGTH_MAX], is_configured=True, place=place)
                 self._exchange.put(slot, state, now)
 
     def on_contact(self, contact: DeviceContact, now: Now) -> None:
@@ -100,7 +101,8 @@ class Contacts:
             return  # The device is beyond `CAMERA_REPORTS_MAX`.
         device = device or self._stranger(contact, now)
         wall_ms = self._shared.clock.cluster_time_ms(now)
-        state = self._exchange.own(device.slot)._replace(heard_ms=wall_ms, sender=contact.sender)
+        state = self._exchange.own(device.slot, CameraState)
+        state = state._replace(heard_ms=wall_ms, sender=contact.sender)
         if contact.clock_offset_ms is not None:
             state = state._replace(clock_offset_ms=contact.clock_offset_ms)
         if contact.content in (Content.OFFLINE, Content.ONLINE, Content.CAR):
@@ -129,12 +131,12 @@ class Contacts:
     def tick(self, now: Now) -> None:
         """Close the refusals that are over, and report how well the cameras read."""
         for device in self._configured.values():
-            state = self._exchange.own(device.slot)
+            state = self._exchange.own(device.slot, CameraState)
             if (quality := self.quality.of(state.name, now)) != state.quality:
                 self._exchange.put(device.slot, state._replace(quality=quality), now)
         for device in (*self._configured.values(), *self._strangers.values()):
             if device.refusals and now.mono_ms >= device.open_until_ms:
-                state = _closed(device, self._exchange.own(device.slot))
+                state = _closed(device, self._exchange.own(device.slot, CameraState))
                 self._exchange.put(device.slot, state, now)
 
     def _stranger(self, contact: DeviceContact, now: Now) -> _Device:
@@ -145,13 +147,13 @@ class Contacts:
             if slot == STRANGERS_MAX:
                 slot = strangers.pop(min(strangers, key=lambda it: _rank(strangers[it]))).slot
             strangers[key] = _Device(slot)
-            self._exchange.put(slot, DeviceState(contact.kind, name, False), now)
+            self._exchange.put(slot, CameraState(name, is_configured=False), now)
         strangers[key].is_anonymous = not contact.has_token
         return strangers[key]
 
     def _accepted(
-        self, device: _Device, state: DeviceState, contact: DeviceContact, wall_ms: int
-    ) -> DeviceState:
+        self, device: _Device, state: CameraState, contact: DeviceContact, wall_ms: int
+    ) -> CameraState:
         state = state._replace(
             accepted_ms=wall_ms,
             target=contact.target,
@@ -179,12 +181,12 @@ class Contacts:
         return state
 
     def _refused(
-        self, device: _Device, state: DeviceState, contact: DeviceContact, cause: Cause, now: Now
-    ) -> DeviceState:
+        self, device: _Device, state: CameraState, contact: DeviceContact, cause: Cause, now: Now
+    ) -> CameraState:
         device.refusals += 1
         device.refused_ms = now.mono_ms
         device.open_until_ms = now.mono_ms + (ANONYMOUS_OPEN_MS if device.is_anonymous else OPEN_MS)
-        self.refusals[state.kind, state.name if state.is_configured else "", cause.code] += 1
+        self.refusals[contact.kind, state.name if state.is_configured else "", cause.code] += 1
         detail = shortened(contact.detail)
         self._log(device, state, contact, cause.code, f"{detail or cause.text}; {cause.hint}")
         return state._replace(
@@ -202,28 +204,28 @@ class Contacts:
     def _log(
         self,
         device: _Device,
-        state: DeviceState,
+        state: CameraState,
         contact: DeviceContact,
         cause: str | None,
         text: str,
     ) -> None:
         key = f"{'' if device.is_anonymous else device.slot} {cause}"
-        values = {state.kind: state.name or None, "sender": contact.sender, "cause": cause}
+        values = {contact.kind: state.name or None, "sender": contact.sender, "cause": cause}
         self._shared.outbox.notice(
-            Level.WARNING, f"{state.kind}_message", key, **values, warning=text
+            Level.WARNING, f"{contact.kind}_message", key, **values, warning=text
         )
 
     def _may_be_device(self, contact: DeviceContact) -> bool:
         """Whether one of this node's devices was last heard from this sender, or by no node."""
-        reports = [held.report.state for held in self._exchange.current_reports()]
+        cameras = [report.state for report in self._exchange.reports(CameraState)]
         for kind, name in self._configured:
-            heard = {it.sender for it in reports if it[:2] == (kind, name) and it.heard_ms}
-            if kind == contact.kind and (not heard or contact.sender in heard):
+            senders = {it.sender for it in cameras if it.name == name and it.heard_ms}
+            if kind == contact.kind and (not senders or contact.sender in senders):
                 return True
         return False
 
 
-def _closed(device: _Device, state: DeviceState) -> DeviceState:
+def _closed(device: _Device, state: CameraState) -> CameraState:
     device.refusals = 0
     return state._replace(is_open=False, needs_action=False)
 

@@ -21,14 +21,10 @@ from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
-from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
+from parkingd.protocol.devices.exchange import GRACE_MS, Report, ReportExchange, by_device
+from parkingd.protocol.devices.states import EndpointState
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import DeviceState
-
-ENDPOINT: Final = "endpoint"
-ATTACHED: Final = "attached"
-"""The kinds of reports: an endpoint of the lot's settings, and a relay of one machine."""
 
 ENDPOINTS_MAX: Final = DEVICE_REPORTS_MAX // 2
 """The reports of endpoints take their slots from the top, and those of cameras from the bottom."""
@@ -53,24 +49,29 @@ class Endpoints:
         self._slots: dict[str, int] = {}
 
     def note(
-        self, name: str, fault: BarrierFault | None, detail: str, now: Now, kind: str = ENDPOINT
+        self,
+        name: str,
+        fault: BarrierFault | None,
+        detail: str,
+        now: Now,
+        *,
+        is_attached: bool = False,
     ) -> None:
         """Report the result of this node's latest contact with an endpoint."""
         pulsed_ms = 0
         if name in self._slots:
-            pulsed_ms = self._exchange.own(self._slots[name]).accepted_ms
+            pulsed_ms = self._exchange.own(self._slots[name], EndpointState).pulsed_ms
         else:
             if len(self._slots) >= DEVICE_REPORTS_MAX - 1 - MACHINE_SLOT:
                 return
             taken = set(self._slots.values())
             self._slots[name] = next(n for n in count(DEVICE_REPORTS_MAX - 1, -1) if n not in taken)
-        state = DeviceState(
-            kind,
-            name[:NAME_LENGTH_MAX],
-            True,
-            self._shared.clock.cluster_time_ms(now),
-            accepted_ms=pulsed_ms,
-            cause="" if fault is None else fault.code,
+        state = EndpointState(
+            name=name[:NAME_LENGTH_MAX],
+            is_attached=is_attached,
+            checked_ms=self._shared.clock.cluster_time_ms(now),
+            pulsed_ms=pulsed_ms,
+            fault="" if fault is None else fault.code,
             detail=shortened(detail),
         )
         self._exchange.put(self._slots[name], state, now)
@@ -81,7 +82,8 @@ class Endpoints:
         if fault is BarrierFault.REJECTED:
             self._faults.open(self._pulse_subject(gate), fault.code, time_ms - GRACE_MS)
         elif fault is None and slot is not None:
-            self._exchange.put(slot, self._exchange.own(slot)._replace(accepted_ms=time_ms), now)
+            state = self._exchange.own(slot, EndpointState)
+            self._exchange.put(slot, state._replace(pulsed_ms=time_ms), now)
 
     def _pulse_subject(self, gate: int) -> str:
         table = self._shared.replica.state.metadata.texts.whole().get(f"gates.{gate}", "")
@@ -92,38 +94,37 @@ class Endpoints:
         if self._slots:
             names = {it.name for it in self._shared.replica.state.metadata.devices.endpoints()}
             for name in [it for it in self._slots if it not in names and it not in attached]:
-                self._exchange.put(self._slots.pop(name), DeviceState(ENDPOINT, "", False), now)
+                withdrawal = EndpointState("", is_configured=False)
+                self._exchange.put(self._slots.pop(name), withdrawal, now)
 
-    def current_reports(self) -> list[Held]:
+    def current_reports(self) -> list[Report[EndpointState]]:
         """The reports about the endpoints that exist, by endpoint and node."""
-        held = [
-            it
-            for it in self._exchange.current_reports()
-            if it.report.state.kind in (ENDPOINT, ATTACHED) and it.report.state.is_configured
-        ]
-        return sorted(held, key=lambda it: (it.report.state.name, it.report.node))
+        reports = [it for it in self._exchange.reports(EndpointState) if it.state.is_configured]
+        return sorted(reports, key=lambda it: (it.state.name, it.node))
 
     def rows(self) -> tuple[EndpointRow, ...]:
         """One row for each endpoint and each node that has contacted it."""
         return tuple(map(self.row, self.current_reports()))
 
-    def row(self, held: Held) -> EndpointRow:
+    def row(self, report: Report[EndpointState]) -> EndpointRow:
         """One report, for an operator."""
-        node, state = held.report.node, held.report.state
-        if not self._exchange.is_current(held.report):
-            return EndpointRow(state.name, node, UNKNOWN, "the node is not heard", state.heard_ms)
-        fault = BARRIER_FAULTS.get(state.cause)
-        reason = ": ".join(filter(None, (fault.text if fault else state.cause, state.detail)))
+        node, state = report.node, report.state
+        if not self._exchange.is_current(node):
+            return EndpointRow(state.name, node, UNKNOWN, "the node is not heard", state.checked_ms)
+        fault = BARRIER_FAULTS.get(state.fault)
+        reason = ": ".join(filter(None, (fault.text if fault else state.fault, state.detail)))
         if fault is not None:
             reason = Coded(reason, f"device_{fault.code}", **offered_certificate(state.detail))
-        elif state.detail and not state.cause:
+        elif state.detail and not state.fault:
             reason = Coded(reason, "connection_only")
-        return EndpointRow(state.name, node, FAILED if state.cause else OK, reason, state.heard_ms)
+        return EndpointRow(
+            state.name, node, FAILED if state.fault else OK, reason, state.checked_ms
+        )
 
     def reaches_none(self) -> bool:
         """Whether this node has endpoints, and its last contact with each of them has failed."""
-        states = [self._exchange.own(it) for it in self._slots.values()]
-        return bool(states) and all(it.cause for it in states)
+        states = [self._exchange.own(it, EndpointState) for it in self._slots.values()]
+        return bool(states) and all(it.fault for it in states)
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use."""
@@ -135,9 +136,10 @@ class Endpoints:
 
     def _failures(self, now: Now) -> Iterator[tuple[str, NodeWarning, bool]]:
         """Each failing endpoint, its warning, and whether it fails at every running node."""
-        for name, held in sorted(self._exchange.by_device(ENDPOINT, ATTACHED).items()):
-            states = {node: held[node].report.state for node in sorted(held)}
-            failed = {node: it for node, it in states.items() if it.cause in BARRIER_FAULTS}
+        reports = self._exchange.reports(EndpointState, only_running=True)
+        for name, by_node in sorted(by_device(reports).items()):
+            states = {node: by_node[node].state for node in sorted(by_node)}
+            failed = {node: it for node, it in states.items() if it.fault in BARRIER_FAULTS}
             is_total, gate = len(failed) == len(states), gate_of_barrier(name)
             if (
                 gate is not None
@@ -149,16 +151,16 @@ class Endpoints:
                 yield name, _failure(name, states, fault, hint), True
             elif failed:
                 first = next(iter(failed.values()))
-                fault = BARRIER_FAULTS[first.cause]
+                fault = BARRIER_FAULTS[first.fault]
                 hint = _broker_hint(first.detail) if name == MQTT else fault.hint
-                witnesses = () if is_total and first.kind == ENDPOINT else tuple(failed)
+                witnesses = () if is_total and not first.is_attached else tuple(failed)
                 warning = _failure(name, failed, fault, hint)._replace(witnesses=witnesses)
                 only_stops_publishing = name == MQTT and fault is BarrierFault.REJECTED
                 yield name, warning, is_total and not only_stops_publishing
 
-    def _rejects_pulses(self, gate: int, states: Collection[DeviceState], now: Now) -> bool:
+    def _rejects_pulses(self, gate: int, states: Collection[EndpointState], now: Now) -> bool:
         subject = self._pulse_subject(gate)
-        self._faults.close_if_older(subject, max(it.accepted_ms for it in states), now)
+        self._faults.close_if_older(subject, max(it.pulsed_ms for it in states), now)
         return bool(self._faults.get(subject))
 
 

@@ -15,13 +15,22 @@ Invariant: a text is held only if its message arrived after every erasure that t
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Generic, NamedTuple, TypeVar, cast
 
 from parkingd.core.events.erased import erasure_register
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.devices.states import (
+    CameraState,
+    EndpointState,
+    State,
+    StateT,
+    has_message,
+    is_same_contact,
+    without_texts,
+)
 from parkingd.protocol.members import ALIVE, Member
 from parkingd.protocol.wire.checks import NONCE_MAX
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport, DeviceState
@@ -33,9 +42,21 @@ SENT_MAX: Final = 64
 """Reports for one member in one second: at most 200 KB."""
 
 
+_DeviceT = TypeVar("_DeviceT", CameraState, EndpointState)
+
+
+class Report(NamedTuple, Generic[StateT]):
+    """One report of one node, converted to the type of its kind."""
+
+    node: str
+    state: StateT
+    heard_mono_ms: int
+    """When the device last had contact with that node, by this node's monotonic clock."""
+
+
 @dataclass(slots=True)
-class Held:
-    """A report in this node's memory."""
+class StoredReport:
+    """A report in its wire form, in which this node keeps and relays it."""
 
     report: DeviceReport
     heard_ms: int
@@ -49,66 +70,93 @@ class ReportExchange:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._slots: dict[tuple[str, int], dict[int, Held]] = {}
+        self._slots: dict[tuple[str, int], dict[int, StoredReport]] = {}
         """By node and slot, then by incarnation: see `_prune`."""
         self._erasure_stamp: object = None
         self._erasures = 0
-        self._current: list[Held] = []
+        self._current: list[StoredReport] = []
         self._current_for: object = None
         """The members and the metadata for which `_current` is valid; None after a new report."""
+        self._converted: dict[type[State], object] = {}
+        """A cache of `reports`, by type. Every change of `_current` or of its texts clears it."""
 
-    def current_reports(self) -> Sequence[Held]:
+    def current_reports(self) -> Sequence[StoredReport]:
         """The reports that are not obsolete, without the texts that a `forget` has cleared."""
         self._erase()
         metadata = self._shared.replica.state.metadata
         members = [
             (it.name, it.state, it.incarnation, it.replica) for it in self._shared.members.all()
         ]
-        if (view := (members, metadata, metadata.version)) != self._current_for:
+        view = (members, metadata, metadata.version)
+        if view != self._current_for:
+            self._converted.clear()
             best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
             self._current = [it for it in best if not self._is_obsolete(it.report)]
             self._current_for = view
         return self._current
 
-    def by_device(self, *kinds: str, only_running: bool = True) -> dict[str, dict[str, Held]]:
-        """The current reports of these kinds, by device and node."""
-        found: dict[str, dict[str, Held]] = {}
-        for held in self.current_reports():
-            report = held.report
-            if report.state.kind in kinds and (not only_running or self.is_current(report)):
-                nodes = found.setdefault(report.state.name, {})
-                if report.state.is_configured or report.node not in nodes:
-                    nodes[report.node] = held
-        return found
+    def reports(
+        self, kind: type[StateT], *, only_running: bool = False
+    ) -> Sequence[Report[StateT]]:
+        """The current reports of one kind. ``only_running`` leaves out the nodes for which
+        `is_current` is false."""
+        current = self.current_reports()
+        if kind not in self._converted:
+            self._converted[kind] = _convert(current, kind)
+        reports = cast("Sequence[Report[StateT]]", self._converted[kind])
+        if only_running:
+            return [it for it in reports if self.is_current(it.node)]
+        return reports
 
-    def own(self, slot: int) -> DeviceState:
-        """The state in one of this node's reports."""
+    def own(self, slot: int, kind: type[StateT]) -> StateT:
+        """The content of one of this node's reports, which must be of this kind."""
+        state = kind.from_wire(self._own_wire_state(slot))
+        assert state is not None
+        return state
+
+    def has_own(self, slot: int) -> bool:
+        """Whether this node has put a report into the slot."""
+        return (self._shared.settings.name, slot) in self._slots
+
+    def put(self, slot: int, state: State, now: Now) -> None:
+        """Replace one of this node's reports."""
+        self._put_wire_state(slot, state.to_wire(), now)
+
+    def put_if_changed(self, slot: int, state: State, now: Now) -> None:
+        """Replace one of this node's reports, unless it already has this content."""
+        wire_state = state.to_wire()
+        if not self.has_own(slot) or wire_state != self._own_wire_state(slot):
+            self._put_wire_state(slot, wire_state, now)
+
+    def _own_wire_state(self, slot: int) -> DeviceState:
         self._erase()
         return self._slots[self._shared.settings.name, slot][self._shared.incarnation].report.state
 
-    def put(self, slot: int, state: DeviceState, now: Now) -> None:
-        """Replace one of this node's reports."""
+    def _put_wire_state(self, slot: int, state: DeviceState, now: Now) -> None:
         shared, name = self._shared, self._shared.settings.name
-        version, heard_ms = 1, now.mono_ms
-        if (old := self._slots.get((name, slot), {}).get(shared.incarnation)) is not None:
-            version += old.report.version
-            heard_ms = old.heard_ms if old.report.state.heard_ms == state.heard_ms else heard_ms
+        version = 1
+        heard_ms = now.mono_ms
+        old = self._slots.get((name, slot), {}).get(shared.incarnation)
+        if old is not None:
+            version = old.report.version + 1
+            if is_same_contact(old.report.state, state):
+                heard_ms = old.heard_ms
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
-        self._slots[name, slot] = {shared.incarnation: Held(report, heard_ms)}
+        self._slots[name, slot] = {shared.incarnation: StoredReport(report, heard_ms)}
         self._current_for = None
 
     def replica_renewed(self, now: Now) -> None:
         """Send this node's reports again under its new replica id."""
         for node, slot in list(self._slots):
             if node == self._shared.settings.name:
-                self.put(slot, self.own(slot), now)
+                self._put_wire_state(slot, self._own_wire_state(slot), now)
 
     def on_new_process(self, member: Member, before: Member) -> None:
         """The new process of a member has no reports. After a rollback of its disk it may repeat an
         incarnation, and then also the versions of its reports."""
         for (node, _), slot in self._slots.items():
-            for held in slot.values():
-                held.acknowledged.discard(member.name)
+            for stored in slot.values():
+                stored.acknowledged.discard(member.name)
             if node == member.name and member.incarnation == before.incarnation:
                 slot.clear()
                 self._current_for = None
@@ -130,10 +178,11 @@ class ReportExchange:
             message = _without_texts(message)
         if message.node == self._shared.settings.name:
             return
-        new = Held(message, now.mono_ms - message.quiet_ms)
+        new = StoredReport(message, now.mono_ms - message.quiet_ms)
         if old and (message.version, message.replica) == (old.report.version, old.report.replica):
-            if message.state.message:  # An earlier copy may have lost its texts.
+            if has_message(message.state):  # An earlier copy may have lost its texts.
                 old.report = message
+                self._converted.clear()
         elif old is None or self._rank(new) > self._rank(old):
             self._slots.setdefault(key, {})[message.incarnation] = new
             self._prune(*key)
@@ -144,44 +193,49 @@ class ReportExchange:
         is silent, a relayed report may be of a later process, or of an earlier one with a fast
         clock. The member does not repeat a report that this node has acknowledged."""
         slot, member = self._slots[node, number], self._shared.members.get(node)
-        others = [held for key, held in slot.items() if member is None or key != member.incarnation]
-        for held in sorted(others, key=self._rank)[:-1]:
-            del slot[held.report.incarnation]
+        others = [
+            stored for key, stored in slot.items() if member is None or key != member.incarnation
+        ]
+        for stored in sorted(others, key=self._rank)[:-1]:
+            del slot[stored.report.incarnation]
 
     def tick(self, now: Now) -> None:
         """Send the members what they lack."""
         if not self._slots:
             return
-        shared, every = self._shared, self.current_reports()
+        shared, all_reports = self._shared, self.current_reports()
         peers = shared.peers_in_lot()
         alive = {member.name for member in peers}
-        unsourced = [held for held in every if held.report.node not in alive]
+        own_or_of_absent_nodes = [
+            stored for stored in all_reports if stored.report.node not in alive
+        ]
         for member in peers:
             may_miss_nodes = bool(member.suspicions) or member.reach.return_route is not None
             lacking = [
-                held
-                for held in (every if may_miss_nodes else unsourced)
-                if member.name not in held.acknowledged and held.report.node != member.name
+                stored
+                for stored in (all_reports if may_miss_nodes else own_or_of_absent_nodes)
+                if member.name not in stored.acknowledged and stored.report.node != member.name
             ]
-            for held in lacking[:SENT_MAX]:
-                quiet_ms = now.mono_ms - held.heard_ms
-                report = held.report._replace(quiet_ms=quiet_ms, erasures=self._erasures)
+            for stored in lacking[:SENT_MAX]:
+                quiet_ms = now.mono_ms - stored.heard_ms
+                report = stored.report._replace(quiet_ms=quiet_ms, erasures=self._erasures)
                 shared.outbox.send(member.link, report)
 
-    def is_current(self, report: DeviceReport, now: Now | None = None) -> bool:
-        """Whether changes of this report reach this node. With ``now``: for `GRACE_MS` already."""
+    def is_current(self, node: str, now: Now | None = None) -> bool:
+        """Whether new reports of that node reach this one. If ``now`` is given, they must have done
+        so for at least `GRACE_MS`."""
         shared = self._shared
         since_ms = shared.resumed_ms or 0
-        member = shared.members.get(report.node)
+        member = shared.members.get(node)
         if member is not None and member.state is ALIVE:
             since_ms = max(since_ms, member.alive_since_ms)
-        elif report.node != shared.settings.name and report.node not in shared.heard_by_others:
+        elif node != shared.settings.name and node not in shared.heard_by_others:
             return False
         return now is None or now.mono_ms - since_ms >= GRACE_MS
 
-    def _rank(self, held: Held) -> tuple[bool, int, int]:
+    def _rank(self, stored: StoredReport) -> tuple[bool, int, int]:
         """A machine that has lost its disk may come back with a lower incarnation."""
-        report = held.report
+        report = stored.report
         return not self._is_obsolete(report), report.incarnation, report.version
 
     def _is_obsolete(self, report: DeviceReport) -> bool:
@@ -206,9 +260,31 @@ class ReportExchange:
         erasures = sum(it.origin + it.seq for it in events if it is not None) % NONCE_MAX
         if erasures != self._erasures:
             self._erasures = erasures
-            for held in (it for slot in self._slots.values() for it in slot.values()):
-                held.report = _without_texts(held.report)
+            self._converted.clear()
+            for slot in self._slots.values():
+                for stored in slot.values():
+                    stored.report = _without_texts(stored.report)
+
+
+def by_device(reports: Iterable[Report[_DeviceT]]) -> dict[str, dict[str, Report[_DeviceT]]]:
+    """Group reports by the name of their device, and then by node. A configured device takes the
+    place of a stranger with the same name."""
+    devices: dict[str, dict[str, Report[_DeviceT]]] = {}
+    for report in reports:
+        by_node = devices.setdefault(report.state.name, {})
+        if report.state.is_configured or report.node not in by_node:
+            by_node[report.node] = report
+    return devices
+
+
+def _convert(current: Iterable[StoredReport], kind: type[StateT]) -> list[Report[StateT]]:
+    reports = []
+    for stored in current:
+        state = kind.from_wire(stored.report.state)
+        if state is not None:
+            reports.append(Report(stored.report.node, state, stored.heard_ms))
+    return reports
 
 
 def _without_texts(report: DeviceReport) -> DeviceReport:
-    return report._replace(state=report.state._replace(plate="", message="", detail=""))
+    return report._replace(state=without_texts(report.state))

@@ -14,13 +14,13 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import ApiPort, KeepalivedAsked, MachineChecked, PortsProbed
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.devices.endpoints import MACHINE_SLOT
 from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.states import CameraState
 from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState
@@ -81,8 +81,11 @@ class Machine(NamedTuple):
         )
 
     @classmethod
-    def from_wire(cls, state: DeviceState) -> Machine:
-        """The inverse of `to_wire`. Version 0.4.0 reports no port and no probes."""
+    def from_wire(cls, state: DeviceState) -> Machine | None:
+        """The inverse of `to_wire`; None for a report of another kind. Version 0.4.0 reports no
+        port and no probes."""
+        if state.kind != MACHINE:
+            return None
         api = ApiPort(state.interval_ms, state.is_direct)
         probes = (it.partition("=") for it in state.message.split())
         return cls(
@@ -131,9 +134,7 @@ class Machines:
                     if node in answers and machine.is_ready
                 }
             case MachineChecked():
-                state = self._own_report(fact, asked).to_wire()
-                if self.checked is None or state != self._exchange.own(MACHINE_SLOT):
-                    self._exchange.put(MACHINE_SLOT, state, now)
+                self._exchange.put_if_changed(MACHINE_SLOT, self._own_report(fact, asked), now)
                 self.checked = fact
 
     def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked) -> Machine:
@@ -161,13 +162,14 @@ class Machines:
         return self._reports(only_running=True)
 
     def _reports(self, *, only_running: bool) -> dict[str, Machine]:
-        held = self._exchange.by_device(MACHINE, only_running=only_running).get(self.address, {})
-        return {node: Machine.from_wire(held[node].report.state) for node in sorted(held)}
+        address = self.address
+        reports = self._exchange.reports(Machine, only_running=only_running)
+        machines = {it.node: it.state for it in reports if it.state.address == address}
+        return {node: machines[node] for node in sorted(machines)}
 
     def camera_ports(self) -> dict[str, ApiPort]:
         """Where cameras reach each node, or would after a failover. Absent nodes are included."""
-        reports = (it.report for it in self._exchange.current_reports())
-        cameras = [it for it in reports if it.state.kind == CAMERA and it.state.is_configured]
+        cameras = [it for it in self._exchange.reports(CameraState) if it.state.is_configured]
         # No camera reaches a blocked port, so its open fault keeps the address.
         targets = {(it.node, self._faults.get(port_subject(it.node))) for it in cameras}
         targets |= {(it.node, it.state.target) for it in cameras if it.state.is_direct}

@@ -11,15 +11,15 @@ from typing import Final
 
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.device_refusals import CAMERA, CAUSES, IGNORED
+from parkingd.protocol.api.device_refusals import CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.camera_warnings import CameraWarnings, clock_offset_ms
 from parkingd.protocol.devices.endpoints import Endpoints
-from parkingd.protocol.devices.exchange import Held, ReportExchange
+from parkingd.protocol.devices.exchange import Report, ReportExchange
 from parkingd.protocol.devices.listing import device_list
-from parkingd.protocol.wire.messages import DeviceReport
+from parkingd.protocol.devices.states import CameraState
 
 
 class Overview:
@@ -39,30 +39,26 @@ class Overview:
 
     def has_cameras(self) -> bool:
         """Whether the lot has a camera, replicated or in the file of a node."""
-        shared, states = self._shared, (it.report.state for it in self.exchange.current_reports())
-        devices = shared.replica.state.metadata.devices
-        local = (it for it in states if it.is_configured and it.name not in devices.cameras)
-        return (
-            shared.settings.has_cameras
-            or devices.has_cameras
-            or any(it.kind == CAMERA for it in local)
-        )
+        cameras = [report.state for report in self.exchange.reports(CameraState)]
+        devices = self._shared.replica.state.metadata.devices
+        has_local = any(it.is_configured and it.name not in devices.cameras for it in cameras)
+        return self._shared.settings.has_cameras or devices.has_cameras or has_local
 
     def cameras(self, name: str | None, now: Now) -> CameraList:
         """The configured cameras by name, then the strangers. ``name``: only this one."""
-        rows = (self._row(reports, now) for reports in self._devices(CAMERA))
+        rows = (self._row(reports, now) for reports in self._by_camera())
         return CameraList(tuple(row for row in rows if name in (None, row.name)))
 
     def devices(self, now: Now) -> DeviceList:
         """Each configured device, as each of its nodes sees it."""
-        reports = (held for reports in self._devices(CAMERA) for held in reports)
-        cameras = (self._row([it], now) for it in reports if it.report.state.is_configured)
+        reports = (report for reports in self._by_camera() for report in reports)
+        cameras = (self._row([it], now) for it in reports if it.state.is_configured)
         tables = self._shared.replica.state.metadata.devices
         return device_list(tables, cameras, self._endpoints.rows())
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """The devices on which an operator has to act."""
-        warnings = [it for each in self._devices(CAMERA) for it in self._cameras.all(each, now)]
+        warnings = [it for each in self._by_camera() for it in self._cameras.all(each, now)]
         found: dict[object, NodeWarning] = {}
         for warning in sorted(warnings, key=lambda it: it.is_minor):
             found.setdefault(warning.identity, warning)
@@ -72,40 +68,38 @@ class Overview:
     def outages(self, now: Now) -> dict[str, NodeWarning]:
         """The devices that work at no node, by their place in the file, each with its warning."""
         found = self._endpoints.outages(now)
-        for reports in self._devices(CAMERA):
+        for reports in self._by_camera():
             if warning := next(self._cameras.outages(reports, now), None):
-                found[place_of_camera(reports[0].report.state.name)] = warning
+                found[place_of_camera(reports[0].state.name)] = warning
         return found
 
-    def _devices(self, kind: str) -> list[list[Held]]:
-        """The reports of each device, the most recently heard first."""
-        held = [it for it in self.exchange.current_reports() if it.report.state.kind == kind]
-        held.sort(key=lambda it: (-it.report.state.heard_ms, it.report.node))
-        configured = {it.report.state.name for it in held if it.report.state.is_configured}
-        devices: dict[tuple[bool, str, str], list[Held]] = {}
-        for each in held:
-            state = each.report.state
-            if not (
-                state.is_configured or (state.is_open and self.exchange.is_current(each.report))
-            ):
-                continue
-            is_stranger = state.name not in configured
-            key = (is_stranger, state.name, state.sender if is_stranger else "")
-            devices.setdefault(key, []).append(each)
-        return [devices[key] for key in sorted(devices)]
+    def _by_camera(self) -> list[list[Report[CameraState]]]:
+        """The reports of each camera, the most recently heard first."""
+        reports = sorted(
+            self.exchange.reports(CameraState), key=lambda it: (-it.state.heard_ms, it.node)
+        )
+        configured = {it.state.name for it in reports if it.state.is_configured}
+        cameras: dict[tuple[bool, str, str], list[Report[CameraState]]] = {}
+        for report in reports:
+            state = report.state
+            is_being_refused = state.is_open and self.exchange.is_current(report.node)
+            if state.is_configured or is_being_refused:
+                is_stranger = state.name not in configured
+                key = (is_stranger, state.name, state.sender if is_stranger else "")
+                cameras.setdefault(key, []).append(report)
+        return [cameras[key] for key in sorted(cameras)]
 
-    def _row(self, reports: list[Held], now: Now) -> CameraRow:
-        all_reports = [held.report for held in reports]
-        latest = all_reports[0]
-        nodes = tuple(sorted(it.node for it in all_reports if it.state.is_configured))
-        car = max((it.state for it in all_reports), key=lambda it: it.car_ms)
+    def _row(self, reports: list[Report[CameraState]], now: Now) -> CameraRow:
+        latest = reports[0]
+        nodes = tuple(sorted(it.node for it in reports if it.state.is_configured))
+        car = max((it.state for it in reports), key=lambda it: it.car_ms)
         refused = next(self._cameras.refusals(reports), None)
-        shown = refused or max(all_reports, key=lambda it: it.state.refused_ms)
+        shown = refused or max(reports, key=lambda it: it.state.refused_ms)
         if (warning := next(self._cameras.all(reports, now), None)) is not None:
             state = _STATES[warning.kind]
         elif not nodes:
             state = "unknown"
-        elif not self.exchange.is_current(latest):
+        elif not self.exchange.is_current(latest.node):
             state = "unreachable"
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
@@ -127,7 +121,7 @@ class Overview:
             exits=day.exits,
             unreadable_share=round(day.unreadable / day.cars, 4) if day.cars else None,
             unmatched_share=round(day.unmatched / day.exits, 4) if day.exits else None,
-            ignored=_ignored_rows(all_reports),
+            ignored=_ignored_rows(reports),
         )
 
 
@@ -141,7 +135,7 @@ _STATES: Final = {
 }
 
 
-def _ignored_rows(reports: list[DeviceReport]) -> tuple[IgnoredRow, ...]:
+def _ignored_rows(reports: list[Report[CameraState]]) -> tuple[IgnoredRow, ...]:
     """Several nodes may have got each message, so their numbers are not added."""
     rows = [
         IgnoredRow(cause, reason, max(it.readings for it in own), max(it.last_ms for it in own))
@@ -151,7 +145,7 @@ def _ignored_rows(reports: list[DeviceReport]) -> tuple[IgnoredRow, ...]:
     return tuple(sorted(rows, key=lambda it: -it.time))
 
 
-def _refusal_row(report: DeviceReport, *, is_open: bool) -> RefusalRow | None:
+def _refusal_row(report: Report[CameraState], *, is_open: bool) -> RefusalRow | None:
     state = report.state
     if (cause := CAUSES.get(state.cause)) is None:
         return None

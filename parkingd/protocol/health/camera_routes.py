@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
-from parkingd.protocol.devices.exchange import GRACE_MS, Held, ReportExchange
+from parkingd.protocol.devices.exchange import GRACE_MS, Report, ReportExchange, by_device
 from parkingd.protocol.devices.machines import (
     HOLDER,
     STANDBY,
@@ -23,6 +22,7 @@ from parkingd.protocol.devices.machines import (
     port_subject,
     with_role,
 )
+from parkingd.protocol.devices.states import CameraState
 from parkingd.protocol.health.risks import NO, UNKNOWN, Risk, mistake
 
 POSTED_MS: Final = 3_600_000
@@ -55,17 +55,19 @@ class CameraRoutes:
             elif node in ports or machine.role in (HOLDER, STANDBY):
                 yield Risk(UNKNOWN, f"no other machine has reached the port for cameras on {node}")
 
-    def uses_shared_address(self, held: Mapping[str, Held]) -> bool:
+    def uses_shared_address(self, by_node: Mapping[str, Report[CameraState]]) -> bool:
         """Whether the camera with these reports posts there. An unheard one probably does."""
-        accepted = [it.report.state for it in held.values() if it.report.state.accepted_ms]
+        accepted = [it.state for it in by_node.values() if it.state.accepted_ms]
         last = max(accepted, key=lambda it: it.accepted_ms, default=None)
         return last is None or last.target == self._machines.address
 
-    def blocking_node(self, held: Mapping[str, Held], running: Mapping[str, Machine]) -> str | None:
+    def blocking_node(
+        self, by_node: Mapping[str, Report[CameraState]], running: Mapping[str, Machine]
+    ) -> str | None:
         """The node whose blocked port keeps out the camera with these reports. A firewall may block
         only the other machine, so a message that arrived after the failed probes overrules them."""
-        accepted_ms = {it: held[it].report.state.accepted_ms for it in running if it in held}
-        if self.uses_shared_address(held):
+        accepted_ms = {it: by_node[it].state.accepted_ms for it in running if it in by_node}
+        if self.uses_shared_address(by_node):
             nodes = with_role(running, HOLDER)
         else:
             nodes = [it for it in accepted_ms if accepted_ms[it]]
@@ -78,18 +80,16 @@ class CameraRoutes:
         self, running: Mapping[str, Machine], *, are_all_ready: bool
     ) -> Iterator[Risk]:
         """The cameras that depend on one machine, or that reach no running one."""
-        reports = self._exchange.by_device(CAMERA, only_running=False)
+        reports = by_device(self._exchange.reports(CameraState))
         replicated = self._shared.replica.state.metadata.devices.cameras
         for name in sorted({*reports, *replicated}):
-            held = {
-                n: it for n, it in reports.get(name, {}).items() if it.report.state.is_configured
-            }
-            current = {node: held[node] for node in running if node in held}
+            by_node = {n: it for n, it in reports.get(name, {}).items() if it.state.is_configured}
+            current = {node: by_node[node] for node in running if node in by_node}
             if current:
                 yield from self._risks_of(name, current, running, are_all_ready)
-            elif held:
+            elif by_node:
                 # Only those nodes know of a camera in their own file.
-                yield from self._unreachable(name, sorted(held), is_local=name not in replicated)
+                yield from self._unreachable(name, sorted(by_node), is_local=name not in replicated)
             elif name in replicated:
                 yield mistake(WarningKind.CAMERA_UNSERVED.of(name=name))
 
@@ -103,13 +103,13 @@ class CameraRoutes:
     def _risks_of(
         self,
         name: str,
-        held: Mapping[str, Held],
+        by_node: Mapping[str, Report[CameraState]],
         running: Mapping[str, Machine],
         are_all_ready: bool,
     ) -> Iterator[Risk]:
         """A node that restarts forgets its cameras, so only a later message shows a mistake."""
         faults, subject, address = self._faults, f"route {name}", self._machines.address
-        states = {node: it.report.state for node, it in held.items()}
+        states = {node: it.state for node, it in by_node.items()}
         node, last = max(states.items(), key=lambda it: it[1].accepted_ms)
         direct = [
             each
@@ -134,7 +134,7 @@ class CameraRoutes:
         else:
             sole_receiver = node
             has_choice = are_all_ready and count_machines(running, running) > 1
-            if has_choice and held[node].heard_ms >= joined_ms + GRACE_MS:
+            if has_choice and by_node[node].heard_mono_ms >= joined_ms + GRACE_MS:
                 faults.open(subject, node, last.accepted_ms - GRACE_MS)
             else:
                 yield Risk(UNKNOWN, f"camera {name} has not posted since the last node joined")

@@ -11,9 +11,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from parkingd.core.lot.devices import MQTT
 from parkingd.protocol.api.outcomes import Verdict
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.devices.endpoints import ATTACHED, ENDPOINT, barrier_name
-from parkingd.protocol.devices.exchange import ReportExchange
+from parkingd.protocol.devices.endpoints import barrier_name
+from parkingd.protocol.devices.exchange import ReportExchange, by_device
 from parkingd.protocol.devices.machines import Machine, count_machines
+from parkingd.protocol.devices.states import EndpointState
 from parkingd.protocol.health.risks import NO, UNKNOWN, YES, Risk
 
 
@@ -52,10 +53,12 @@ def _endpoint_risks(
     devices = shared.replica.state.metadata.devices
     needed = {MQTT, *map(barrier_name, devices.gates)}
     hosts = {it.name: it.host for it in devices.endpoints() if it.name in needed}
-    reports = exchange.by_device(ENDPOINT, ATTACHED)
-    for name in sorted({*hosts, *exchange.by_device(ATTACHED)}):
-        tried = reports.get(name, {})
-        reached = sorted(node for node in tried if not tried[node].report.state.cause)
+    reports = exchange.reports(EndpointState, only_running=True)
+    attached = {it.state.name for it in reports if it.state.is_attached}
+    by_endpoint = by_device(reports)
+    for name in sorted({*hosts, *attached}):
+        tried = by_endpoint.get(name, {})
+        reached = sorted(node for node in tried if not tried[node].state.fault)
         if at := [node for node in running if hosts.get(name) in running[node].hosts]:
             yield Risk(NO, f"{name} runs on the machine of {at[0]}")
         elif count_machines(running, reached) > 1:

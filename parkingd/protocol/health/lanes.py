@@ -12,12 +12,12 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.lot.devices import MQTT, OUT, CameraPlace
-from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.devices.endpoints import ATTACHED, ENDPOINT, barrier_name, gate_of_barrier
-from parkingd.protocol.devices.exchange import Held, ReportExchange
+from parkingd.protocol.devices.endpoints import barrier_name, gate_of_barrier
+from parkingd.protocol.devices.exchange import Report, ReportExchange, by_device
 from parkingd.protocol.devices.machines import Machine
+from parkingd.protocol.devices.states import CameraState, EndpointState
 from parkingd.protocol.health.camera_routes import CameraRoutes
 
 _REASONS: Final = {
@@ -54,9 +54,10 @@ class LaneCheck:
         self._shared, self._routes = shared, routes
         self._running, self._outages = running, outages
         self._devices = shared.replica.state.metadata.devices
-        self._attached = exchange.by_device(ATTACHED, only_running=False)
-        self._checked = exchange.by_device(ENDPOINT, ATTACHED)
-        self._cameras = exchange.by_device(CAMERA, only_running=False)
+        endpoints = exchange.reports(EndpointState)
+        self._attached = by_device(it for it in endpoints if it.state.is_attached)
+        self._checked = by_device(exchange.reports(EndpointState, only_running=True))
+        self._cameras = by_device(exchange.reports(CameraState))
         gates = {gate for gate, lane in self._devices.gates.items() if lane.barrier}
         gates |= {gate for name in self._attached if (gate := gate_of_barrier(name))}
         self._gates = sorted(it for it in gates if it <= shared.replica.state.metadata.gates)
@@ -65,8 +66,8 @@ class LaneCheck:
     def _camera_places(self) -> dict[int, dict[str, CameraPlace]]:
         """The cameras by gate and name, with those in the file of a node."""
         places = {name: CameraPlace.of(table) for name, table in self._devices.cameras.items()}
-        for name, held in self._cameras.items():
-            for state in (it.report.state for it in held.values()):
+        for name, by_node in self._cameras.items():
+            for state in (it.state for it in by_node.values()):
                 if state.place != CameraPlace():
                     places[name] = state.place
         by_gate: dict[int, dict[str, CameraPlace]] = {}
@@ -141,24 +142,24 @@ class LaneCheck:
         self, name: str, place: CameraPlace, warnings: Sequence[NodeWarning]
     ) -> _Obstacle | None:
         """The way comes before the camera, because a broken way also makes the camera silent."""
-        held = self._cameras.get(name, {})
+        by_node = self._cameras.get(name, {})
         if place.uses_broker and MQTT in self._outages:
             return _Obstacle("broker", self._outages[MQTT])
         for kind in (WarningKind.CAMERA_UNREACHABLE, WarningKind.CAMERA_UNSERVED):
             if warning := _find(warnings, kind, name):
                 return _Obstacle("address", warning, warning.witnesses)
-        if not place.uses_broker and (obstacle := self._network_obstacle(held, warnings)):
+        if not place.uses_broker and (obstacle := self._network_obstacle(by_node, warnings)):
             return obstacle
         outage = self._outages.get(place_of_camera(name))
         return outage and _Obstacle("camera", outage, outage.witnesses)
 
     def _network_obstacle(
-        self, held: Mapping[str, Held], warnings: Sequence[NodeWarning]
+        self, by_node: Mapping[str, Report[CameraState]], warnings: Sequence[NodeWarning]
     ) -> _Obstacle | None:
         unheld = _find(warnings, WarningKind.ADDRESS_UNHELD)
-        if unheld and self._routes.uses_shared_address(held):
+        if unheld and self._routes.uses_shared_address(by_node):
             return _Obstacle("address", unheld)
-        node = self._routes.blocking_node(held, self._running)
+        node = self._routes.blocking_node(by_node, self._running)
         blocked = _find(warnings, WarningKind.CAMERA_PORT_BLOCKED, node)
         return blocked and _Obstacle("port", blocked)
 

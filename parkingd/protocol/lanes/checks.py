@@ -44,19 +44,19 @@ class Checks:
 
     def answer(self, now: Now) -> None:
         """Answer the requests that have every report, or no more time."""
-        for each in list(self.waiting):
-            name = barrier_name(each.gate)
-            held = [it for it in self._endpoints.current_reports() if it.report.state.name == name]
-            nodes = self._relays.nodes(each.gate)
+        for request in list(self.waiting):
+            name = barrier_name(request.gate)
+            reports = [it for it in self._endpoints.current_reports() if it.state.name == name]
+            nodes = self._relays.nodes(request.gate)
             rows = {
-                it.report.node: self._endpoints.row(it)
-                for it in held
-                if it.heard_ms >= each.asked_ms or it.report.node not in nodes
+                it.node: self._endpoints.row(it)
+                for it in reports
+                if it.heard_mono_ms >= request.asked_ms or it.node not in nodes
             }
             silent = [node for node in nodes if node not in rows]
-            if not silent or now.mono_ms >= each.until_ms:
+            if not silent or now.mono_ms >= request.until_ms:
                 for node in silent:
                     rows[node] = EndpointRow(name, node, UNKNOWN, "the node has not reported", None)
-                self.waiting.remove(each)
+                self.waiting.remove(request)
                 items = tuple(rows[node] for node in sorted(rows))
-                self._shared.outbox.reply(each.handle, EndpointList(items))
+                self._shared.outbox.reply(request.handle, EndpointList(items))

@@ -18,8 +18,6 @@ from parkingd.protocol.api.effects import BarrierOrder, CheckBarrier, Level, Pul
 from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import (
-    ATTACHED,
-    ENDPOINT,
     Endpoints,
     barrier_name,
     gate_of_barrier,
@@ -177,8 +175,9 @@ class Relays:
             self._refused.pop(gate, None)
             if is_login_refused(fault, answer.detail):
                 self._refused[gate] = sent.relay
-            kind = ATTACHED if gate in self._attached else ENDPOINT
-            self._endpoints.note(barrier_name(gate), fault, answer.detail, now, kind)
+            self._endpoints.note(
+                barrier_name(gate), fault, answer.detail, now, is_attached=gate in self._attached
+            )
             if isinstance(order, Pulse):
                 self._endpoints.note_pulse(gate, fault, now)
         if fault is not None:
@@ -227,7 +226,7 @@ class Relays:
                 self.check(gate, now, is_periodic=due_ms > 0)
         self._endpoints.keep_only([barrier_name(gate) for gate in self._attached], now)
         self._attached_to = {}
-        for report in (held.report for held in self._endpoints.current_reports()):
-            is_other = report.state.kind == ATTACHED and report.node != self._shared.settings.name
+        for report in self._endpoints.current_reports():
+            is_other = report.state.is_attached and report.node != self._shared.settings.name
             if is_other and (number := gate_of_barrier(report.state.name)) is not None:
                 self._attached_to.setdefault(number, set()).add(report.node)

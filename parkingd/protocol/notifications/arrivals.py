@@ -8,17 +8,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.cars.plate_list import ticket_of
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.event_types import DENIED
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.notifications.board import ARRIVAL, Board
+from parkingd.protocol.notifications.board import Board
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire.messages import DeviceState
 
+ARRIVAL: Final = "arrival"
+"""The kind of the report."""
 REPEAT_MS: Final = 600_000
 """The same car with the same result is reported once in this time. An older line is no arrival."""
 
@@ -26,17 +28,55 @@ _RESULTS: Final = {DENIED: "was denied", "admitted": "came in", "entered": "came
 _NO_ARRIVALS: Final = (("by", "import"), ("by", "merge"))
 
 
+class Arrival(NamedTuple):
+    """A blocked or marked car that has come to a gate. Times are cluster time."""
+
+    plate: str
+    """Empty after a `forget`."""
+    result: str
+    """What has happened to the car, in the words of the message."""
+    gate_name: str
+    arrived_ms: int
+    reported_ms: int
+
+    def to_wire(self) -> DeviceState:
+        """The report in the fields of a device's state."""
+        return DeviceState(
+            ARRIVAL,
+            name=self.result,
+            is_configured=False,
+            heard_ms=self.reported_ms,
+            sender=self.gate_name,
+            car_ms=self.arrived_ms,
+            plate=self.plate,
+        )
+
+    @classmethod
+    def from_wire(cls, state: DeviceState) -> Arrival | None:
+        """The inverse of `to_wire`; None for a report of another kind."""
+        if state.kind != ARRIVAL:
+            return None
+        return cls(
+            plate=state.plate,
+            result=state.name,
+            gate_name=state.sender,
+            arrived_ms=state.car_ms,
+            reported_ms=state.heard_ms,
+        )
+
+
 class Arrivals:
     """The recent arrivals that some recipient has asked for."""
 
-    def __init__(self, shared: NodeContext, board: Board) -> None:
+    def __init__(self, shared: NodeContext, board: Board[Arrival]) -> None:
         self._shared = shared
         self._board = board
 
     def on_lines(self, lines: Iterable[Occurrence], now: Now) -> None:
         """Report the arrivals among these new lines of the journal."""
         metadata = self._shared.replica.state.metadata
-        if not (wanting := [it for it in metadata.devices.recipients if it.blocked or it.marked]):
+        recipients = [it for it in metadata.devices.recipients if it.blocked or it.marked]
+        if not recipients:
             return
         now_ms = self._shared.clock.cluster_time_ms(now)
         for line in lines:
@@ -45,13 +85,11 @@ class Arrivals:
                 plate
                 and result
                 and now_ms - line.at_ms < REPEAT_MS
-                and any(self._listing(it, plate, now_ms) for it in wanting)
+                and any(self._listing(it, plate, now_ms) for it in recipients)
                 and not any(it in line.detail for it in _NO_ARRIVALS)
             ):
                 gate = metadata.gate_name(line.gate or 0) or f"gate {line.gate}"
-                new = DeviceState(
-                    ARRIVAL, result, False, now_ms, gate, car_ms=line.at_ms, plate=plate
-                )
+                new = Arrival(plate, result, gate, arrived_ms=line.at_ms, reported_ms=now_ms)
                 if not any(_is_repeat(new, it) for it in self._reports()):
                     self._board.append(new, now)
 
@@ -59,20 +97,25 @@ class Arrivals:
         self, recipient: Recipient, after_ms: int, until_ms: int
     ) -> Iterator[tuple[str, str]]:
         """The arrivals for this recipient that were first reported within these cluster times."""
-        reports = self._reports()
-        for index, it in enumerate(reports):
-            if (
-                after_ms < it.heard_ms <= until_ms
-                and not any(_is_repeat(it, earlier) for earlier in reports[:index])
-                and (listing := self._listing(recipient, it.plate, it.heard_ms))
-            ):
-                minutes = (until_ms - it.car_ms) // 60_000
-                ago = f", {minutes} minutes ago" if minutes > 1 else ""
-                yield (f"{listing[0]} plate {it.plate} {it.name} at {it.sender}{ago}", listing[1])
+        arrivals = self._reports()
+        for index, arrival in enumerate(arrivals):
+            if not after_ms < arrival.reported_ms <= until_ms:
+                continue
+            if any(_is_repeat(arrival, earlier) for earlier in arrivals[:index]):
+                continue
+            listing = self._listing(recipient, arrival.plate, arrival.reported_ms)
+            if listing is None:
+                continue
+            label, about = listing
+            headline = f"{label} plate {arrival.plate} {arrival.result} at {arrival.gate_name}"
+            minutes = (until_ms - arrival.arrived_ms) // 60_000
+            if minutes > 1:
+                headline += f", {minutes} minutes ago"
+            yield headline, about
 
-    def _reports(self) -> list[DeviceState]:
-        states = (it for _, it in self._board.read(ARRIVAL, only_live=False) if it.plate)
-        return sorted(states, key=lambda it: it.heard_ms)
+    def _reports(self) -> list[Arrival]:
+        arrivals = (it.state for it in self._board.read(only_running=False) if it.state.plate)
+        return sorted(arrivals, key=lambda it: it.reported_ms)
 
     def _listing(self, recipient: Recipient, plate: str, now_ms: int) -> tuple[str, str] | None:
         """Why the recipient wants to hear of this plate, and what the list says about it."""
@@ -88,6 +131,6 @@ class Arrivals:
         return None
 
 
-def _is_repeat(one: DeviceState, other: DeviceState) -> bool:
-    is_close = abs(one.car_ms - other.car_ms) < REPEAT_MS
-    return is_close and (one.plate, one.name) == (other.plate, other.name)
+def _is_repeat(one: Arrival, other: Arrival) -> bool:
+    is_close = abs(one.arrived_ms - other.arrived_ms) < REPEAT_MS
+    return is_close and one.plate == other.plate and one.result == other.result

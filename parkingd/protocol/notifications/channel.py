@@ -7,9 +7,10 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
-from parkingd.protocol.notifications.board import DELIVERY
 from parkingd.protocol.wire.messages import DeviceState
 
+DELIVERY: Final = "delivery"
+"""The kind of the report."""
 HEARTBEAT_MS: Final = 120_000
 RETRY_MS: Final = 15_000
 RETRY_MS_MAX: Final = 900_000
@@ -61,8 +62,10 @@ class Delivery(NamedTuple):
         )
 
     @classmethod
-    def from_wire(cls, state: DeviceState) -> Delivery:
-        """The inverse of `to_wire`."""
+    def from_wire(cls, state: DeviceState) -> Delivery | None:
+        """The inverse of `to_wire`; None for a report of another kind."""
+        if state.kind != DELIVERY:
+            return None
         return cls(
             state.name,
             known_ms=state.heard_ms,

@@ -16,7 +16,7 @@ from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.node_warnings import RANKS, NodeWarning, WarningKind, worst_first
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.notifications.board import WARNING, Board
+from parkingd.protocol.notifications.board import Board
 from parkingd.protocol.notifications.ledger import Told
 from parkingd.protocol.notifications.warning_reports import WarningReport, witness_tag
 
@@ -86,7 +86,7 @@ class _Incident:
 class Incidents:
     """The warnings of the last day, by key."""
 
-    def __init__(self, shared: NodeContext, board: Board) -> None:
+    def __init__(self, shared: NodeContext, board: Board[WarningReport]) -> None:
         self._shared = shared
         self._board = board
         self._known: dict[str, _Incident] = {}
@@ -98,7 +98,7 @@ class Incidents:
     def update(self, warnings: Sequence[NodeWarning], now: Now) -> None:
         """Publish this node's warnings, and read those of all nodes."""
         ages_ms = self._publish(warnings, now)
-        reports = [WarningReport.from_wire(state) for _, state in self._board.read(WARNING)]
+        reports = [it.state for it in self._board.read()]
         self.active = {}
         for report in sorted(reports, key=lambda it: RANKS.get(it.code, len(RANKS))):
             if report.sentence and (report.code or report.key not in self._quiet):
@@ -113,7 +113,9 @@ class Incidents:
 
     def _publish(self, warnings: Sequence[NodeWarning], now: Now) -> dict[str, int]:
         """Returns the `NodeWarning.age_ms` by key."""
-        shared, states, ages_ms = self._shared, [], {}
+        shared = self._shared
+        reports = []
+        ages_ms = {}
         self._quiet.clear()
         # A warning that is not derived from the shared state is about this machine alone.
         own_kinds = {*shared.warnings, *_DERIVED_FOR_ONE_NODE} - {WarningKind.NOTIFICATION_FAILED}
@@ -123,9 +125,9 @@ class Incidents:
             if warning.is_minor or not warning.kind.notifies:
                 self._quiet.add(report.key)
             elif report.key not in ages_ms:
-                states.append(report.to_wire())
+                reports.append(report)
                 ages_ms[report.key] = warning.age_ms
-        self._board.replace(WARNING, states, now)
+        self._board.replace(reports, now)
         return ages_ms
 
     def _time(self, key: str, age_ms: int, now_ms: int) -> None:
@@ -192,7 +194,7 @@ class Incidents:
             able = running if told.code == WarningKind.MEMBER_MISSING.code else settled
             is_hidden = (
                 key in self._quiet
-                or self._board.is_any_full(WARNING)
+                or self._board.is_any_full()
                 or not codes.isdisjoint(_REPLACED_BY.get(told.code, ()))
             )
             if is_hidden or own not in settled or not witnesses.issubset(able):

@@ -29,8 +29,13 @@ from parkingd.protocol.devices.endpoints import FAILED, OK, UNKNOWN
 from parkingd.protocol.devices.exchange import GRACE_MS, ReportExchange
 from parkingd.protocol.health.site import Assessment
 from parkingd.protocol.notifications import messages
-from parkingd.protocol.notifications.arrivals import Arrivals
-from parkingd.protocol.notifications.board import DELIVERY, Board
+from parkingd.protocol.notifications.arrivals import Arrival, Arrivals
+from parkingd.protocol.notifications.board import (
+    ARRIVAL_SLOTS,
+    DELIVERY_SLOTS,
+    WARNING_SLOTS,
+    Board,
+)
 from parkingd.protocol.notifications.channel import INTERVAL_MS, Channel, Delivery
 from parkingd.protocol.notifications.incidents import QUIET_MS, Incidents, News
 from parkingd.protocol.notifications.ledger import Ledger, Told
@@ -77,10 +82,10 @@ class Notifier:
         self._is_ready = is_ready
         self._is_cut_off = is_cut_off
         self._started_ms = now.mono_ms
-        self._board = Board(exchange)
+        self._deliveries = Board(exchange, Delivery, DELIVERY_SLOTS)
         self._ledger = Ledger(faults.registers)
-        self._incidents = Incidents(shared, self._board)
-        self.arrivals = Arrivals(shared, self._board)
+        self._incidents = Incidents(shared, Board(exchange, WarningReport, WARNING_SLOTS))
+        self.arrivals = Arrivals(shared, Board(exchange, Arrival, ARRIVAL_SLOTS))
         self._channels: dict[Recipient, Channel] = {}
         self._orders: dict[int, _Order] = {}
         self._tests: dict[int, tuple[int, int]] = {}
@@ -110,11 +115,13 @@ class Notifier:
             or Channel(it, Delivery(tag(it.secret, 13), time_ms), now.mono_ms + GRACE_MS)
             for it in self._shared.replica.state.metadata.devices.recipients
         }
-        self._board.replace(DELIVERY, [it.report.to_wire() for it in self._channels.values()], now)
-        reports = [(node, Delivery.from_wire(it)) for node, it in self._board.read(DELIVERY)]
+        self._deliveries.replace([it.report for it in self._channels.values()], now)
+        reports = self._deliveries.read()
         for channel in self._channels.values():
             own = channel.report
-            channel.reports = {node: it for node, it in reports if it.recipient == own.recipient}
+            channel.reports = {
+                it.node: it.state for it in reports if it.state.recipient == own.recipient
+            }
             channel.reports |= {self._shared.settings.name: own}
             # A time in the future came from a wrong clock, and would hide every arrival.
             done = (it.arrivals_ms for it in channel.reports.values() if it.arrivals_ms <= time_ms)

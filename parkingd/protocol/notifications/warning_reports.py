@@ -6,11 +6,12 @@ from typing import Final, NamedTuple
 
 from parkingd.protocol.api.node_warnings import KINDS, NOBODY, NodeWarning, Severity, WarningKind
 from parkingd.protocol.context.alarm_registers import tag
-from parkingd.protocol.notifications.board import WARNING
 from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState
 
+WARNING: Final = "warning"
+"""The kind of the report."""
 _WITNESSES_MAX: Final = 8
 
 _MARKED_KEYS: Final = (
@@ -69,8 +70,11 @@ class WarningReport(NamedTuple):
         )
 
     @classmethod
-    def from_wire(cls, state: DeviceState) -> WarningReport:
-        """The inverse of `to_wire`. `forget` clears the sentence and the remedy for a second."""
+    def from_wire(cls, state: DeviceState) -> WarningReport | None:
+        """The inverse of `to_wire`; None for a report of another kind. After a `forget`, the
+        sentence and the remedy are empty for a second."""
+        if state.kind != WARNING:
+            return None
         sentence, _, remedy = state.message.partition("\n")
         witnesses = tuple(state.sender.split())
         return cls(state.name, sentence, remedy, state.cause, state.target, witnesses)

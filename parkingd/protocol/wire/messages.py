@@ -583,25 +583,25 @@ class Ignored(NamedTuple):
 
 
 class DeviceState(NamedTuple):
-    """What one node has observed of one device. Times are cluster time; 0: never."""
+    """The wire form of the content of a `DeviceReport`.
+
+    The meaning of the fields depends on ``kind``. So code converts this record to the type of its
+    kind before it reads anything: see `protocol.devices.states`.
+    """
 
     kind: str
     name: str
     is_configured: bool
-    """False: a sender has chosen the name, which may be empty."""
     heard_ms: int = 0
-    """The last contact, accepted or refused."""
     sender: str = ""
     accepted_ms: int = 0
     heartbeat_ms: int = 0
     interval_ms: int = 0
-    """The usual time between heartbeats; 0: unknown."""
     clock_offset_ms: int | None = None
     car_ms: int = 0
     plate: str = ""
     message: str = ""
     refused_ms: int = 0
-    """The last refusal, which the next six fields describe: see `devices.contacts`."""
     cause: str = ""
     detail: str = ""
     refused_sender: str = ""
@@ -614,13 +614,9 @@ class DeviceState(NamedTuple):
     target: str = ""
     is_direct: bool = False
     accepted_sender: str = ""
-    """These three are of the last accepted `DeviceContact`."""
     refusals: int = 0
-    """The number of refusals in a row."""
     first_without_heartbeat_ms: int = 0
-    """The first accepted message since the last heartbeat, or since the start of the node."""
     place: CameraPlace = CameraPlace()
-    """Only for a camera in the node's own file."""
 
 
 class DeviceReport(NamedTuple):

@@ -20,6 +20,7 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import OFFICE_SLOT
 from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.overview import Overview
+from parkingd.protocol.devices.states import OfficeAddress
 from parkingd.protocol.history.past.plate_search import (
     MATCHES,
     SIMILAR,
@@ -30,10 +31,6 @@ from parkingd.protocol.history.past.plate_search import (
 from parkingd.protocol.operator.known_plates import KnownPlates
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.reports import Reports
-from parkingd.protocol.wire.messages import DeviceState
-
-OFFICE: Final = "office"
-"""The kind of the device report whose ``sender`` is the URL of its node's office."""
 
 FOUND_MAX: Final = 1_000
 """The plates of one match that a search takes from memory, because lanes wait meanwhile. The
@@ -113,13 +110,12 @@ class OfficeQueries:
 
     def publish(self, url: str, now: Now) -> None:
         """Tell the members where this node serves the office."""
-        self._exchange.put(OFFICE_SLOT, DeviceState(OFFICE, "", True, sender=url), now)
+        self._exchange.put(OFFICE_SLOT, OfficeAddress(url), now)
 
     def view(self, now: Now) -> OfficeView:
         """The state now."""
         reports, rows = self._reports, self._gates.rows(now)
-        held = (it.report for it in self._exchange.current_reports())
-        urls = {it.node: it.state.sender for it in held if it.state.kind == OFFICE}
+        urls = {it.node: it.state.url for it in self._exchange.reports(OfficeAddress)}
         return OfficeView(
             reports.lot(now) if self._shared.has_lot else None,
             GateList(rows),
