@@ -39,10 +39,10 @@ async function request(path, init, timeoutMs) {
   let document;
   try {
     const headers = { "Parkingd-Page": "1", ...init.headers };
-    const over = new AbortController();
+    const controller = new AbortController();
     for (const each of [init.signal, AbortSignal.timeout(timeoutMs)])
-      each?.addEventListener("abort", () => over.abort());
-    const response = await fetch(`v1/${path}`, { ...init, headers, signal: over.signal });
+      each?.addEventListener("abort", () => controller.abort());
+    const response = await fetch(`v1/${path}`, { ...init, headers, signal: controller.signal });
     status = response.status;
     if (response.ok && response.headers.get("Content-Type")?.startsWith("text/csv")) {
       return await response.blob();
@@ -63,14 +63,15 @@ async function request(path, init, timeoutMs) {
  * @param {number} repeatMs No copy is sent after this time.
  */
 function hedged(path, init, repeatMs) {
-  const [over, untilMs] = [new AbortController(), performance.now() + repeatMs];
+  const controller = new AbortController();
+  const untilMs = performance.now() + repeatMs;
   // With its cache, a browser would hold back a copy until the first request has ended.
   const send = (ms = PATIENT_MS) =>
-    request(path, { ...init, cache: "no-store", signal: over.signal }, ms);
+    request(path, { ...init, cache: "no-store", signal: controller.signal }, ms);
   const first = send();
   const copies = async () => {
     await pause(ATTEMPT_MS);
-    while (!over.signal.aborted && performance.now() < untilMs) {
+    while (!controller.signal.aborted && performance.now() < untilMs) {
       try {
         return await send(performance.now() + ATTEMPT_MS < untilMs ? ATTEMPT_MS : PATIENT_MS);
       } catch (error) {
@@ -80,7 +81,7 @@ function hedged(path, init, repeatMs) {
     }
     return first;
   };
-  return Promise.race([first, copies()]).finally(() => over.abort());
+  return Promise.race([first, copies()]).finally(() => controller.abort());
 }
 
 const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -94,11 +95,8 @@ const isTransient = (/** @type {unknown} */ error) =>
  */
 export function get(verb, args = {}) {
   const query = String(new URLSearchParams(args));
-  const answer = (verb === "office" ? hedged : request)(
-    query ? `${verb}?${query}` : verb,
-    {},
-    PATIENT_MS,
-  );
+  const path = query ? `${verb}?${query}` : verb;
+  const answer = verb === "office" ? hedged(path, {}, PATIENT_MS) : request(path, {}, PATIENT_MS);
   return /** @type {Promise<import("./documents.js").Reads[Verb]>} */ (answer);
 }
 

@@ -28,17 +28,24 @@ function complaint({ validity, type, min, max, minLength }) {
   return validity.rangeOverflow ? t("invalid.high", { max: Number(max) }) : t("invalid.number");
 }
 
-/** Words the browser's bubbles. A message blocks its form, so the next input or click clears it. */
+/**
+ * Translates the browser's validation bubbles. A custom message blocks its form, so the next input
+ * or click clears it.
+ */
 export function translateBubbles() {
-  const word = (/** @type {Event} */ event) => {
+  /** @type {HTMLInputElement[]} */
+  let invalidInputs = [];
+  const translate = (/** @type {Event} */ event) => {
     const input = /** @type {HTMLInputElement} */ (event.target);
     input.closest("details")?.setAttribute("open", "");
     if (input.validity.customError) return;
     input.setCustomValidity(complaint(input));
-    worded.push(input);
+    invalidInputs.push(input);
   };
-  const worded = /** @type {HTMLInputElement[]} */ ([]);
-  const clear = () => worded.splice(0).map((input) => input.setCustomValidity(""));
-  addEventListener("invalid", word, true);
+  const clear = () => {
+    for (const input of invalidInputs) input.setCustomValidity("");
+    invalidInputs = [];
+  };
+  addEventListener("invalid", translate, true);
   for (const type of ["input", "click"]) addEventListener(type, clear, true);
 }

@@ -134,7 +134,8 @@ function openAddDialog(title, roles, submit) {
 function officeUrl(page) {
   const shared = new URL(office().value?.shared_office_url ?? page);
   const isDirect = /^([\d.]+|\[.*)$/.test(page.hostname) && page.port === shared.port;
-  return isDirect || /^(localhost|127\.0\.0\.1|\[::1\])$/.test(page.hostname) ? shared : page;
+  const isLoopback = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(page.hostname);
+  return isDirect || isLoopback ? shared : page;
 }
 
 /** @param {import("../api/documents.js").Link} answer */

@@ -30,8 +30,9 @@ export const PAIRS = ["headers", "directions"];
  */
 export function draftOf(role, table, hasPassword) {
   const stored = /** @type {Table | undefined} */ (table);
-  const kind = stored && (stored.kind ?? stored.format ?? (role === "broker" ? "mqtt" : "own"));
-  return { role, stored, hasPassword, kind: String(kind ?? ""), typed: {} };
+  const defaultKind = role === "broker" ? "mqtt" : "own";
+  const kind = stored ? String(stored.kind ?? stored.format ?? defaultKind) : "";
+  return { role, stored, hasPassword, kind, typed: {} };
 }
 
 /**
@@ -51,7 +52,7 @@ export function evaluate(draft, needsWay) {
     const name = word.replace("*", "");
     const text = typed[name] ?? read(table, name);
     if (text !== read(table, name)) write(table, name, text, kind);
-    fields.push({ name, text, required: name !== word, isFolded });
+    fields.push({ name, text, required: word.endsWith("*"), isFolded });
     if (name === "trust" && ["ca", "fingerprint"].includes(text)) add(`${text}*`);
     if (name === "way" && text === "both") ["direction*", "directions"].forEach(add);
     if (name === "password" && draft.hasPassword && !isNew && !text) add("no_password");
@@ -89,13 +90,17 @@ function read(table, name) {
   const value = table[name] ?? "";
   if (name === "trust") {
     if (table.verify === false) return "verify";
-    return TRUST_KEYS.find((key) => table[key])?.replace("verify", "tls") ?? "";
+    const key = TRUST_KEYS.find((each) => table[each]) ?? "";
+    return key === "verify" ? "tls" : key;
   }
   if (name === "way") {
     const direction = read(table, "direction");
     return ["", "in", "out"].includes(direction) ? direction : "both";
   }
-  if (name in CHECKED) return (CHECKED[name] ? value : value === false) ? "on" : "";
+  if (name in CHECKED) {
+    const isChecked = CHECKED[name] === false ? value === false : Boolean(value);
+    return isChecked ? "on" : "";
+  }
   if (!PAIRS.includes(name)) return String(value);
   const lines = Object.entries(value).map((pair) => pair.join(": "));
   return lines.join("\n");
@@ -110,7 +115,8 @@ function read(table, name) {
 function write(table, name, text, kind) {
   if (name === "trust") {
     for (const key of TRUST_KEYS) delete table[key];
-    if (text === "tls" || text === "verify") table[text] = text === "tls";
+    if (text === "tls") table.tls = true;
+    if (text === "verify") table.verify = false;
   } else if (name === "way") {
     if (read(table, name) === "both") table.directions = table.default_direction = undefined;
     const { directions } = table;

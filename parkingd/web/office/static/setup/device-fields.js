@@ -63,7 +63,8 @@ function control(draft, { name, text, required }) {
   const words = (suffix = "") =>
     lookUp(`field.${draft.kind}.${name}${suffix}`, LITERALS) ??
     lookUp(`field.${name}${suffix}`, LITERALS);
-  const [title = name, hint] = [words(), words(".hint")];
+  const title = words() ?? name;
+  const hint = words(".hint");
   const options = optionsOf(draft, name, text)?.map((value) =>
     h("option", { value, selected: value === text }, words(`.${value || "none"}`) ?? value),
   );
@@ -89,8 +90,10 @@ function control(draft, { name, text, required }) {
  */
 function optionsOf({ role, kind }, name, text) {
   if (name === "method") return ["", ...HTTP_METHODS];
-  const both = kind in TWO_WAY || text === "both" ? ["both"] : [];
-  if (name === "way") return ["", "in", "out", ...both];
+  if (name === "way") {
+    const offersBoth = kind in TWO_WAY || text === "both";
+    return offersBoth ? ["", "in", "out", "both"] : ["", "in", "out"];
+  }
   if (name !== "trust") return undefined;
   if (role === "broker") return ["", "tls", "ca"];
   return ["", ...(kind === "http" ? [] : ["tls"]), "ca", "fingerprint", "verify"];

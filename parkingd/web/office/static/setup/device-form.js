@@ -27,7 +27,10 @@ export async function openLaneDialog(gate, offer) {
   const { table = {}, hasPassword } = tables.get(`gates.${gate}`) ?? {};
   const sources = [table.plates].flat().map((each) => draftOf("source", each));
   const barrier = pinned(draftOf("barrier", table.barrier, hasPassword), offer);
-  const addSource = () => sources.push(draftOf("source")) && update();
+  const addSource = () => {
+    sources.push(draftOf("source"));
+    update();
+  };
   openDialog({
     title: gateName(gate),
     body: ({ lane = String(table.direction) }) => [

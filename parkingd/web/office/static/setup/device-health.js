@@ -34,7 +34,9 @@ export function devicesOf(rows) {
       reports,
     };
   });
-  return devices.sort((a, b) => Number(b.role === "camera") - Number(a.role === "camera"));
+  const cameras = devices.filter(({ role }) => role === "camera");
+  const others = devices.filter(({ role }) => role !== "camera");
+  return [...cameras, ...others];
 }
 
 /**

@@ -101,7 +101,8 @@ function summary(device) {
 
 /** @param {Device} device */
 function title(device) {
-  const own = device.name.split(".")[device.gate === undefined ? 1 : 3];
+  const [, id, , index] = device.name.split(".");
+  const own = device.gate === undefined ? id : index;
   return [roleName(device), own].filter(Boolean).join(" ");
 }
 

@@ -20,7 +20,7 @@ const DELIVERY_MS = 35_000;
 export function notificationsView() {
   return loaded(query("recipients"), ({ items }) =>
     /** @type {const} */ (["messages", "heartbeat"]).map((kind) => {
-      const rows = items.filter((it) => (it.service === "heartbeat") === (kind === "heartbeat"));
+      const rows = items.filter((it) => kindOf(it) === kind);
       return card(
         t(`notify.${kind}`),
         button(t(`notify.${kind}.add`), () => openAddDialog(kind, items)),
@@ -30,6 +30,11 @@ export function notificationsView() {
       );
     }),
   );
+}
+
+/** @param {Recipient} recipient */
+function kindOf({ service }) {
+  return service === "heartbeat" ? "heartbeat" : "messages";
 }
 
 /** @param {Recipient} recipient */

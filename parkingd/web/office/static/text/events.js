@@ -87,7 +87,8 @@ function decision(event) {
       };
     }
     case "unmatched_exit": {
-      const [title, detail] = [t("event.exited"), t("event.no_entry")];
+      const title = t("event.exited");
+      const detail = t("event.no_entry");
       return { icon: "exit", tone: "warn", title, detail, brief: t("event.no_entry.brief") };
     }
     case "denied": {
@@ -186,8 +187,8 @@ export function changeText(event) {
     key: lookUp(`setting.${setting}`),
     value: lookUp(`choice.${setting}.${event.new}`) ?? event.new ?? "",
   };
-  const moded = event.key?.match(/^gate-?(\d+)$/);
-  if (moded) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(moded[1])) });
+  const gateOfMode = event.key?.match(/^gate-?(\d+)$/)?.[1];
+  if (gateOfMode) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(gateOfMode)) });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
   const group = event.key?.match(/^spaces-(.+)/)?.[1];
   if (group) return t("change.group_spaces", { group, count: event.new });

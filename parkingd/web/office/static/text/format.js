@@ -8,6 +8,7 @@ import { locale, t } from "./translate.js";
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
 
+const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 export const BROWSER_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Map<string, Intl.DateTimeFormat>} Making a format takes far longer than using it. */
@@ -38,10 +39,10 @@ export function zoneName() {
 /** Names the zone of the page, if the browser and the car park have different ones. */
 export function zoneNote() {
   const zone = zoneName();
-  const isOwn = formatOf("en", { timeZone: zone }).resolvedOptions().timeZone === BROWSER_ZONE;
-  return isOwn && zone === (office().value?.lot?.time_zone ?? zone)
-    ? ""
-    : t("zone.shown", { zone });
+  const isBrowserZone =
+    formatOf("en", { timeZone: zone }).resolvedOptions().timeZone === BROWSER_ZONE;
+  const lotZone = office().value?.lot?.time_zone ?? zone;
+  return isBrowserZone && zone === lotZone ? "" : t("zone.shown", { zone });
 }
 
 /**
@@ -160,5 +161,5 @@ export function ago(time) {
 /** The weekdays of a ticket, such as `mon-fri`, in the language of the page. */
 export function translatedDays(days = "") {
   const own = t("plates.weekdays").split(" ");
-  return days.replace(/\w+/g, (day) => own["montuewedthufrisatsun".indexOf(day) / 3] ?? day);
+  return days.replace(/\w+/g, (day) => own[WEEKDAYS.indexOf(day)] ?? day);
 }

@@ -36,7 +36,7 @@ export function carActions(car) {
   const { plate, stays, listed, last, exits } = car;
   const isInside = stays.length > 0;
   const deniedAt = isWaiting(last) ? last?.gate : undefined;
-  const alike = (isWaiting(last) && last?.alike) || [];
+  const alike = isWaiting(last) ? (last?.alike ?? []) : [];
   const asRead = alike.length > 0 ? "car.let_in_as_read" : "car.let_in_at";
   return [
     last && alike.map((it) => offer(`as ${it.plate}`, letInButton(last, it, ""), entryText(it))),

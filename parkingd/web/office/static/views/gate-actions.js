@@ -68,7 +68,7 @@ function blocksAt(gate, more = []) {
  * @param {string} confirm
  * @param {(reason: string | null) => Promise<void>} act
  */
-async function passing(blocks, confirm, act) {
+async function confirmIfBlocked(blocks, confirm, act) {
   if (blocks.length === 0) return act(null);
   openDialog({
     title: t("block.title"),
@@ -84,7 +84,7 @@ async function passing(blocks, confirm, act) {
  * @param {JournalEvent} [last] The car that the gate's card shows.
  */
 export function pulse(gate, last) {
-  return passing(blocksAt(gate), t("block.open"), async (reason) => {
+  return confirmIfBlocked(blocksAt(gate), t("block.open"), async (reason) => {
     const answer = await change("pulse_gate", { gate, reason, ...onlyFor(last) });
     showDone(t("gate.opened", { gate: gateName(gate) }), answer);
   });
@@ -97,7 +97,7 @@ export function pulse(gate, last) {
  * @param {JournalEvent} [denial]
  */
 function letIn(plate, gate, entries, denial) {
-  return passing(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
+  return confirmIfBlocked(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
     const answer = await change("let_in", { plate, gate, reason, ...onlyFor(denial) });
     const car = isUnread(plate) ? t("car.unread") : plateText({ plate });
     showDone(t("gate.let_in.done", { plate: car, gate: gateName(gate) }), answer);
@@ -124,8 +124,10 @@ export async function letInTyped(plate, gate, denial) {
  * The ticket that a denied car very likely has: the only similar entry, whose car is not inside.
  * @param {JournalEvent} denial
  */
-export function likelyTicket({ alike: [first, second] = [] }) {
-  return second || first?.is_inside || first?.state === "blocked" ? undefined : first;
+export function likelyTicket({ alike = [] }) {
+  const [entry] = alike;
+  if (!entry || alike.length > 1) return undefined;
+  return entry.is_inside || entry.state === "blocked" ? undefined : entry;
 }
 
 /**

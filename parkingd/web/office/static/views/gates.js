@@ -135,7 +135,9 @@ function gateBadge({ gate, mode, owner, direction, entries_today: entries, exits
   // A gate that moves to another node has no owner for a moment, which is not worth a warning.
   const isReported = currentWarnings().some(({ code }) => code === "gates_unowned");
   if (owner === null && isReported) return h("span.badge", {}, t("gate.down"));
-  const cars = direction === "in" ? entries : direction === "out" ? exits : entries + exits;
+  let cars = entries + exits;
+  if (direction === "in") cars = entries;
+  if (direction === "out") cars = exits;
   return h("span.soft.small", {}, h("b", {}, number(cars)), ` ${t("gate.today")}`);
 }
 

@@ -52,7 +52,9 @@ export function pageTitle() {
   const down = outage();
   const news = [down && warningText(down), waitingText()].filter(Boolean).join(" ");
   const alert = isLost() ? t("status.offline") : news;
-  return `${alert ? `(!) ${alert}` : t(`tab.${currentView()[0]}`)} · ${lotName()}`;
+  if (alert) return `(!) ${alert} · ${lotName()}`;
+  const [tab] = currentView();
+  return `${t(`tab.${tab}`)} · ${lotName()}`;
 }
 
 export function page() {

@@ -126,8 +126,11 @@ function filterForm(filter, link) {
  */
 function rowsOf(events, { manual }) {
   const byDot = new Map(events.map((event) => [String(event.dot), event]));
-  const beside = (/** @type {JournalEvent} */ { dot }, /** @type {number} */ step) =>
-    dot && byDot.get(String([dot[0], dot[1] + step]));
+  const beside = (/** @type {JournalEvent} */ { dot }, /** @type {number} */ step) => {
+    if (!dot) return undefined;
+    const [replica, seq] = dot;
+    return byDot.get(String([replica, seq + step]));
+  };
   return events
     .filter((event) => event.type !== "action" || beside(event, -1)?.type !== "entered")
     .map((event) => {

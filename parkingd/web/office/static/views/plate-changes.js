@@ -24,17 +24,29 @@ const FACTS = [
   ["plates.note", (it) => it.reason],
 ];
 
+/**
+ * The different values that one fact has in these periods.
+ * @param {Change["after"]} periods
+ * @param {(period: Change["after"][number]) => string} fact
+ */
+function factText(periods, fact) {
+  const values = new Set(periods.map((period) => fact(period) || "–"));
+  return [...values].join(t("import.then"));
+}
+
 /** @param {Change} change */
 function difference({ change, before, after, takes_away: takesAway }) {
+  if (change !== "changed") {
+    const periods = change === "added" ? after : before;
+    const texts = FACTS.map(([, fact]) => factText(periods, fact));
+    return texts.filter((text) => text !== "–").join(" · ");
+  }
   const lines = FACTS.map(([label, fact]) => {
-    const [old, now] = [before, after].map((periods) =>
-      [...new Set(periods.map((it) => fact(it) || "–"))].join(t("import.then")),
-    );
-    if (change !== "changed") return (old || now) !== "–" && (old || now);
+    const old = factText(before, fact);
+    const now = factText(after, fact);
     const value = h("b", { class: takesAway && "bad" }, now);
     return old !== now && h("p", {}, `${t(label)}: ${old} → `, value);
   }).filter(Boolean);
-  if (change !== "changed") return lines.join(" · ");
   return lines.length > 0 ? lines : t("import.times");
 }
 

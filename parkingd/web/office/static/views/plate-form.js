@@ -183,8 +183,10 @@ export function openPlateDialog(entry) {
  * @param {Period} period The entry itself, or one of its later periods.
  */
 function openPeriodDialog(entry, period) {
-  const [plate, isFirst] = [entry.plate, period === entry];
-  const [initial, later] = [{ ...valuesOf(period), plate }, isFirst ? entry.later : []];
+  const { plate } = entry;
+  const isFirst = period === entry;
+  const initial = { ...valuesOf(period), plate };
+  const later = isFirst ? entry.later : [];
   const link = { class: "link" };
   const laterRow = (/** @type {Period} */ next) =>
     h(
@@ -217,7 +219,8 @@ function openPeriodDialog(entry, period) {
       const edited = edits(initial, typed);
       const own = { ...edited, period: startOf(period) };
       const answer = await merge(plate, own, period.zone, endsLater ? true : undefined);
-      for (const next of endsLater ? [] : later) {
+      const remaining = endsLater ? [] : later;
+      for (const next of remaining) {
         const shared = sharedEdits(edited, initial, valuesOf(next));
         if (Object.keys(shared).length > 0)
           await merge(plate, { ...shared, period: startOf(next) }, next.zone);
@@ -267,7 +270,8 @@ function openMoveDialog({ plate: old }) {
 
 /** @param {ListedPlate} entry */
 function openRenewalDialog(entry) {
-  const [plate, last] = [entry.plate, entry.later.at(-1) ?? entry];
+  const { plate } = entry;
+  const last = entry.later.at(-1) ?? entry;
   const initial = valuesOf({ ...last, valid_from: last.until, until: null });
   openDialog({
     title: `${t("plates.later")}: ${plate}`,
@@ -313,8 +317,8 @@ function openRemoveDialog(entry, period) {
     confirm: t("form.remove"),
     style: "danger",
     submit: async () => {
-      for (const start of period ? renewalsOf(entry, period) : [])
-        await change("list_remove", { plate, period: start });
+      const renewals = period ? renewalsOf(entry, period) : [];
+      for (const start of renewals) await change("list_remove", { plate, period: start });
       const answer = await change("list_remove", { plate, period: period?.valid_from });
       showDone(t(period ? "plates.saved" : "plates.removed", { plate }), answer);
     },

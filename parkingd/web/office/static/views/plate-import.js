@@ -114,7 +114,8 @@ async function base64(file) {
 function openPreview(args, found) {
   const offered = Object.entries(found.offered);
   const cars = Object.entries(found.car_columns ?? {}).map(([name, use]) => `${use}=${name}\n`);
-  let [reading, progress] = [args, ""];
+  let reading = args;
+  let progress = "";
   const reread = async () => {
     const sent = reading;
     const answer = await post("list_preview", sent);
@@ -177,26 +178,40 @@ function openPreview(args, found) {
 }
 
 /**
- * After a failure the whole import can be repeated: unchanged entries are skipped.
+ * The rows of each request. All periods of one plate are in the same request.
+ * @param {ListPreview["changes"]} changes
+ */
+function batchesOf(changes) {
+  const batches = [];
+  /** @type {ListPreview["items"]} */
+  let rows = [];
+  for (const { plate, after } of changes) {
+    rows.push(...after.map((period) => ({ plate, ...period })));
+    if (rows.length >= BATCH_ROWS) {
+      batches.push(rows);
+      rows = [];
+    }
+  }
+  if (rows.length > 0) batches.push(rows);
+  return batches;
+}
+
+/**
+ * Sends an import. After a failure the whole import can be repeated: unchanged entries are skipped.
  * @param {ListPreview} preview
  * @param {(done: number) => boolean} goesOn Asked before each request.
  */
 async function send({ items, changes, removals, unchanged }, goesOn) {
   const inFile = new Set(items.map((item) => item.plate));
-  const waiting = changes.filter(({ plate }) => inFile.has(plate));
+  const writes = changes.filter(({ plate }) => inFile.has(plate));
   const dropped = new Set(changes.map((it) => it.plate).filter((plate) => !inFile.has(plate)));
-  const [total, warnings] = [{ accepted: 0, removed: 0, unchanged }, new Map()];
+  const total = { accepted: 0, removed: 0, unchanged };
+  const warnings = new Map();
   const requests = removals.map((removal) => async () => {
     await change("list_remove", removal);
-    total.removed += Number(dropped.delete(removal.plate));
+    if (dropped.delete(removal.plate)) total.removed += 1;
   });
-  while (waiting.length > 0) {
-    /** @type {typeof items} */
-    const rows = [];
-    while (waiting.length > 0 && rows.length < BATCH_ROWS) {
-      for (const { plate, after } of waiting.splice(0, 1))
-        rows.push(...after.map((period) => ({ plate, ...period })));
-    }
+  for (const rows of batchesOf(writes)) {
     requests.push(async () => {
       const answer = await post("list_rows", { rows });
       const saved = new Set(rows.map((row) => row.plate));
@@ -206,7 +221,9 @@ async function send({ items, changes, removals, unchanged }, goesOn) {
         if (!SHOWN.includes(remark.code)) warnings.set(remark.text, remark);
     });
   }
-  while (requests.length > 0 && goesOn(total.accepted + total.removed)) await requests.shift()?.();
-  if (requests.length > 0) showError(t("import.stopped", total));
-  else showRemarks(t("import.done", total), [...warnings.values()].slice(0, 8));
+  for (const request of requests) {
+    if (!goesOn(total.accepted + total.removed)) return showError(t("import.stopped", total));
+    await request();
+  }
+  showRemarks(t("import.done", total), [...warnings.values()].slice(0, 8));
 }

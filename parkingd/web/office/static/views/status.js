@@ -40,7 +40,8 @@ export function statusLine() {
   }
   if (!now) return line("good", message(""));
   const live = h("small.wide", {}, `${now.node} · ${time}`);
-  const [waiting, count] = [waitingLink(), now.warnings.length];
+  const waiting = waitingLink();
+  const count = now.warnings.length;
   const details = (/** @type {string} */ label) =>
     count > 0 && h("button.link", { onclick: openWarnings }, label);
   const all = details(t("status.count", { count }));

@@ -51,7 +51,8 @@ function chime() {
   if (!audio || !wantsSound()) return;
   for (const [index, frequency] of CHIME_HZ.entries()) {
     const startS = audio.currentTime + index * 0.3;
-    const [tone, volume] = [new OscillatorNode(audio, { frequency }), new GainNode(audio)];
+    const tone = new OscillatorNode(audio, { frequency });
+    const volume = new GainNode(audio);
     volume.gain.setValueAtTime(0.4, startS).exponentialRampToValueAtTime(0.001, startS + 1);
     tone.connect(volume).connect(audio.destination);
     tone.start(startS);
