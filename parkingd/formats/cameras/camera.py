@@ -78,7 +78,8 @@ class Camera:
     @property
     def availability_topic(self) -> str:
         """Empty if the format has none, or if `topic` may be that of several senders."""
-        prefix, last = self.topic.rpartition("/")[0], self.format.availability
+        prefix = self.topic.rpartition("/")[0]
+        last = self.format.availability
         return f"{prefix}/{last}" if prefix and last and "+" not in prefix else ""
 
     def without_car(self, message: Message) -> Heartbeat | PassedOver | None:
@@ -98,10 +99,11 @@ class Camera:
         if known.signature and not has(message, known.signature):
             what = f"the message does not have the format {self.given['format']}"
             raise UsageError(Coded(what, OTHER_FORMAT), _contents(message))
-        name = {path: it for path, it in known.only.items() if path == known.camera}
-        if mismatch(message, name) is not None and has(message, known.camera):
+        name_condition = {path: it for path, it in known.only.items() if path == known.camera}
+        is_own_camera = mismatch(message, name_condition) is None
+        if not is_own_camera and has(message, known.camera):
             return PassedOver(reason, "other_camera")
-        is_own_car = has(message, known.plate) and mismatch(message, name) is None
+        is_own_car = is_own_camera and has(message, known.plate)
         return PassedOver(reason, "filtered" if is_own_car else "no_car")
 
     def plate_of(self, message: Message, notes: Notes) -> str:
@@ -112,8 +114,10 @@ class Camera:
             error = _missing(message, known.plate, "plate")
             only = f'only = {{ "{known.plate}" = "*" }}'
             raise UsageError(str(error), f"{error.hint}; to pass over keep-alives, add {only}")
-        if known.is_tag and not (text := tag_key(text or "")):
-            raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
+        if known.is_tag:
+            text = tag_key(text or "")
+            if not text:
+                raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
         key = normalise_plate(text or "")
         if text is None or key is None or key in UNREAD_WORDS or meets(message, known.no_plate):
             notes.why.append(f"{shown(known.plate)} has no readable plate, and the car counts")
@@ -139,10 +143,11 @@ class Camera:
         text = (found or "").lower()
         angle = _number(text)
         sectors = [(ANGLES.fullmatch(key), way) for key, way in self.directions.items()]
-        way = self.directions.get(text) or next(
-            (way for span, way in sectors if span and angle is not None and _covers(span, angle)),
-            text if text in OPPOSITE and (self.is_two_way or not self.directions) else None,
-        )
+        way = self.directions.get(text)
+        if way is None and angle is not None:
+            way = next((way for span, way in sectors if span and _covers(span, angle)), None)
+        if way is None and text in OPPOSITE and (self.is_two_way or not self.directions):
+            way = text
         if way is not None:
             value = redacted(text) if angle is None or angle > 360 else f"{angle:g}"
             notes.why.append(f"{shown(path)} is {value}, which means {way}")
@@ -169,7 +174,9 @@ class Camera:
         if (value := _number(text.removesuffix("%"))) is None:
             notes.why.append(f"{shown(path)} is not a number, so confidence_min is not applied")
             return True
-        percent = round(value * 100 / (top or (1 if value <= 1 else 100)), 6)
+        if not top:
+            top = 1 if value <= 1 else 100
+        percent = round(value * 100 / top, 6)
         is_confident = percent >= self.confidence_min
         verdict = "reaches" if is_confident else "makes the plate unreadable, being below"
         notes.why.append(

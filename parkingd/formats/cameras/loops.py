@@ -22,7 +22,8 @@ class LoopState:
 
     def without_car(self, message: Message) -> PassedOver | None:
         """Note the state, and say why it is no new car. Raises UsageError."""
-        path, given = self._camera.format.state, self._camera.given
+        path = self._camera.format.state
+        given = self._camera.given
         if not path or not (message or "state" in given):
             return None
         if text_at(message, path) is None:

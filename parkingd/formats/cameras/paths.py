@@ -49,7 +49,8 @@ def mismatch(message: Message, conditions: Mapping[str, str]) -> str | None:
         items = next(filter(None, (_items(message, it) for it in path.split("|"))), None)
         if items is None:
             return f"{shown(path)} is missing"
-        found, accepted = list(_texts(items)) or [""], {wanted.lower(), *wanted.lower().split("|")}
+        found = list(_texts(items)) or [""]
+        accepted = {wanted.lower(), *wanted.lower().split("|")}
         if wanted != "*" and accepted.isdisjoint(map(str.lower, found)):
             return f"{shown(path)} is {redacted(found[0])}, not {wanted!r}"
     return None
@@ -102,7 +103,9 @@ def _items(message: Message, path: str) -> list[object]:
     todo: list[tuple[object, list[str]]] = [(message, path.split("."))]
     for value, names in todo:
         if isinstance(value, list) and names and names[0].isdecimal():
-            todo += [(it, names[1:]) for it in value[int(names[0]) :][:1]]
+            index = int(names[0])
+            if index < len(value):
+                todo.append((value[index], names[1:]))
         elif isinstance(value, list):
             todo += [(it, names) for it in value]
         elif names and isinstance(value, dict):

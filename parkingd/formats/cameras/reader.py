@@ -111,7 +111,8 @@ class CameraReader:
 
         ``arrived_s``: by the node's wall clock. ``address``: fields that came beside the body.
         """
-        known, fields = self.camera.format, dict(address or {})
+        known = self.camera.format
+        fields = dict(address or {})
         try:
             messages = read_messages(content_type, body.finish())
             if known.is_tag or known.is_loop:
@@ -131,20 +132,22 @@ class CameraReader:
         if len(cars) > CARS_MAX:
             reason = f"more than {CARS_MAX} cars in a request"
             return [NotUnderstood(reason, f"send {CARS_MAX} at most")]
-        found: list[Reading] = []
+        readings: list[Reading] = []
         numbers: Counter[bytes] = Counter()
         with self._lock:
             for car in cars:
                 try:
-                    found.append(self._reading(car, arrived_s, numbers))
+                    readings.append(self._reading(car, arrived_s, numbers))
                 except UsageError as error:
-                    found.append(NotUnderstood(str(error), error.hint))
-        for further in [it for it in found if isinstance(it, Car) and "camera" in it.args][1:]:
+                    readings.append(NotUnderstood(str(error), error.hint))
+        passing_cars = [it for it in readings if isinstance(it, Car) and "camera" in it.args]
+        for further in passing_cars[1:]:
             further.args["is_beside"] = not self.camera.format.has_candidates
-        return found
+        return readings
 
     def _reading(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Reading:
-        camera, notes = self.camera, Notes()
+        camera = self.camera
+        notes = Notes()
         self._echo(message)
         stamp = parse_stamp(text_at(message, camera.format.time) or "", camera.zone, arrived_s)
         if (other := camera.without_car(message)) is not None:
@@ -153,7 +156,8 @@ class CameraReader:
             return other
         if camera.format.is_loop:
             return self._loop.without_car(message) or self._loop_car(message, arrived_s, numbers)
-        text, gate = camera.plate_of(message, notes), camera.gate_of(message)
+        text = camera.plate_of(message, notes)
+        gate = camera.gate_of(message)
         passage = self._passage(message, numbers)
         same = (it for it in self._newest(arrived_s) if passage and it.passage == passage)
         earlier = next(same, None)
@@ -185,7 +189,8 @@ class CameraReader:
             verb = "track"
             notes.why.append("the car has gone, so it is recorded without a decision")
         if age_s is None and late_s is not None:
-            age_s, seen = late_s, seen._replace(is_late=True)
+            age_s = late_s
+            seen = seen._replace(is_late=True)
             notes.why.append(f"the message is {late_s:.0f} s late, so it opens no barrier")
         args = _args(verb, gate, seen, age_s) | _view(camera, verb, seen, earlier, notes)
         if camera.is_replicated and not camera.topic:
@@ -202,12 +207,16 @@ class CameraReader:
 
     def _loop_car(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Car:
         """Without a barrier a denied car would come in uncounted, so it is not decided."""
-        camera, gate = self.camera, self.camera.gate_of(message)
-        way = (camera.is_two_way and camera.direction_of(message, Notes())) or camera.direction
+        camera = self.camera
+        gate = camera.gate_of(message)
+        stated_way = camera.direction_of(message, Notes()) if camera.is_two_way else None
+        way = stated_way or camera.direction
         entry = "enter" if camera.ask and self._has_barrier(gate) else "track"
         args = {"plate": NO_READING, "gate": gate, "camera": camera.name[:NAME_LENGTH_MAX]}
-        if (id_ := self._passage(message, numbers)) or not camera.topic:
-            args["request"] = id_ or _hash(repr((camera.name, gate, way, int(arrived_s))))
+        if passage := self._passage(message, numbers):
+            args["request"] = passage
+        elif not camera.topic:
+            args["request"] = _hash(repr((camera.name, gate, way, int(arrived_s))))
         return Car(entry if way == IN else "exit", args, ("the loop reports a car",))
 
     def _id_of_copies(self, verb: str, gate: int, seen: _Seen) -> bytes:
@@ -215,7 +224,7 @@ class CameraReader:
         numbered, because they are no copies."""
         period = seen.arrived_s // COPIES_S
         number = sum(
-            it.text == seen.text and it.arrived_s // COPIES_S == period for it in self._recent
+            1 for it in self._recent if it.text == seen.text and it.arrived_s // COPIES_S == period
         )
         return _hash(repr((self.camera.name, verb, gate, seen.text, seen.plate, period, number)))
 
@@ -290,12 +299,15 @@ def _verb(camera: Camera, seen: _Seen, notes: Notes) -> str:
     if seen.direction is None:
         notes.why.append(f"the message gives no direction, and the default is {camera.direction}")
     direction = seen.direction if seen.direction and camera.is_two_way else camera.direction
-    return "exit" if direction != IN else "enter" if camera.ask else "track"
+    if direction != IN:
+        return "exit"
+    return "enter" if camera.ask else "track"
 
 
 def _rear_plates_warning(camera: Camera) -> str:
     forward, back = camera.direction, OPPOSITE[camera.direction]
-    away, towards = (*camera.format.away, back)[0], (*camera.format.towards, forward)[0]
+    away = camera.format.away[0] if camera.format.away else back
+    towards = camera.format.towards[0] if camera.format.towards else forward
     return (
         f"{away!r} is taken for the way {forward}, as if the camera read rear plates: write "
         f'directions = {{ {away} = "{forward}", {towards} = "{back}" }}, or the reverse'
@@ -311,7 +323,9 @@ def _args(verb: str, gate: int, seen: _Seen, age_s: float | None) -> dict[str, o
     if seen.passage is not None:
         revision = max(0, seen.stamp.face_ms) if seen.stamp else 0
         args["request"] = _hash(repr((seen.passage, verb, seen.text, seen.plate, revision)))
-        args |= {"passage": seen.passage} | ({"revision": revision} if revision else {})
+        args["passage"] = seen.passage
+        if revision:
+            args["revision"] = revision
     return args
 
 
@@ -322,7 +336,8 @@ def _view(
     if verb == "back_out":
         return {"is_entry": camera.direction == IN}
     is_only = camera.format.may_be_only_last and (earlier is None or earlier.is_last)
-    if is_gone := seen.is_last and not is_only:
+    is_gone = seen.is_last and not is_only
+    if is_gone:
         notes.why.append("the car is out of sight, so the message opens no barrier")
     is_assumed = camera.is_two_way and seen.direction is None
     return {"camera": camera.name[:NAME_LENGTH_MAX], "is_gone": is_gone, "is_assumed": is_assumed}

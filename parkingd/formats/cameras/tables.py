@@ -85,7 +85,9 @@ def _camera(name: str, table: object, where: str, *, is_replicated: bool = False
             )
     given = _Table(table, where)
     known = _format(given)
-    for key in sorted(table.keys() & (_PLATE_KEYS if known.is_loop else _LOOP_KEYS)):
+    misplaced_keys = table.keys() & (_PLATE_KEYS if known.is_loop else _LOOP_KEYS)
+    if misplaced_keys:
+        key = min(misplaced_keys)
         use = "not" if known.is_loop else "only"
         raise ConfigError(f'{where}: {key} is {use} for format = "loop"', "omit it")
     if known.time and not known.id and (is_replicated or given.topic()):
@@ -133,14 +135,17 @@ def _format(given: _Table) -> Format:
     # A condition on the same field replaces that of the format.
     only |= {path: it for path, it in known.only.items() if not only.keys() & path.split("|")}
     only |= given.condition("camera", known.camera) | given.condition("in_zone", known.zones)
-    state, occupied = given.value("state", str, bool), given.value("occupied", str, int, bool)
+    state = given.value("state", str, bool)
+    if state is False:
+        state = ""
+    occupied = given.value("occupied", str, int, bool)
     confidence = given.value("confidence", str) or known.confidence
     is_usual = confidence in (known.confidence, *known.confidence.split("|"))
     return replace(
         known,
         only=only,
         plate="" if known.is_loop else given.required("plate", plate or known.plate, hint),
-        state=state if isinstance(state, str) else "" if state is False else known.state,
+        state=state if isinstance(state, str) else known.state,
         occupied=str(occupied) if known.is_loop and occupied not in (None, "") else known.occupied,
         id=given.id() or known.id,
         time=known.time if time is None else time or "",
@@ -161,7 +166,7 @@ def _with_paths(known: Format, plate: str | None, time: str | None) -> Format:
         return known
     only = {f"{path}|{plate}" if it == "*" else path: it for path, it in known.only.items()}
     # A tag reader with a path of its own has no known messages.
-    signature = "" if known.is_tag else known.signature and f"{known.signature}|{plate}"
+    signature = f"{known.signature}|{plate}" if known.signature and not known.is_tag else ""
     return replace(known, only=only, signature=signature)
 
 
@@ -243,10 +248,13 @@ class _Table:
 
     def condition(self, key: str, path: str) -> dict[str, str]:
         """The condition that this path has the value of this key; empty if the key is absent."""
-        if (value := self.value(key, str, int)) is not None and not path:
+        value = self.value(key, str, int)
+        if value is None:
+            return {}
+        if not path:
             what = f"this format names no {key.removeprefix('in_')}"
             raise self._invalid(key, f'{what}: write only = {{ PATH = "NAME" }}')
-        return {} if value is None else {path: str(value)}
+        return {path: str(value)}
 
     def confidence_max(self) -> float | None:
         """The top of the camera's scale; None if the key is absent."""
