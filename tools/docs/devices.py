@@ -28,7 +28,7 @@ def reference() -> str:
         ]
         for name, key in keys.items():
             if name not in shared:
-                required = "; required" * key.is_required
+                required = "; required" if key.is_required else ""
                 lines.append(f"- `{name}` ({key.wanted}{required}): {key.about}")
         if shared:
             names = ", ".join(f"`{name}`" for name in shared)

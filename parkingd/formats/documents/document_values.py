@@ -194,7 +194,7 @@ def period_item(period: Ticket) -> Document:
         "until": None if period.until_ms is None else rfc3339(period.until_ms),
         "group": period.group,
         "reason": period.reason,
-        **_term_fields(*period.terms[:5]),
+        **_term_fields(period.from_ms, period.days, period.hours, period.zone, period.permit),
         "holder": period.holder,
     }
 
@@ -202,10 +202,11 @@ def period_item(period: Ticket) -> Document:
 def periods_of(entry: Document) -> list[Ticket]:
     """The stored periods in an item of the answer to `list`."""
 
+    def limit_ms(text: str | None) -> int | None:
+        return None if text is None else ms_of(datetime.fromisoformat(text))
+
     def period(it: Document) -> Ticket:
-        start, end = (
-            at and ms_of(datetime.fromisoformat(at)) for at in (it["valid_from"], it["until"])
-        )
+        start, end = limit_ms(it["valid_from"]), limit_ms(it["until"])
         texts = {name: it[name] for name in Ticket._fields if name in it}
         return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
 

@@ -16,6 +16,7 @@ from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.api.outcomes import Outcome
 from parkingd.protocol.devices.endpoints import barrier_name
 from parkingd.protocol.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.protocol.values.lines import Occurrence
@@ -84,7 +85,9 @@ def with_record(
         found = _gate_event(queries, event, now, by_hand)
         if found.get("is_waiting") and event is not past.cars[event["gate"]][0]:
             found["is_waiting"] = False
-        return found | ({"picture": id_} if (id_ := picture_of(event)) else {})
+        if picture_id := picture_of(event):
+            found["picture"] = picture_id
+        return found
 
     return past._replace(cars={gate: list(map(completed, it)) for gate, it in past.cars.items()})
 
@@ -107,30 +110,37 @@ def _with_plate(
 ) -> Document:
     """The event with what the record has about its plate."""
     plate = event["plate"]
-    facts, listed = queries.plate(plate), _listed(queries, plate, now)
+    facts = queries.plate(plate)
+    listed = _listed(queries, plate, now)
     more: Document = {"text": facts.text, "listed": listed, "group": listed and listed["group"]}
     if event.get("reason") == Denial.ALREADY_INSIDE:
         more["inside_since"] = _time(facts.since_ms)
     if event["type"] == "denied":
-        times = [rfc3339(facts.passed_ms)]
+        passed_at = [rfc3339(facts.passed_ms)]
         if listed is None:  # A listed plate is no misreading, however similar those of a fleet are.
-            alike = {it: queries.plate(it) for it in queries.alike(plate, now)}
-            more["alike"] = [
-                entry | {"is_inside": it.since_ms is not None and not it.is_gone}
-                for key, it in alike.items()
-                if (entry := _listed(queries, key, now))
-                and (entry["access"] == "allow" or entry["state"] == "blocked")
-            ]
-            times += [rfc3339(it.since_ms or 0) for it in alike.values()]
-            times += [it["time"] for it in by_hand if plate_distance(plate, it["plate"])]
-        more["has_passed"] = max(times) > event["time"]
+            more["alike"] = []
+            for similar_plate in queries.alike(plate, now):
+                similar = queries.plate(similar_plate)
+                passed_at.append(rfc3339(similar.since_ms or 0))
+                entry = _listed(queries, similar_plate, now)
+                if entry and (entry["access"] == "allow" or entry["state"] == "blocked"):
+                    is_inside = similar.since_ms is not None and not similar.is_gone
+                    more["alike"].append(entry | {"is_inside": is_inside})
+            passed_at += [it["time"] for it in by_hand if plate_distance(plate, it["plate"])]
+        more["has_passed"] = max(passed_at) > event["time"]
     return {name: value for name, value in more.items() if value or name == "alike"} | event
 
 
 def _listed(queries: OfficeQueries, plate: str, now: Now) -> Document | None:
     if (found := queries.entry(plate, now)) is None:
         return None
-    return {**to_document(found[0])[1]["items"][0], "state": found[1]}
+    page, state = found
+    return {**_body(page)["items"][0], "state": state}
+
+
+def _body(outcome: Outcome) -> Document:
+    _, body = to_document(outcome)
+    return body
 
 
 def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
@@ -147,13 +157,13 @@ def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Docume
             "exits_today": exits.get(row["gate"], 0),
             "cars": cars.get(row["gate"], []),
         }
-        for row, lane in zip(to_document(view.gates)[1]["items"], view.lanes, strict=True)
+        for row, lane in zip(_body(view.gates)["items"], view.lanes, strict=True)
     ]
     return {
         **site._asdict(),
-        "lot": view.lot and to_document(view.lot)[1],
+        "lot": view.lot and _body(view.lot),
         "gates": gates,
-        "devices": to_document(view.devices)[1]["items"],
+        "devices": _body(view.devices)["items"],
         "warnings": list(map(_warning, view.warnings)),
         "changes": changes,
         "members": [

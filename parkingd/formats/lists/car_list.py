@@ -267,7 +267,7 @@ class CarList:
         """Warnings about the rows that `rows` has returned."""
         return [
             f"{text}: {', '.join(shown)}"
-            + (f" and {count - len(shown)} more" * (count > len(shown)))
+            + (f" and {count - len(shown)} more" if count > len(shown) else "")
             for text, (count, shown) in self._warnings.items()
         ]
 

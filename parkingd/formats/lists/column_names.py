@@ -251,7 +251,9 @@ def name_of(text: str) -> Name | None:
     if is_entry != is_exit and rest <= {Name.TIME, Name.DATE}:
         return Name.EXIT_TIME if is_exit else Name.ENTRY_TIME
     if is_entry != is_exit and rest & {Name.GATE, Name.DEVICE}:
-        return Name.EXIT_GATE if is_exit else Name.DEVICE if len(rest) == 1 else None
+        if is_exit:
+            return Name.EXIT_GATE
+        return Name.DEVICE if len(rest) == 1 else None
     if _EXIT_STEM.search(plain(text)) or ("out" in words and "outof" not in plain(text)):
         return Name.EXIT_OTHER
     return Name.STATE if "." in text and name_of(text.rpartition(".")[2]) is Name.STATE else None
@@ -289,7 +291,7 @@ def count_known_names(cells: Sequence[str]) -> int:
     because the line is then data."""
     if any(letter.isdecimal() for cell in cells for letter in cell):
         return 0
-    return sum(name_of(cell) not in (None, Name.PLATE, Name.PLATE_VARIANT) for cell in cells)
+    return sum(1 for cell in cells if name_of(cell) not in (None, Name.PLATE, Name.PLATE_VARIANT))
 
 
 class Columns(NamedTuple):
@@ -319,8 +321,8 @@ class Columns(NamedTuple):
 def header_rank(cells: Sequence[str], choices: Choices = NO_CHOICES) -> int:
     """How many of these cells name a column; 0 if they are not a header."""
     named = {folded(column) for _, column in choices.columns if not column.isdecimal()}
-    count = sum(folded(cell) in named for cell in cells)
+    count = sum(1 for cell in cells if folded(cell) in named)
     if count or Columns.of(cells):
-        return count + sum(name_of(cell) is not None for cell in cells)
+        return count + sum(1 for cell in cells if name_of(cell) is not None)
     known = count_known_names(cells) if Columns.of(cells, choices) else 0
     return known if known > 1 else 0  # One such word may be a direction.

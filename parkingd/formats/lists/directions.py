@@ -60,7 +60,9 @@ def direction_of(cell: str, choices: Choices) -> str | None:
     if (chosen := choices.meaning(cell)) is not None:
         return chosen
     word = "".join(word for word in words_of(cell) if word not in _NEUTRAL)
-    return IN if word in INWARD else OUT if word in OUTWARD else None
+    if word in INWARD:
+        return IN
+    return OUT if word in OUTWARD else None
 
 
 def _words(column: Column) -> list[str]:
@@ -145,10 +147,13 @@ class DirectionFinder:
         repeats = 0
         changed: list[str] = []
         for plate, cell in self._pairs(self._plate, column.place):
-            if cell:
-                repeats += plate in last
-                changed += [plate] * (last.get(plate, cell) != cell)
-                last[plate] = cell
+            if not cell:
+                continue
+            if plate in last:
+                repeats += 1
+                if last[plate] != cell:
+                    changed.append(plate)
+            last[plate] = cell
         return len(set(changed)) >= least and 2 * len(changed) > repeats
 
     def _require_agreement(self, one: Column, other: Column) -> None:

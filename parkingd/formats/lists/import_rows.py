@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import accumulate, compress, islice
+from itertools import accumulate, islice
 from operator import ge, itemgetter
 from typing import Any, Final, NamedTuple, TypeVar
 
@@ -102,7 +102,9 @@ class _Events:
     """The events of a list, by column. A car with only one row needs no work of its own."""
 
     def __init__(self, rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> None:
-        self._rows, self._written_ms, self._day = rows, written_ms, day
+        self._rows = rows
+        self._written_ms = written_ms
+        self._day = day
         self._keys = [normalise_plate(plate) or plate for plate in map(_plate_of, rows)]
         own = [row.at_ms for row in rows]
         self._has_times = own.count(None) < len(own)
@@ -114,7 +116,8 @@ class _Events:
         """Apply the rules of `in_order`."""
         if self._has_times and is_newest_first(self._rows):
             self._reorder(range(len(self._rows))[::-1])
-        keys, repeated = self._keys, set()
+        keys = self._keys
+        repeated = set()
         if len(set(keys)) < len(keys):
             repeated = {key for key, count in Counter(keys).items() if count > 1}
         if self._has_times:
@@ -134,22 +137,13 @@ class _Events:
             else:
                 line, plate, gate, since_ms, _, entry_gate = row
                 request = key_request(key, gate, since_ms, when, True)
-                yield (
-                    line,
-                    plate,
-                    gate,
-                    since_ms,
-                    request,
-                    at_ms,
-                    *([entry_gate] if entry_gate else []),
-                )
+                sent = (line, plate, gate, since_ms, request, at_ms)
+                yield (*sent, entry_gate) if entry_gate else sent
 
     def _places_of(self, keys: set[str]) -> list[int]:
-        return (
-            list(compress(range(len(self._keys)), map(keys.__contains__, self._keys)))
-            if keys
-            else []
-        )
+        if not keys:
+            return []
+        return [place for place, key in enumerate(self._keys) if key in keys]
 
     def _borrow_times(self, places: list[int]) -> None:
         """Give each of these rows that has no time the time of the next row of its car."""
@@ -163,11 +157,10 @@ class _Events:
 
     def _sort_by_time(self) -> None:
         """Within a millisecond, the end of a stay that began earlier comes first."""
-        ranks = [
-            2 * at_ms
-            - (row.since_ms is not None and row.since_ms < at_ms and row.at_ms is not None)
-            for row, at_ms in zip(self._rows, self._times, strict=True)
-        ]
+        ranks = []  # Two for each millisecond: integers sort faster than pairs.
+        for row, at_ms in zip(self._rows, self._times, strict=True):
+            ends_stay = row.since_ms is not None and row.since_ms < at_ms and row.at_ms is not None
+            ranks.append(2 * at_ms - 1 if ends_stay else 2 * at_ms)
         self._reorder(sorted(range(len(ranks)), key=ranks.__getitem__))
 
     def _reorder(self, order: Sequence[int]) -> None:
@@ -185,12 +178,20 @@ class _Events:
             is_entry, is_timed = isinstance(row, Row), row.at_ms is not None
             was_exit = before >= 0 and isinstance(self._rows[before], LeftRow)
             is_other_car = not is_timed and key in UNREAD_WORDS
-            step = step + ((was_exit and is_entry) or is_other_car) if last_ms == at_ms else 0
-            when = at_ms + step if is_timed else f"{self._day}+{step}" if step else self._day
+            if last_ms != at_ms:
+                step = 0
+            elif (was_exit and is_entry) or is_other_car:
+                step += 1
+            when: int | str
+            if is_timed:
+                when = at_ms + step
+            else:
+                when = f"{self._day}+{step}" if step else self._day
             follows_entry = before >= 0 and is_entry and not (was_exit or is_timed or is_other_car)
             if follows_entry and at_ms == self._written_ms:
                 previous, when = self._rows[before], self._whens[before]
-                if previous[2:] != row[2:]:  # This gives the id of `successor_request`.
+                if (previous.gate, previous.since_ms) != (row.gate, row.since_ms):
+                    # This gives the id of `successor_request`.
                     step += 1
                     since_ms = None if previous.since_ms is None else self._times[before]
                     when = key_request(key, previous.gate, since_ms, when, False).hex()
@@ -214,15 +215,8 @@ def listed_row(
     terms: Terms,
 ) -> SentRow:
     """A row of the list of known plates. Without terms, a daemon of version 0.2.0 accepts it."""
-    return (
-        line,
-        plate,
-        is_denied,
-        until_ms,
-        group,
-        reason,
-        *(() if terms == NO_TERMS else terms.packed),
-    )
+    row = (line, plate, is_denied, until_ms, group, reason)
+    return row if terms == NO_TERMS else (*row, *terms.packed)
 
 
 RowT = TypeVar("RowT", bound=SentRow)
@@ -235,7 +229,11 @@ def in_batches(
     ``rows_each``: each row is sent as up to this many."""
     rows = iter(rows)
     batch: list[RowT] = []
-    while batch := batch + list(islice(rows, max(1, IMPORT_ROWS_MAX // rows_each) - len(batch))):
+    rows_max = max(1, IMPORT_ROWS_MAX // rows_each)
+    while True:
+        batch += islice(rows, rows_max - len(batch))
+        if not batch:
+            return
         texts = list(map(text_of, batch))
         count = len(batch)
         if ROW_BYTES * count + _size_of("".join(texts)) > BATCH_BYTES_MAX:

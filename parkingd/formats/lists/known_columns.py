@@ -200,8 +200,11 @@ class Layout:
 
     def _access_columns(self, others: list[Column]) -> dict[Column, dict[str, Access]]:
         access = self.fields.get("access")
-        free_text = ["group"] * (not self.is_export)
-        free_text += ["reason"] * (not self.is_export and "reason" not in self._chosen.values())
+        free_text = []
+        if not self.is_export:
+            free_text.append("group")
+            if "reason" not in self._chosen.values():
+                free_text.append("reason")
         read = [self.fields[field] for field in ("access", *free_text) if field in self.fields]
         found = {column: self._meanings(column) for column in (*read, *others)}
         return {

@@ -17,7 +17,9 @@ def resolve(
     """One row for each period of this plate, ordered by start, and the rows that are left out."""
 
     def rank(row: PlateRow) -> tuple[bool, bool, bool, int]:
-        return row.ticket.end > now_ms, bool(row.is_denied), row.ticket.start <= now_ms, row.line
+        is_unexpired = row.ticket.end > now_ms
+        has_begun = row.ticket.start <= now_ms
+        return is_unexpired, bool(row.is_denied), has_begun, row.line
 
     used: list[PlateRow] = []
     left_out: list[BadRow | SkippedRow] = []
@@ -31,12 +33,8 @@ def resolve(
                 reason = Coded(f"too many periods: {PERIODS_MAX} for a plate", "too_many_periods")
                 left_out.append(BadRow(farthest.line, reason))
         elif rival.ticket == row.ticket or row.ticket.end <= rival.ticket.start:
-            left_out.append(
-                SkippedRow(
-                    row.line,
-                    Coded(f"{key} is also in line {rival.line}", "repeats_line", line=rival.line),
-                )
-            )
+            reason = Coded(f"{key} is also in line {rival.line}", "repeats_line", line=rival.line)
+            left_out.append(SkippedRow(row.line, reason))
         else:
             why = "denies it" if rival.is_denied and not row.is_denied else "is used"
             reason = Coded(

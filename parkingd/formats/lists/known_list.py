@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator, Sequence
-from itertools import islice, repeat, zip_longest
+from itertools import islice, zip_longest
 from typing import IO, Final, NamedTuple
 
 from parkingd.core.cars.tickets import Ticket
@@ -132,7 +132,8 @@ class KnownList:
 
     def __init__(self, source: IO[bytes], options: ReadOptions, now_ms: int) -> None:
         """Raises UsageError if the list as a whole is unreadable or unclear."""
-        self._options, self._now_ms = options, now_ms
+        self._options = options
+        self._now_ms = now_ms
         self._records, self._text = open_records(
             source, options.encoding, options.choices, line_break="\n"
         )
@@ -189,10 +190,11 @@ class KnownList:
                 self.remarks[record.line] = " ".join(filter(None, cells))
             else:
                 tables.setdefault(record.names, []).append(record._replace(cells=cells))
-        if None in tables and (names := self._take_header_of_tags(tables[None])):
-            tables[names] = tables.pop(None)
-        elif None in tables:
-            self._drop_title(tables[None])
+        if None in tables:
+            if names := self._take_header_of_tags(tables[None]):
+                tables[names] = tables.pop(None)
+            else:
+                self._drop_title(tables[None])
         return tables
 
     def _take_header_of_tags(self, records: list[Record]) -> tuple[str, ...]:
@@ -299,9 +301,11 @@ class KnownList:
                     SkippedRow(record.line, Coded("--word ignores it", "ignored_by_choice"))
                 )
                 continue
-            is_denied = (
-                True if Access.DENY in meanings else False if Access.ALLOW in meanings else None
-            )
+            is_denied = None
+            if Access.DENY in meanings:
+                is_denied = True
+            elif Access.ALLOW in meanings:
+                is_denied = False
             has_cars = self._add_cars(record, layout, is_denied)
             for column, meaning in said.items():
                 if (
@@ -354,7 +358,8 @@ class KnownList:
             for field, length_max in _LENGTHS_MAX.items():
                 if len(texts[field]) > length_max:
                     raise ValueError(f"the {field} has more than {length_max} characters")
-            from_ms, until_ms = self._limit(texts["from"], False), self._limit(texts["until"], True)
+            from_ms = self._limit(texts["from"], is_end=False)
+            until_ms = self._limit(texts["until"], is_end=True)
             if from_ms is not None and until_ms is not None and until_ms <= from_ms:
                 raise ValueError(
                     Coded(
@@ -404,7 +409,8 @@ class KnownList:
             return None
         start_ms = wall_ms(text, self._order)
         if is_placeholder(start_ms) and (isinstance(start_ms, str) or start_ms < self._now_ms):
-            self._zero_dates |= {text: None} if is_end else {}
+            if is_end:
+                self._zero_dates[text] = None
             return None
         at_ms = end_ms(text, self._order) if is_end else start_ms
         if isinstance(at_ms, str):
@@ -428,7 +434,8 @@ class KnownList:
     def _check_titles(self) -> None:
         """Raises UsageError if a title announces denied plates, and no row below it is denied."""
         rows = [row for row in self.rows if isinstance(row, PlateRow)]
-        for line, title in (*zip(repeat(0), self._titles()), *self.remarks.items()):
+        file_titles = [(0, title) for title in self._titles()]
+        for line, title in (*file_titles, *self.remarks.items()):
             if (word := denial_in(title)) is None:
                 continue
             said = {row.is_denied for row in rows if row.line > line}
@@ -480,7 +487,8 @@ class KnownList:
             self.warnings.append(
                 Coded(f"not read as a plate: {named}", "lines_without_plate", lines=named)
             )
-        if isinstance(self._records, Workbook) and (others := self._records.sheets[1:]):
+        if isinstance(self._records, Workbook) and len(self._records.sheets) > 1:
+            others = self._records.sheets[1:]
             self.warnings.append(
                 Coded(
                     f"sheets that were not read: {shortened(others)}; save each as a file",

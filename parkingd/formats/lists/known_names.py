@@ -109,9 +109,13 @@ def field_of(name: str) -> str | None:
 
 def likely_holder(names: Sequence[str]) -> list[str]:
     """Which of these columns seem to name the holder: one, or a first name and a last name."""
-    found = {plain(name): name for name in names}
-    kinds = ([found[it] for it in known if it in found] for known in (_FIRST_NAMES, _HOLDERS))
-    return [columns[0] for columns in kinds if columns]
+    by_plain_name = {plain(name): name for name in names}
+    chosen = []
+    for known_names in (_FIRST_NAMES, _HOLDERS):
+        matches = [by_plain_name[it] for it in known_names if it in by_plain_name]
+        if matches:
+            chosen.append(matches[0])
+    return chosen
 
 
 def may_name_person(name: str) -> bool:

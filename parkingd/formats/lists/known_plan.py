@@ -11,7 +11,8 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cache, partial, reduce
+from functools import cache, partial
+from itertools import chain
 from typing import NamedTuple
 
 from parkingd.core.cars.tickets import Ticket, joined, losses, written
@@ -39,6 +40,22 @@ class PlannedPlate(NamedTuple):
     lines: Sequence[int] = ()
     """Its lines in the file."""
 
+    def change_item(self, *, takes_away: bool) -> Document:
+        """The plate as an item of ``changes`` in a preview."""
+        if not self.after:
+            change = "removed"
+        elif not self.before:
+            change = "added"
+        else:
+            change = "changed"
+        return {
+            "plate": self.plate,
+            "change": change,
+            "takes_away": takes_away,
+            "before": list(map(period_item, self.before)),
+            "after": list(map(period_item, self.after)),
+        }
+
 
 class ImportPlan:
     """The effect of one file on the list."""
@@ -47,7 +64,9 @@ class ImportPlan:
         self, file: KnownList, entries: Iterable[Document], now_ms: int, replaced: str | None = None
     ) -> None:
         """``replaced``: the group that becomes equal to the file. Raises UsageError."""
-        self._file, self._now_ms, self._replaced = file, now_ms, replaced
+        self._file = file
+        self._now_ms = now_ms
+        self._replaced = replaced
         self._listed = {it["plate"]: periods_of(it) for it in entries}
         self.stored_zone = cache(partial(stored_zone, environ=os.environ))
         self.writes: list[PlannedPlate] = []
@@ -58,7 +77,7 @@ class ImportPlan:
         """The plate and the period of each `list_remove`."""
         self.left_out = [it for it in file.rows if not isinstance(it, PlateRow)]
         self.warnings = list(file.warnings)
-        self._named: defaultdict[str, list[str]] = defaultdict(list)
+        self._warned_plates: defaultdict[str, list[str]] = defaultdict(list)
         """The start of a warning -> the plates that follow it."""
         self._rows: dict[str, list[PlateRow]] = {}
         for row in file.rows:
@@ -72,25 +91,24 @@ class ImportPlan:
         self._write_all()
         self._make_room()
         self.left_out.sort()
-        self.warnings += [naming(start, shortened(keys)) for start, keys in self._named.items()]
+        self.warnings += [
+            naming(start, shortened(keys)) for start, keys in self._warned_plates.items()
+        ]
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """``changes``, of which those that take something away come first, and ``unchanged``."""
         changed = (it for it in (*self.dropped.values(), *self.writes) if it.before != it.after)
-        judged = [
-            (not it.after or any(losses(it.before, it.after, self._now_ms)), it) for it in changed
-        ]
-        changes = (
-            {
-                "plate": plate,
-                "change": "changed" if before and after else "added" if after else "removed",
-                "takes_away": takes_away,
-                "before": list(map(period_item, before)),
-                "after": list(map(period_item, after)),
-            }
-            for takes_away, (plate, before, after, _) in sorted(judged, key=lambda it: not it[0])
+        with_losses, without_losses = [], []
+        for planned in changed:
+            if not planned.after or any(losses(planned.before, planned.after, self._now_ms)):
+                with_losses.append(planned)
+            else:
+                without_losses.append(planned)
+        changes = chain(
+            (it.change_item(takes_away=True) for it in with_losses),
+            (it.change_item(takes_away=False) for it in without_losses),
         )
-        unchanged = sum(it.before == it.after for it in self.writes)
+        unchanged = sum(1 for it in self.writes if it.before == it.after)
         return {"changes": collect(changes), "unchanged": unchanged}
 
     def _same_car(self, key: str) -> list[str]:
@@ -115,13 +133,16 @@ class ImportPlan:
             gone = list(filter(self._is_replaced, before))
             if key in self._rows or not gone:
                 continue
-            if sum(it in self._listed for it in self._same_car(key)) > 1:  # Both would be removed.
-                self._named["kept, because listed with and without a region: "].append(key)
+            listed_keys = [it for it in self._same_car(key) if it in self._listed]
+            if len(listed_keys) > 1:  # Both would be removed.
+                self._warned_plates["kept, because listed with and without a region: "].append(key)
                 continue
             rest = [it for it in before if it not in gone]
             self.dropped[key] = PlannedPlate(key, before, rest)
-            starts = [max(it.start, self._now_ms) for it in reversed(gone)]
-            self.removals += [(key, it) for it in starts] if rest else [(key, None)]
+            if rest:
+                self.removals += [(key, max(it.start, self._now_ms)) for it in reversed(gone)]
+            else:
+                self.removals.append((key, None))
 
     def _write_all(self) -> None:
         for key, same in self._rows.items():
@@ -133,7 +154,8 @@ class ImportPlan:
                 self.left_out += [BadRow(it.line, str(error)) for it in rows]
 
     def _write(self, key: str, rows: list[PlateRow]) -> None:
-        now_ms, before = self._now_ms, self._listed.get(key, [])
+        now_ms = self._now_ms
+        before = self._listed.get(key, [])
         after = self._merged(before, rows)
         if after == joined(before):  # An export has one row for a period and its renewals.
             after = before
@@ -150,20 +172,24 @@ class ImportPlan:
                 )
             )
         named = f"{key} (line {rows[0].line})"
-        if lifts or (denial not in (None, key) and not after[0].is_denied and before != after):
-            self._named[Coded("the file lifts the denial of ", "denial_lifted_by_file")].append(
-                named
-            )
+        is_other_key_denied = denial not in (None, key)
+        if lifts or (is_other_key_denied and not after[0].is_denied and before != after):
+            warning = Coded("the file lifts the denial of ", "denial_lifted_by_file")
+            self._warned_plates[warning].append(named)
         if after[-1].end <= now_ms:
-            self._named[EXPIRED].append(named)
+            self._warned_plates[EXPIRED].append(named)
         write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
         for start, plate in kept_periods(write, now_ms, used_zone()):
-            self._named[start].append(plate)
+            self._warned_plates[start].append(plate)
         self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))
         # A write can leave a later period in place that the merge has ended.
         later = [it for it in before if it.start > now_ms and it not in after]
-        if later and reduce(lambda old, it: written(old, it, (), now_ms), after, before) != after:
-            self.removals += [(key, it.start) for it in later]
+        if later:
+            without_removals = before
+            for period in after:
+                without_removals = written(without_removals, period, (), now_ms)
+            if without_removals != after:
+                self.removals += [(key, it.start) for it in later]
 
     def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
         """Raises ValueError, or UsageError for an unknown zone."""
@@ -176,7 +202,9 @@ class ImportPlan:
             keeps_hours = "hours" in keeps and any(it.hours for it in periods)
             # The days and hours of a file are in its own zone, which is local time by default.
             has_zone = row.terms.zone or (row.terms.is_weekly and not keeps_hours)
-            keeps = (*(it for it in keeps if it != "zone"), *["zone"] * (not has_zone))
+            keeps = tuple(it for it in keeps if it != "zone")
+            if not has_zone:
+                keeps += ("zone",)
             periods = written(periods, self._with_zone(row.ticket), keeps, self._now_ms)
         return list(map(self._with_zone, periods))
 
@@ -192,14 +220,16 @@ class ImportPlan:
 
     def _make_room(self) -> None:
         """As in the node, expired entries give way, the earliest first."""
-        room = LISTED_MAX - len(self._listed) + sum(not it.after for it in self.dropped.values())
-        surplus = [it for it in self.writes if not it.before][max(0, room) :]
+        removed_count = sum(1 for it in self.dropped.values() if not it.after)
+        room = max(0, LISTED_MAX - len(self._listed) + removed_count)
+        added = [it for it in self.writes if not it.before]
+        surplus = added[room:]
         others = self._listed.keys() - self._rows.keys() - self.dropped.keys()
         ends = sorted((self._listed[key][-1].end, key) for key in others)
         expired = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
         for key in expired:
             self.dropped[key] = PlannedPlate(key, self._listed[key])
-            self._named[
+            self._warned_plates[
                 Coded("the list is full, so these expired entries are removed: ", "expired_removed")
             ].append(key)
         unfit = {it.plate: it.lines for it in surplus[len(expired) :]}

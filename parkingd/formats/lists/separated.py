@@ -189,7 +189,7 @@ def _header(
 
 def _rows_with(separator: str, lines: Sequence[str]) -> int:
     """How many of these lines may be plate,gate with this separator."""
-    return sum(_is_plain_row(fields_of(line, separator) or []) for line in lines)
+    return sum(1 for line in lines if _is_plain_row(fields_of(line, separator) or []))
 
 
 def _is_plain_row(cells: Sequence[str]) -> bool:

@@ -36,5 +36,5 @@ class TimeColumn:
         hour, or the clocks change within it."""
         ends = (":00:00", ":59:59") if has_seconds else (":00", ":59")
         first_ms, last_ms = (wall_ms(before + it + after, self._order, self.is_utc) for it in ends)
-        length_ms = 59 * MINUTE_MS + 59_000 * has_seconds
+        length_ms = 59 * MINUTE_MS + (59_000 if has_seconds else 0)
         return first_ms if isinstance(first_ms, int) and last_ms == first_ms + length_ms else None
