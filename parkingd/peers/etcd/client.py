@@ -137,7 +137,8 @@ class Etcd:
             return ConsultFailed(request.number, f"{gateway.address}: {error}", is_full)
         except (OSError, *_MALFORMED) as error:
             self._fail_over()
-            self._timeouts += isinstance(error, TimeoutError)
+            if isinstance(error, TimeoutError):
+                self._timeouts += 1
             return ConsultFailed(request.number, f"{gateway.address}: {_reason(error)}")
 
     def _fail_over(self) -> None:

@@ -74,7 +74,8 @@ class Gateway:
     def close(self) -> None:
         """Close the connection; the next request opens a new one."""
         if self._open is not None:
-            self._open[1].transport.abort()
+            _, writer, _ = self._open
+            writer.transport.abort()
             self._open = None
 
 
@@ -102,7 +103,8 @@ async def _read_response(http: h11.Connection, reader: asyncio.StreamReader) -> 
                 raise ValueError("the response is too long")
         elif event is h11.NEED_DATA:
             # h11 limits only an incomplete head, so one read must not complete a longer one.
-            data = await reader.read(HEAD_BYTES_MAX + 1 - len(http.trailing_data[0]))
+            buffered, _ = http.trailing_data
+            data = await reader.read(HEAD_BYTES_MAX + 1 - len(buffered))
             if not data and not status:
                 raise ValueError("the connection was closed")
             http.receive_data(data)

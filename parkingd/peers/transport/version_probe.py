@@ -76,7 +76,17 @@ class VersionProbe:
 
     async def _exchange(self, link: Address) -> None:
         hello = Hello(
-            False, None, 1, 2, read_now().wall_ms, (), True, __version__, False, (), LEVEL
+            answer=False,
+            lot=None,
+            port=1,
+            pub_port=2,
+            wall_ms=read_now().wall_ms,
+            context=(),
+            ephemeral=True,
+            version=__version__,
+            founded=False,
+            peers=(),
+            level=LEVEL,
         )
         with contextlib.suppress(TimeoutError, ConnectionError, WireError):
             frame = encode(hello, cluster=PROBE_CLUSTER, name=self._name, replica=1, incarnation=0)
@@ -99,8 +109,9 @@ class VersionProbe:
     async def _request(self, link: Address, frame: bytes, wait_s: float) -> Decoded:
         self._transport.send(link, frame)
         inbox = self._inboxes[link]
-        while (reply := await asyncio.wait_for(inbox.get(), wait_s)) is LinkState.CONNECTED:
-            wait_s = REPLY_S
+        reply = await asyncio.wait_for(inbox.get(), wait_s)
+        while reply is LinkState.CONNECTED:
+            reply = await asyncio.wait_for(inbox.get(), REPLY_S)
         if isinstance(reply, LinkState):
             raise ConnectionError(reply.value)
         return decode_untrusted(reply, cluster=self._cluster)

@@ -61,7 +61,8 @@ class Answers:
     ) -> Response:
         """A response with an object of kind Error. ``more``: additional fields."""
         status = status_of(why)
-        headers += (TRY_AGAIN,) if status == 503 else ()
+        if status == 503:
+            headers += (TRY_AGAIN,)
         return Response(status, _text({**self.error(why), **(more or {})}), JSON, headers)
 
     def note(self, code: str, reason: str, more: Mapping[str, object]) -> Response:

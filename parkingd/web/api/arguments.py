@@ -249,16 +249,17 @@ def _car_rows(name: str, value: object) -> object:
 
 
 def _plate_rows(name: str, value: object) -> object:
-    return [_plate_row(line, values) for line, *values in _rows(PLATE_ROW, name, value)]
+    rows = _rows(PLATE_ROW, name, value)
+    return [_plate_row(line, plate, values) for line, plate, *values in rows]
 
 
-def _plate_row(line: int, values: list[Any]) -> list[object]:
+def _plate_row(line: int, plate: str, values: list[Any]) -> list[object]:
     given = {
         it.name: it.type.check(value, f"row {line}: {it.name}")
-        for it, value in zip(ENTRY_ARGUMENTS, values[1:], strict=True)
+        for it, value in zip(ENTRY_ARGUMENTS, values, strict=True)
         if value is not None
     }
-    row = entry_row(line, values[0], given)
+    row = entry_row(line, plate, given)
     return [line, row.plate, *row.ticket, list(row.keeps)]
 
 

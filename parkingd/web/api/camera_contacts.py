@@ -50,7 +50,8 @@ class CameraContacts:
 
     def on_message(self, request: Request, contact: DeviceContact, text: Text) -> None:
         """Report a message that was read, with its text."""
-        target, (named, _) = request.local_host, host_and_port(request.headers.get("host", ""))
+        target = request.local_host
+        named, _ = host_and_port(request.headers.get("host", ""))
         contact = contact._replace(target=target, is_direct=named == target)
         self._observe(contact._replace(message=message_excerpt(text, self._tokens.is_token)))
 

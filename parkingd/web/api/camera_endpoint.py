@@ -150,7 +150,8 @@ def _address_fields(request: Request) -> dict[str, str]:
 def _fit(reading: Reading) -> tuple[int, bool]:
     """Of several cameras of a gate, the one whose table fits a message best has sent it."""
     is_own = isinstance(reading, PassedOver) and reading.cause not in ("no_car", "other_camera")
-    return (NotUnderstood, PassedOver, Heartbeat, Car).index(type(reading)), is_own
+    worst_first = (NotUnderstood, PassedOver, Heartbeat, Car)
+    return worst_first.index(type(reading)), is_own
 
 
 def _severity(answer: Document | Trouble) -> int:

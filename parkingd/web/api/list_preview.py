@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 from base64 import b64decode
+from collections.abc import Iterator
 
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
@@ -42,10 +43,12 @@ def list_preview(
     choices = Choices.parse((columns or "").splitlines(), (words or "").splitlines(), KNOWN_PLATES)
     if replace and not group:
         raise UsageError("replace needs a group", "name the group that becomes equal to the file")
-    defaults, flagged = PlateRow(0, "", None, None, group, None), frozenset(["group"] * bool(group))
+    defaults = PlateRow(0, "", None, None, group, None)
+    flagged = frozenset(["group"] if group else [])
     options = ReadOptions(name, None, dates, choices, deny, defaults, flagged, guesses_holder=True)
     pages: list[str] = []
-    if isinstance(present := ask("list", {}, lambda it: pages.append(json.dumps(it))), Trouble):
+    present = ask("list", {}, lambda items: pages.append(json.dumps(items)))
+    if isinstance(present, Trouble):
         return present
     body: Document = {"items": [], "left_out": [], "columns": {}, "unused": [], "warnings": []}
     body |= {"offered": {}, "car_columns": {}, "removals": [], "changes": [], "unchanged": 0}
@@ -55,8 +58,7 @@ def list_preview(
         answers = [answer._asdict() for answer in unclear.answers]
         body["question"] = {"reason": str(unclear), "answers": answers}
     else:
-        entries = (it for _ in range(len(pages)) for it in json.loads(pages.pop(0)))
-        plan = ImportPlan(known, entries, now_ms, group if replace else None)
+        plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
         body = plan.summary(iter) | {
             "items": (
                 {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after
@@ -72,3 +74,9 @@ def list_preview(
             "question": None,
         }
     return envelope("ListPreview", present["node"], now_ms, body)
+
+
+def _take_entries(pages: list[str]) -> Iterator[Document]:
+    """Parse pages of JSON one at a time. Each is removed from the list, to free its memory."""
+    while pages:
+        yield from json.loads(pages.pop(0))

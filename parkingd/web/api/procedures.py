@@ -78,7 +78,8 @@ def perform(  # noqa: C901 - one arm per procedure
         step = arrival._replace(at_ms=boot_ms()) if verb == "remove" else None
         return answers.calls.call_from_thread(verb, args, step, LIST_S, take_items)
 
-    args, body = checked_arguments(verb, given), LongBody()
+    args = checked_arguments(verb, given)
+    body = LongBody()
     match verb:
         case "where":
             found = searches.where(ask, str(given["plate"]), body.add_items)
@@ -128,7 +129,9 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
 
     journal = JournalScan(fetch)
     last = journal.end()
-    page = last if isinstance(last, Trouble) else next(journal.newest(args["newest"], last))
+    if isinstance(last, Trouble):
+        return last
+    page = next(journal.newest(args["newest"], last))
     if isinstance(page, Trouble):
         return page
     body = {"items": page.events, "next": last, "last": last, "missed": 0, "journal": page.journal}
@@ -138,16 +141,22 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
 def _json_pieces(found: Document) -> Iterator[str]:
     """The text of a document in which iterators stand for long lists."""
     for index, (key, value) in enumerate(sorted(found.items())):
-        yield f'{", " if index else "{"}"{key}": '
+        before_key = "{" if index == 0 else ", "
+        yield f'{before_key}"{key}": '
         if isinstance(value, Iterator):
             start = "["
             while items := list(islice(value, 500)):
-                yield start + json.dumps(items, sort_keys=True)[1:-1]
+                yield start + _without_brackets(items)
                 start = ", "
             yield "[]" if start == "[" else "]"
         else:
             yield json.dumps(value, sort_keys=True)
     yield "}\n"
+
+
+def _without_brackets(items: list[Document]) -> str:
+    """The items as a part of a longer JSON array."""
+    return json.dumps(items, sort_keys=True)[1:-1]
 
 
 class LongBody:
@@ -163,7 +172,8 @@ class LongBody:
     def add_items(self, items: list[Document]) -> None:
         """Append these items of a JSON document."""
         if items:
-            self.add_text((", " if self._pieces else "") + json.dumps(items, sort_keys=True)[1:-1])
+            separator = ", " if self._pieces else ""
+            self.add_text(separator + _without_brackets(items))
 
     def as_json(self, found: Document) -> Response:
         """A 200 response with this document, and with the items that were added."""

@@ -106,7 +106,8 @@ class ApiService:
         self._cameras = CameraEndpoint(self._lane_answers, cameras)
         self._contacts = CameraContacts(cameras, tokens, observe)
         self._tokens = tokens
-        self._health, self._observe = health, observe
+        self._health = health
+        self._observe = observe
         self._pictures = pictures or Pictures()
         self._server = HttpServer(
             address,
@@ -180,7 +181,8 @@ class ApiService:
             hint = "give --api-cert, or bind --api to loopback and send the request locally"
             trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
             return self._answers.refusal(trouble)
-        capacity, query = self._capacity, parse_qs(request.query)
+        capacity = self._capacity
+        query = parse_qs(request.query)
         answer = partial(self._answer, answers, verb)
         bytes_max = ROWS_BYTES_MAX if verb.name.endswith(("_rows", "_camera")) else BODY_BYTES_MAX
         if needs_thread(verb, query):
@@ -193,8 +195,12 @@ class ApiService:
             )
         if verb.name in ("events", "wait") or (verb.name == "journal" and "wait" in query):
             return Route(capacity.streams, partial(answer, self._wait), bytes_max, may_wait=True)
-        is_lane = LANE in verb.roles if verb.changes else role == LANE
-        serve = self._change if verb.changes else self._read_for_lane if is_lane else self._read
+        if verb.changes:
+            is_lane = LANE in verb.roles
+            serve = self._change
+        else:
+            is_lane = role == LANE
+            serve = self._read_for_lane if is_lane else self._read
         share = capacity.lanes if is_lane else capacity.others
         return Route(share, partial(answer, serve), bytes_max)
 
@@ -213,7 +219,8 @@ class ApiService:
         if isinstance(readers := self._cameras.find(name, request.path), Trouble):
             self._contacts.refuse(request, Cause.UNKNOWN_NAME)
             return self._answers.refusal(readers)
-        first, loops = readers[0], [it for it in readers if it.camera.format.is_loop]
+        first = readers[0]
+        loops = [it for it in readers if it.camera.format.is_loop]
         if loops and request.method == "GET":  # The input of a relay can often only call a URL.
             readers = loops
         elif (refusal := self._wrong_method(request, first.answer)) is not None:
@@ -317,7 +324,8 @@ class ApiService:
     async def _poll(self, request: Request, args: dict[str, object]) -> Document | Trouble:
         """One long poll of the journal. The client's token may be revoked while it waits."""
         page = await self._polls.poll(args)
-        if isinstance(caller := self._caller(request), Trouble) or caller.role not in EVENTS.roles:
+        caller = self._caller(request)
+        if isinstance(caller, Trouble) or caller.role not in EVENTS.roles:
             return Trouble("unauthorized", "the token was revoked", "use a valid token")
         return page
 

@@ -192,10 +192,13 @@ class HttpServer:
     async def _serve(self, client: Client) -> None:
         with suppress(OSError):  # The client disconnected, timed out, or failed the handshake.
             await self._open(client)
-            current, wait_s = Exchange(client.channel, b"", self._headers), exchange.HEAD_S
+            current = Exchange(client.channel, b"", self._headers)
+            wait_s = exchange.HEAD_S
             while await self._serve_request(client, current, wait_s):
-                client.is_idle, client.is_large = True, False
-                current, wait_s = Exchange(client.channel, current.rest, self._headers), IDLE_S
+                client.is_idle = True
+                client.is_large = False
+                current = Exchange(client.channel, current.rest, self._headers)
+                wait_s = IDLE_S
                 await asyncio.sleep(0)
             self._unidentified.force(client)
             await self._linger(client.channel)
@@ -318,7 +321,8 @@ class HttpServer:
         try:
             async with aclosing(_decoded(current, decoder)) as pieces:
                 async for piece in pieces:
-                    left_s, client.expendable_from_s = client.expendable_from_s - clock(), math.inf
+                    left_s = client.expendable_from_s - clock()
+                    client.expendable_from_s = math.inf  # The wait for the server does not count.
                     if size and route.take_body is not None:
                         await self._take_turn()
                     elif size:

@@ -89,7 +89,7 @@ class Share:
     @property
     def large_count(self) -> int:
         """The number of large requests."""
-        return sum(each.is_large for each in self.clients)
+        return sum(1 for each in self.clients if each.is_large)
 
     def admit(self, client: Client, unidentified: Share) -> bool:
         """Give the client a place for one request; False if there is none."""

@@ -64,7 +64,8 @@ class Sessions:
         self._access = access
         self._title = title
         self._has_ca = has_ca
-        self._sessions, self._links = Tickets(keys.secret, "session"), Tickets(keys.secret, "link")
+        self._sessions = Tickets(keys.secret, "session")
+        self._links = Tickets(keys.secret, "link")
         self._throttle = Throttle()
         self._sign_ins = Share("sign-ins", 5)
         self._changes = Share("links and sign-outs", 16, per_s=50)
@@ -80,8 +81,10 @@ class Sessions:
 
     def account(self, request: Request) -> Grant | None:
         """The account whose valid session cookie the request has."""
-        access, ticket = self._access(), self._ticket(request)
-        return self._sessions.holder(ticket, access, time.time()) if access.is_confirmed else None
+        access = self._access()
+        if not access.is_confirmed:
+            return None
+        return self._sessions.holder(self._ticket(request), access, time.time())
 
     def _ticket(self, request: Request) -> str:
         cookies = (it.strip().partition("=") for it in request.headers.get("cookie", "").split(";"))

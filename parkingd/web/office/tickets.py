@@ -24,7 +24,8 @@ _TICKET: Final = re.compile(r"(([A-Z2-7]{13})\.([0-9]{1,12})\.[0-9a-f]{16})\.([0
 
 def is_remembered(ticket: str, now_s: float) -> bool:
     """Whether this valid ticket outlasts an ordinary session, with an hour for other clocks."""
-    return int(ticket.split(".")[1]) > now_s + SESSION_S + 3_600
+    _, until_s, *_ = ticket.split(".")
+    return int(until_s) > now_s + SESSION_S + 3_600
 
 
 class Tickets:

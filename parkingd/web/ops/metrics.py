@@ -194,11 +194,14 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
         Counter(map(_warning_labels, scrape.warnings)).items(),
     )
     backups = scrape.daemon.backups
+    last_backup: Rows = []
+    if backups is not None:
+        last_backup = [((), backups.times_s[-1] if backups.times_s else 0)]
     yield _gauges(
         "backup_timestamp_seconds",
         "Unix time of the last daily backup; 0 if there is none. Absent without --backup-dir.",
         (),
-        [] if backups is None else [((), (0, *backups.times_s)[-1])],
+        last_backup,
     )
     yield _gauge(
         "backup_failing",

@@ -90,13 +90,13 @@ class Tally:
         self.lag.add(max(0, late_ms) / 1000)
         before = self._members
         self._members = {each.name: (each.incarnation, each.state) for each in members}
-        for name, shown in self._members.items():
-            known = before.get(name)
-            if shown == known:
+        for name, (incarnation, state) in self._members.items():
+            old_incarnation, old_state = before.get(name, (None, None))
+            if incarnation == old_incarnation and state is old_state:
                 continue
-            self.transitions[shown[1].value] += 1
-            was_dead = known is not None and known[1] is MemberState.DEAD
-            self.flaps += was_dead and shown[1] is MemberState.ALIVE
+            self.transitions[state.value] += 1
+            if old_state is MemberState.DEAD and state is MemberState.ALIVE:
+                self.flaps += 1
 
     def count_effects(
         self, effects: Effects, is_own: Callable[[int], bool] = lambda _: False
@@ -107,7 +107,9 @@ class Tally:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
         self._count_replies(it for it in effects.replies if not is_own(it.handle))
-        self.storage_failures += sum(each.event == "storage_failed" for each in effects.notices)
+        self.storage_failures += sum(
+            1 for each in effects.notices if each.event == "storage_failed"
+        )
 
     def _count_replies(self, replies: Iterable[Reply]) -> None:
         for reply in replies:
