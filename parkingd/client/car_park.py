@@ -648,7 +648,8 @@ class Requests:
     @_request
     def backup(self, path: str | Path) -> Backup:
         """Copy the node's database into a new file, while it runs."""
-        file, total_s = Path(path).absolute(), max(self._timeout_s, LONGER_TIMEOUTS_S["backup"])
+        file = Path(path).absolute()
+        total_s = max(self._timeout_s, LONGER_TIMEOUTS_S["backup"])
         return answer_of(Backup, self._perform(lambda ask: save_backup(ask, file), total_s))
 
     @_request

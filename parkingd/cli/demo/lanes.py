@@ -59,7 +59,7 @@ class Lanes(LaneComputers):
     def __init__(self, cluster: LocalCluster) -> None:
         super().__init__(cluster)
         self._gates = range(1, GATES + 1)
-        self.relay = StandInRelay(HOST, 0, self._count)
+        self.relay = StandInRelay(HOST, 0, self._count_pulse)
         self.pulses = self.pulses_without_one = 0
         self._found_dead_s: dict[str, float] = {}
         self._frozen: frozenset[str] = frozenset()
@@ -178,9 +178,10 @@ class Lanes(LaneComputers):
         finally:
             connection.close()
 
-    def _count(self, _: Received) -> None:
+    def _count_pulse(self, _: Received) -> None:
         self.pulses += 1
-        self.pulses_without_one += bool(self._dead)
+        if self._dead:
+            self.pulses_without_one += 1
 
     def summary(self) -> str:
         """What the relay has received."""
@@ -198,7 +199,7 @@ class Lanes(LaneComputers):
             upper.append((f"   {raised}".ljust(ARM_COLUMNS), style))
             lower.append((f" {gate} {glyphs.full}{lowered}".ljust(ARM_COLUMNS), style))
         dead = self._dead
-        state = f" {', '.join(dead)} {'are' if dead[1:] else 'is'} dead"
+        state = f" {', '.join(dead)} {'are' if len(dead) > 1 else 'is'} dead"
         upper.append((state, "bad") if dead else (" cameras post to each node", "dim"))
         lower.append((f" {self.pulses:,} pulses at the relay", "dim"))
         return [line(*upper), line(*lower)]

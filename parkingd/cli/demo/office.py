@@ -25,7 +25,8 @@ from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
 GATE_NAMES: Final = ("North", "Market", "River", "Side gate")
-DRIVER, READ_AS = "QZ-NZ 7197", "QZ-NZ 7191"
+DRIVER: Final = "QZ-NZ 7197"
+READ_AS: Final = "QZ-NZ 7191"
 ACCOUNT: Final = "visitor"
 TASK: Final = "Open it, and let in the driver who waits."
 
@@ -34,7 +35,9 @@ class DemoOffice:
     """Serves the visitor until it is closed. Raises Unexpected."""
 
     def __init__(self, cluster: LocalCluster, lanes: Lanes, say: Callable[[str], None]) -> None:
-        self._cluster, self._lanes, self._say = cluster, lanes, say
+        self._cluster = cluster
+        self._lanes = lanes
+        self._say = say
         self._password = secrets.token_hex()
         self.is_visited = False
         lanes.call(NAMES[0], "set_title", {"title": "Demo car park"})

@@ -38,8 +38,10 @@ class OfficeProxy(ThreadingTCPServer):
     def __init__(self, ports: Callable[[], list[int]], on_visit: Callable[[], None]) -> None:
         super().__init__((HOST, 0), _Handler)
         self.port = self.server_address[1]
-        self._ports, self._on_visit = ports, on_visit
-        self._ticket, self._root = _secret(), _secret()
+        self._ports = ports
+        self._on_visit = on_visit
+        self._ticket = _secret()
+        self._root = _secret()
         self._cookie = ""
 
     @property
@@ -66,7 +68,10 @@ class OfficeProxy(ThreadingTCPServer):
         return self._forward(request.command, path, headers, body)
 
     def _forward(self, method: str, path: str, headers: dict[str, str], body: bytes) -> Reply:
-        for port in self._ports()[: None if method == "GET" else 1]:  # The page repeats a write.
+        ports = self._ports()
+        if method != "GET":
+            ports = ports[:1]  # The page itself repeats a write that fails.
+        for port in ports:
             node = http.client.HTTPConnection(HOST, port, timeout=REQUEST_S_MAX)
             with closing(node), suppress(OSError, http.client.HTTPException):
                 node.request(method, f"/{path}", body or None, headers | {"Cookie": self._cookie})

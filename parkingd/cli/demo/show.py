@@ -257,8 +257,8 @@ def past_of(steps: Iterable[Step], today: Iterable[Step]) -> list[PastMovement]:
 
 def morning_zone(now_ms: int) -> str:
     """The time zone in which it is now `BEGINS_AT_HOUR`, so that the curve has its peak by day."""
-    west = (now_ms // 3_600_000 - BEGINS_AT_HOUR + 12) % 24 - 12
-    return f"Etc/GMT{west:+} <{-west:+03}>{west}"
+    hours_west = (now_ms // 3_600_000 - BEGINS_AT_HOUR + 12) % 24 - 12
+    return f"Etc/GMT{hours_west:+} <{-hours_west:+03}>{hours_west}"
 
 
 def second_of(step: Step) -> float:
@@ -277,7 +277,8 @@ def _play(session: Session) -> int:
     args = session.args
     park = DAYS[args.day]
     readings = read_day(DATA / park.file, park.spaces)
-    steps, yesterday = (list(steps_of(readings, args.seed + ago, GATES - 1)) for ago in (0, 1))
+    steps = list(steps_of(readings, args.seed, GATES - 1))
+    yesterday = list(steps_of(readings, args.seed + 1, GATES - 1))
     print(f"# {park.title}, {args.speed:g} times as fast", flush=True)
     with LocalCluster(flags_of(park.spaces)) as cluster, ExitStack() as cleanup:
         lanes = cleanup.enter_context(closing(Lanes(cluster)))

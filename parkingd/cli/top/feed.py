@@ -122,7 +122,7 @@ class Feed:
             threading.Thread(
                 target=self._run_with_retries, args=(act,), name=act.__name__, daemon=True
             )
-            for act in (self._poll, self._compare, self._follow, self._count)
+            for act in (self._poll, self._compare, self._follow, self._poll_traffic)
         ]
 
     def start(self) -> None:
@@ -252,10 +252,8 @@ class Feed:
         journal = page.body.get("journal")
         if journal != self._journal_id or self._forwarded_seq is None:
             # Start with the most recent past events.
-            self._journal_id, self._forwarded_seq = (
-                journal,
-                max(0, _number(page, "last") - HISTORY_EVENTS),
-            )
+            self._journal_id = journal
+            self._forwarded_seq = max(0, _number(page, "last") - HISTORY_EVENTS)
             trouble = self._read(client, 0)
             if trouble is not None:
                 return trouble
@@ -286,7 +284,7 @@ class Feed:
             self._stopping.wait(SLICE_S)  # Let a burst of events fill the next page.
         return None
 
-    def _count(self, client: ControlClient) -> Trouble | None:
+    def _poll_traffic(self, client: ControlClient) -> Trouble | None:
         """Count the traffic of the last 24 hours, and poll the longest stays."""
         day = LastDay(MINUTE_MS)
         oldest = self._page(client, {"after": 0, "limit": 1})
@@ -295,7 +293,8 @@ class Feed:
         if not isinstance(oldest, Reply):
             return oldest
         day.begin(oldest.body, wall_ms())
-        is_complete, list_at_s = False, 0.0
+        is_complete = False
+        list_at_s = 0.0
         types = list(COUNTED)
         while not self._stopping.is_set():
             asked: dict[str, object] = {"after": day.position, "limit": PAGE_LINES}
@@ -318,7 +317,7 @@ class Feed:
             now = read_moment()
             self._publish(Counted(now, read_traffic(day, now.wall_ms)))
             if now.mono_s >= list_at_s:
-                trouble = self._list(client)
+                trouble = self._fetch_longest_stays(client)
                 if trouble is not None:
                     return trouble
                 took_s = time.monotonic() - now.mono_s
@@ -326,7 +325,7 @@ class Feed:
             self._stopping.wait(COUNT_PAUSE_S)
         return None
 
-    def _list(self, client: ControlClient) -> Trouble | None:
+    def _fetch_longest_stays(self, client: ControlClient) -> Trouble | None:
         """Forward the longest stays. An older daemon rejects the request."""
         found = self._ask(client, "vehicles", {"longest": LONGEST})
         if isinstance(found, Trouble):

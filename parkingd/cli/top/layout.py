@@ -277,7 +277,7 @@ def _preferred_height(drawing: Drawing) -> int:
 
 
 def _heading_height(drawing: Drawing) -> int:
-    return 1 + (drawing.head is not None)
+    return 1 if drawing.head is None else 2
 
 
 def _panel(

@@ -7,6 +7,7 @@ dropped, the least important first. Every state is shown as a word; colour only 
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, NamedTuple, TypeVar
 
@@ -216,11 +217,8 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("incarnation", 13, lambda m: (str(m.incarnation), "dim"), from_width=112),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
-    counts = [
-        f"{count} {state}"
-        for state in ("alive", "suspect", "dead", "left")
-        if (count := sum(member.state == state for member in model.members))
-    ]
+    states = Counter(member.state for member in model.members)
+    counts = [f"{states[it]} {it}" for it in ("alive", "suspect", "dead", "left") if states[it]]
     return Drawing(", ".join(counts), head, rows)
 
 
@@ -273,22 +271,16 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("owner", 0, lambda g: _owner(g, ui.glyphs)),
         Column("epoch", 5, lambda g: str(g.epoch), epoch_from_width, right=True),
     ]
-    gap = 1 + (width >= WIDE_GAP_WIDTH)
+    gap = 2 if width >= WIDE_GAP_WIDTH else 1
     taken = OWNER_WIDTH_MIN + sum(it.width + gap for it in columns if width >= it.from_width)
     car_width = 24 if width >= max(72, taken + 24) else 15
     columns.append(Column("last car", car_width, last_car, from_width=taken + car_width))
     head, rows = table(columns, chosen, width, ui.glyphs)
-    counts = [
-        f"{count} {state}"
-        for state in _GATE_RANK
-        if (count := sum(gate.state == state for gate in model.gates))
-    ]
-    held = [
-        f"{count} held {mode}"
-        for mode in (OPEN, CLOSED)
-        if (count := sum(gate.mode == mode for gate in model.gates))
-    ]
-    return Drawing(", ".join((*held, *counts)), head, rows)
+    modes = Counter(gate.mode for gate in model.gates)
+    states = Counter(gate.state for gate in model.gates)
+    counts = [f"{modes[it]} held {it}" for it in (OPEN, CLOSED) if modes[it]]
+    counts += [f"{states[it]} {it}" for it in _GATE_RANK if states[it]]
+    return Drawing(", ".join(counts), head, rows)
 
 
 def _mode(gate: Gate) -> Part:

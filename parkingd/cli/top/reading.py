@@ -7,6 +7,7 @@ raises. All text is made printable, so that it cannot move the cursor.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
 from datetime import UTC, datetime
@@ -85,21 +86,20 @@ class Traffic:
 def read_traffic(day: LastDay, now_ms: int) -> Traffic:
     """The traffic of the 24 hours up to ``now_ms``."""
     numbers = day.numbers(now_ms)
-    counts: dict[int, list[int]] = {}
+    hour_in, hour_out = Counter[int](), Counter[int]()
+    day_in, day_out = Counter[int](), Counter[int]()
     for number in numbers:
         minute = day.slot(number)
-        is_recent = number > numbers[-1] - HOUR_MINUTES
-        for way, cars in enumerate((minute.entries, minute.exits)):
-            for gate, count in cars.items():
-                sums = counts.setdefault(gate, [0, 0, 0, 0])
-                sums[way] += count * is_recent
-                sums[2 + way] += count
-    return Traffic(
-        (numbers[-1] + 1) * day.slot_ms,
-        tuple(day.grown(now_ms)),
-        tuple(GateCars(gate, *counts[gate]) for gate in sorted(counts)),
-        day.peak,
+        day_in.update(minute.entries)
+        day_out.update(minute.exits)
+        if number > numbers[-1] - HOUR_MINUTES:
+            hour_in.update(minute.entries)
+            hour_out.update(minute.exits)
+    gates = tuple(
+        GateCars(gate, hour_in[gate], hour_out[gate], day_in[gate], day_out[gate])
+        for gate in sorted(day_in.keys() | day_out.keys())
     )
+    return Traffic((numbers[-1] + 1) * day.slot_ms, tuple(day.grown(now_ms)), gates, day.peak)
 
 
 def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:

@@ -215,7 +215,10 @@ class ControlClient:
                 page = self.page(id_, until_s)
                 if isinstance(page, Trouble):
                     return page
-                (take_items or items.extend)(items_of(page))
+                if take_items is None:
+                    items += items_of(page)
+                else:
+                    take_items(items_of(page))
                 if page.last:
                     return document_of(page, items)
                 if time.monotonic() >= until_s or not self.is_wanted():

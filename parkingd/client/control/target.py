@@ -91,8 +91,9 @@ def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
     probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
     statuses = {it: status for it in daemons if (status := status_of(it, probe_s)) is not None}
     lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}
-    unknown = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
-    if len({(it.cluster, lot) for it, lot in lots.items()}) + len(unknown) > 1:
+    known_lots = {(it.cluster, lot) for it, lot in lots.items()}
+    folders_without_lot = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
+    if len(known_lots) + len(folders_without_lot) > 1:
         return None
     return max(statuses, key=lambda it: statuses[it]["ready"], default=None)
 

@@ -70,20 +70,21 @@ def doctor(ask: Ask) -> Document | Trouble:
 
 def examine(readings: Readings) -> Document:
     """The `Checkup` for these answers. Every check has at least one finding."""
-    status, items = readings["status"], []
+    status = readings["status"]
+    items: list[Finding] = []
     warnings = [*_warnings(status), *older_daemons.unreported_faults(readings)]
     for check, (verbs, measure) in _CHECKS.items():
-        found = [it for it in warnings if it.check == check]
+        warned = [it for it in warnings if it.check == check]
         lacking = [verb for verb in verbs.split() if verb not in readings]
         results = [_unanswered(status, lacking[0])] if lacking else measure(readings)
-        more = [Finding(check, *it) for it in results]
-        if not found and not more:
-            more = [Finding(check, *_UNDECIDED)]
-        is_faulty = any(it.state in (WARNING, CRITICAL) for it in found + more)
-        codes = {it.code for it in found if it.code}
-        items += found + [
-            it for it in more if it.code not in codes and not (is_faulty and it.state == OK)
-        ]
+        measured = [Finding(check, *it) for it in results]
+        if not warned and not measured:
+            measured = [Finding(check, *_UNDECIDED)]
+        if any(it.state in (WARNING, CRITICAL) for it in warned + measured):
+            measured = [it for it in measured if it.state != OK]
+        warned_codes = {it.code for it in warned if it.code}
+        items += warned
+        items += [it for it in measured if it.code not in warned_codes]
     return checkup(status["node"], items)
 
 
@@ -151,7 +152,11 @@ def _members(readings: Readings) -> Results:
         yield NOTE, "single_node", "this node is the only member", remedy
     else:
         yield _ok(f"{', '.join(sorted(it['name'] for it in members))} are alive")
-    yield from _multicast(readings, is_alone=sum(it["state"] == "alive" for it in members) == 1)
+    yield from _multicast(readings, is_alone=_alive_count(readings) == 1)
+
+
+def _alive_count(readings: Readings) -> int:
+    return sum(1 for it in readings["members"]["items"] if it["state"] == "alive")
 
 
 def _multicast(readings: Readings, *, is_alone: bool) -> Results:
@@ -177,7 +182,7 @@ def _versions(readings: Readings) -> Results:
 
 
 def _clocks(readings: Readings) -> Results:
-    if sum(it["state"] == "alive" for it in readings["members"]["items"]) < 2:
+    if _alive_count(readings) < 2:
         text = f"no other node runs; the time here is {_minute(readings['status']['at'])}"
         yield UNKNOWN, "single_clock", text, "Compare it with your watch."
     elif offsets_s := readings.get("machine", {}).get("clock_offsets_s"):
@@ -226,7 +231,8 @@ def _barriers(readings: Readings) -> Results:
 
 
 def _address(readings: Readings) -> Results:
-    host, port = _setting(readings, ADDRESS) or NO_ADDRESS, readings["machine"]["api_port"]
+    host = _setting(readings, ADDRESS) or NO_ADDRESS
+    port = readings["machine"]["api_port"]
     if host == NO_ADDRESS:
         yield _ok("no shared address is set")
     elif port is None:
@@ -277,7 +283,9 @@ def _failover(readings: Readings) -> Results:
 
 
 def _backup(readings: Readings) -> Results:
-    folder, times = readings["machine"]["backup_dir"], readings["machine"]["backups"]
+    folder = readings["machine"]["backup_dir"]
+    times = readings["machine"]["backups"]
+    changed_at = readings["machine"].get("devices_changed")
     if folder is None:
         remedy = (
             "Give one node --backup-dir DIR; for a service, `parkingd install --backup-dir DIR`."
@@ -286,7 +294,7 @@ def _backup(readings: Readings) -> Results:
     elif not times:
         remedy = "The node makes one as soon as it is ready and can write there."
         yield NOTE, "no_backup", f"{folder} has no backup yet", remedy
-    elif (changed := readings["machine"].get("devices_changed")) and changed > times[-1]:
+    elif changed_at and changed_at > times[-1]:
         text = f"devices or recipients have changed since the daily backup of {_minute(times[-1])}"
         remedy = "Keep a copy from `parkingd-ctl backup FILE`, or wait for the next daily backup."
         yield NOTE, "backup_outdated", text, remedy
@@ -298,15 +306,18 @@ def _notify(readings: Readings) -> Results:
     if "recipients" not in readings:
         yield UNKNOWN, "old_daemon", "this daemon does not report who is told of a fault", UPGRADE
         return
-    rows, add = readings["recipients"]["items"], "parkingd-ctl notify add NAME URL"
-    for it in (it for it in rows if it["state"] == "failed"):  # The warning lacks the reason.
-        text = f"{it['node'] or 'a node'} could not notify {it['name']}: {it['reason']}"
+    rows = readings["recipients"]["items"]
+    add = "parkingd-ctl notify add NAME URL"
+    failed = [it for it in rows if it["state"] == "failed"]
+    for row in failed:  # The warning lacks the reason.
+        text = f"{row['node'] or 'a node'} could not notify {row['name']}: {row['reason']}"
         yield WARNING, "delivery_failed", text, "Correct that, and run `parkingd-ctl notify test`."
-    if not (told := [it["name"] for it in rows if it["warnings"]]):
+    notified_names = [it["name"] for it in rows if it["warnings"]]
+    if not notified_names:
         remedy = f"Run `{add}` (docs/operate/notifications.md)."
         yield NOTE, "nobody_notified", "nobody would be told of a fault", remedy
         return
-    yield _ok(f"warnings go to {', '.join(told)}")
+    yield _ok(f"warnings go to {', '.join(notified_names)}")
     if "settings" in readings and not _setting(readings, TITLE):
         remedy = "Run `parkingd-ctl set title NAME`."
         yield NOTE, "no_title", "notifications do not say which car park they are about", remedy

@@ -58,13 +58,17 @@ def unwritten(where: str, error: OSError) -> Trouble:
 
 def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Document | Trouble:
     """Raises OSError. ``folder``: for the temporary file of a daemon that cannot send parts."""
-    part, size = ask("backup", {}), 0
+    part = ask("backup", {})
     if isinstance(part, Trouble) and part.code == CODE_USAGE:  # Version 0.3.0 or older.
         machine = ask("machine", {})
         data_dir = None if isinstance(machine, Trouble) else machine["data_dir"]
-        return _through_file(ask, out, data_dir if os.access(data_dir or "", os.W_OK) else folder)
+        if data_dir and os.access(data_dir, os.W_OK):
+            return _through_file(ask, out, data_dir)
+        return _through_file(ask, out, folder)
     if isinstance(part, Trouble) and _lacks_room(part) and folder:
-        return part if isinstance(answer := _through_file(ask, out, folder), Trouble) else answer
+        answer = _through_file(ask, out, folder)
+        return part if isinstance(answer, Trouble) else answer
+    size = 0
     while not isinstance(part, Trouble):
         size += out.write(part.pop("data"))
         copy, total = part.pop("copy"), part.pop("bytes")
@@ -85,7 +89,8 @@ def _through_file(ask: Ask, out: IO[bytes], parent: Path | None) -> Document | T
     with tempfile.TemporaryDirectory(prefix="backup-", dir=parent) as folder:
         with suppress(OSError):  # Root lets the daemon in.
             os.lchown(folder, Path(folder).parent.stat().st_uid, -1)
-        answer = ask("backup", {"path": (path := f"{folder}/copy.db")})
+        path = f"{folder}/copy.db"
+        answer = ask("backup", {"path": path})
         if not isinstance(answer, Trouble):
             with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW), "rb") as copy:
                 shutil.copyfileobj(copy, out)

@@ -36,7 +36,8 @@ def export_list(
     """Write the periods of the known plates, or of one group, as CSV that ``list import`` reads.
     ``spreadsheet``: the separator's name, for a file with local times and a byte order mark."""
     separator = ";" if spreadsheet == "semicolon" else ","
-    lines = ["\ufeff" * bool(spreadsheet) + csv_line(LIST_COLUMNS, separator)]
+    byte_order_mark = "\ufeff" if spreadsheet else ""
+    lines = [byte_order_mark + csv_line(LIST_COLUMNS, separator)]
 
     def cell(key: str, text: str) -> str:
         is_local = spreadsheet and text and key in ("valid_from", "until")
@@ -56,7 +57,10 @@ def _local_limit(text: str, *, is_end: bool) -> str:
     """A UTC time as local time; midnight as the first or the last valid day."""
     with suppress(OverflowError, ValueError):  # The end of the year 9999.
         at = datetime.fromisoformat(text).astimezone().replace(tzinfo=None)
-        return str(at.date() - timedelta(days=is_end) if at.time() == time() else at)
+        if at.time() != time():
+            return str(at)
+        day = at.date() - timedelta(days=1) if is_end else at.date()
+        return str(day)
     return text
 
 

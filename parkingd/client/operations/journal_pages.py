@@ -177,11 +177,13 @@ class JournalPages(JournalScan):
         """Yield pages of new events indefinitely. A Trouble ends the sequence."""
         wait_s = 0  # The first request returns at once, to validate the cursor.
         outage = _Outage(self._session, self._reconnect_s)
-        seen: Document | None = None
-        read_at, news_since, caught_up_s = "", "", 0.0
+        last_event: Document | None = None
+        read_at = ""  # The node's time of the last page.
+        news_since = ""  # After a reset, the events before this time are skipped.
+        caught_up_s = 0.0  # When that skipping ends.
         while True:
             # After an outage, fetch the last event again to detect a restore from backup.
-            known = seen if outage.is_ongoing else None
+            known = last_event if outage.is_ongoing else None
             page = self._ask(known["seq"] - 1 if known else after, PAGE_EVENTS, wait_s)
             if isinstance(page, Trouble):
                 if outage.should_give_up(page, after):
@@ -202,15 +204,20 @@ class JournalPages(JournalScan):
                     f"event {after} is not in this journal: it was reset",
                     "continuing with its " + ("new events" if read_at else "first event"),
                 )
-                after, seen, wait_s = 0, None, 0
-                news_since, caught_up_s = read_at, time.monotonic() + CATCH_UP_S
+                after = 0
+                last_event = None
+                wait_s = 0
+                news_since = read_at
+                caught_up_s = time.monotonic() + CATCH_UP_S
                 continue
             if time.monotonic() >= caught_up_s or page.at < news_since:  # Or a clock was wrong.
                 news_since = ""
             yield resumed._replace(events=[it for it in resumed.events if it["time"] >= news_since])
             read_at = page.at
-            after, wait_s = resumed.next_after, WAIT_S
-            seen = resumed.events[-1] if resumed.events else seen
+            after = resumed.next_after
+            wait_s = WAIT_S
+            if resumed.events:
+                last_event = resumed.events[-1]
 
     def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
         until_s = time.monotonic() + wait_s + self._session.timeout_s

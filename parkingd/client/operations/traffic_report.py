@@ -61,7 +61,8 @@ def report(
         raise UsageError(f"{by!r} is not a valid period", f"give one of {', '.join(PERIODS)}")
     if isinstance(lot := ask("lot", {}), Trouble):
         return lot
-    zone = zone_of_rule(rule) if (rule := lot.get("time_zone_rule")) else None
+    zone_rule = lot.get("time_zone_rule")
+    zone = zone_of_rule(zone_rule) if zone_rule else None
     from_ms = _default_since_ms(by, zone) if since_ms is None else since_ms
     if until_ms is None or until_ms > wall_ms() + EMPTY_DAYS_MAX * DAY_MS:
         until_ms = wall_ms()  # A distant end, such as 9999-12-31, means no end.
