@@ -24,7 +24,8 @@ from parkingd.web.api.arguments import HEX_SCHEMA, Schema
 
 
 def _tuple(about: str, size: int) -> Schema:
-    """A dot or a fence. Not every tool accepts ``prefixItems`` in a response."""
+    """The schema of a dot or a fence. It avoids ``prefixItems``, which some tools reject in a
+    response."""
     items = {"anyOf": [{"type": "string"}, {"type": "integer"}]}
     sizes = {"minItems": size, "maxItems": size}
     return {"type": "array", "items": items, **sizes, "description": about}

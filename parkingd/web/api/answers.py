@@ -26,13 +26,13 @@ class Answers:
         self._is_for_lanes = is_for_lanes
 
     def acting_as(self, name: str) -> Answers:
-        """The same for the token or account with this name."""
+        """A copy whose requests are made in the name of this token or account."""
         return Answers(self.calls.acting_as(name), is_for_lanes=self._is_for_lanes)
 
     async def call(
         self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
     ) -> Document | Trouble:
-        """What the client may see of the node's reply."""
+        """Call the node, and return the part of its reply that the client may see."""
         found = await self.calls.call(verb, args, arrival)
         if self._is_for_lanes and not isinstance(found, Trouble):
             return without_other_plates(found)
@@ -71,7 +71,7 @@ class Answers:
         return document(self.wrap("Note", body))
 
     def wrap(self, kind: str, body: Mapping[str, object]) -> Document:
-        """An object of this kind."""
+        """A document of this kind, with this body, the node's name and the current time."""
         return envelope(kind, self.calls.node, int(time.time() * 1_000), body)
 
 

@@ -113,7 +113,7 @@ def _encoding_of_form(form: Form) -> tuple[Schema, Callable[[str, object], objec
 
 
 def _passage(_: str, value: object) -> object:
-    """Many cameras number their cars."""
+    """Read a passage id. An integer becomes a string, because many cameras number their cars."""
     return str(value) if type(value) is int else value
 
 
@@ -166,7 +166,8 @@ def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict
 
 
 def _text(name: str, value: object) -> object:
-    """An integer is accepted as a string, because a plate may consist of digits only."""
+    """Read a string argument. An integer is accepted as a string, because a plate may consist of
+    digits only."""
     if isinstance(value, int) and not isinstance(value, bool):
         return str(value)
     if not isinstance(value, str):
@@ -229,7 +230,8 @@ PLATE_ROW: Final = (ROW[0], *map(_parameter, ENTRY_ARGUMENTS))
 
 
 def _rows(fields: tuple[Parameter, ...], name: str, value: object) -> list[Any]:
-    """For each object with these fields, its number from 1 and its values."""
+    """Read a list of objects with these fields. Each becomes a tuple of its row number, from 1, and
+    its values."""
     if not isinstance(value, list):
         raise UsageError(f"{name} is not a list")
     rows = []

@@ -23,8 +23,8 @@ from parkingd.web.http.messages import Request
 from parkingd.web.http.rejections import Fault, Rejection
 
 CHALLENGE_S: Final = 2.0
-"""Many cameras send their password only after a response with status 401. A request without a token
-is no refusal if the camera repeats it with one within this time."""
+"""How long a camera has to repeat a request with its token, before the request counts as refused.
+Many cameras send their password only after a response with status 401."""
 
 _CAUSES: Final = {
     Fault.PLAIN_HTTP: Cause.PLAIN_HTTP,
@@ -56,7 +56,8 @@ class CameraContacts:
         self._observe(contact._replace(message=message_excerpt(text, self._tokens.is_token)))
 
     def on_token(self, request: Request) -> None:
-        """The request has a token, so it answers the challenges of its sender."""
+        """Note a request with a token. The sender's recent requests for this path without one then
+        do not count as refused."""
         for timer in self._challenges.pop((request.host, request.path), ()):
             timer.cancel()
 

@@ -41,7 +41,8 @@ that a flood of them leaves half of the event loop to the node."""
 
 
 class Upload(BodyReducer):
-    """Also copies the body for its picture, if pictures are on."""
+    """Receives the body of a camera's POST. It keeps the text, and if pictures are on, also a copy
+    of the body for the picture."""
 
     def __init__(self, content_type: str, pictures: Pictures) -> None:
         super().__init__(content_type)
@@ -55,13 +56,14 @@ class Upload(BodyReducer):
             self._pictures.feed(self._picture, data)
 
     def end(self, readings: Sequence[Reading], replies: Sequence[object]) -> None:
-        """See `Pictures.keep`."""
+        """Keep or discard the picture, now that the node has replied to the readings: see
+        `Pictures.keep`."""
         if self._picture:
             self._pictures.keep(self._picture, self._content_type, readings, replies)
 
 
 class CameraEndpoint:
-    """The cameras of one node."""
+    """Handles the messages that cameras post to one node."""
 
     def __init__(self, answers: Answers, readers: Mapping[str, CameraReader]) -> None:
         self._answers = answers
@@ -148,7 +150,8 @@ def _address_fields(request: Request) -> dict[str, str]:
 
 
 def _fit(reading: Reading) -> tuple[int, bool]:
-    """Of several cameras of a gate, the one whose table fits a message best has sent it."""
+    """A sort key for how well a camera's configuration fits a message. If a gate has several
+    cameras, the one with the best fit is taken for the sender."""
     is_own = isinstance(reading, PassedOver) and reading.cause not in ("no_car", "other_camera")
     worst_first = (NotUnderstood, PassedOver, Heartbeat, Car)
     return worst_first.index(type(reading)), is_own

@@ -12,8 +12,8 @@ PLATES: Final = "/plates"
 
 
 def camera_in(path: str) -> str | None:
-    """The name of the camera that this path stands for, which may not exist; None if the path is
-    not meant for cameras. That of a gate stands for its first camera."""
+    """The name of the camera that posts to this path, even if no such camera exists. The path of a
+    gate gives its first camera. None if the path is not for cameras."""
     if path.startswith(GATES_PATH):
         gate = path.removeprefix(GATES_PATH)
         return camera_name(gate.removesuffix(PLATES)) if gate.endswith(PLATES) else ""

@@ -18,9 +18,9 @@ from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request, Response
 
 READY_PATH: Final = "/readyz/cameras"
-"""It needs no token."""
+"""The path of the readiness check. It needs no token."""
 PROBE_QUERY: Final = "probe"
-"""Marks the request of a node, which must not be taken for that of keepalived."""
+"""The query string with which a node's own probe is distinguished from a check by keepalived."""
 
 
 class NodeHealth(Protocol):
@@ -45,7 +45,8 @@ class NodeHealth(Protocol):
 def camera_readiness(
     request: Request, node: NodeHealth, host: str, tokens: Tokens, observe: Callable[[Fact], None]
 ) -> Response:
-    """``ok``, or status 503 with the first problem. ``host``: where the API listens."""
+    """The response of the readiness check: ``ok``, or status 503 with the first problem. ``host``:
+    where the API listens."""
     checks = (
         (not is_loopback(host), f"the API listens only on {host}"),
         (tokens.may_cameras_post, "there is no token of the role lane"),

@@ -20,11 +20,13 @@ class Capacity:
 
     def __init__(self) -> None:
         self.lanes = Share("lanes", 256)
-        """A car is never refused for its wait: the node judges it by its time of arrival."""
+        """The connections of lanes. A request is never refused here for having waited, because the
+        node judges it by its time of arrival."""
         self.streams = Share("streams and long polls", 128, per_s=500)
         self.others = Share("other clients", 256, per_s=5_000)
         self.reads = Turns("readers", 4, wait_s=3)
-        """A read may need the thread that also commits."""
+        """Limits the concurrent reads, because a read may need the storage thread, which also
+        commits."""
         self._removals = Turns("bulk removals", 1, wait_s=1)
         # A thread that computes takes the interpreter from the event loop, so lists have only one.
         self._lists = ThreadPoolExecutor(1, "api lists")

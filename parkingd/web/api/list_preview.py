@@ -31,7 +31,8 @@ def list_preview(
     deny: bool,
     replace: bool,
 ) -> Document | Trouble:
-    """``file`` is in base64. Raises UsageError if the file as a whole is unreadable.
+    """Compute what importing a file of known plates would change. ``file`` is its content in
+    base64. Raises UsageError if the file as a whole is unreadable.
 
     The documents of a full list take over 100 MB. So the present list is held as text, and
     ``items`` and ``changes`` are iterators."""

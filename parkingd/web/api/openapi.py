@@ -232,7 +232,8 @@ def _body(verb: Verb) -> dict[str, Any]:
 
 
 def _field(argument: Parameter) -> dict[str, Any]:
-    """In a JSON body, null is equivalent to an absent field."""
+    """The schema of an argument in a JSON body. An optional argument may be null, which means
+    absent."""
     if argument.is_required:
         return argument.schema
     return {"anyOf": [argument.schema, {"type": "null"}]}

@@ -43,11 +43,12 @@ LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "
 """The kinds of answers that grow with the number of cars."""
 
 REPORT_ROWS_MAX: Final = 20_000
-"""More than two years by the hour. Such a report takes some 30 MB."""
+"""The maximum number of rows in a report: more than two years by the hour. Such a report takes some
+30 MB."""
 
 
 def needs_thread(verb: Verb, query: Mapping[str, list[str]]) -> bool:
-    """Whether the request is for `perform`."""
+    """Whether the request is a long list or a procedure, which `perform` answers in a thread."""
     match verb.name:
         case "where":
             return any(searches.ANYTHING in plate for plate in query.get("plate", ()))

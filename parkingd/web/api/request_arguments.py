@@ -15,7 +15,7 @@ from parkingd.web.api.openapi import KEY_PATTERN
 from parkingd.web.http.messages import Request
 
 FIELDS_MAX: Final = 128
-"""Enough for every type of event as an argument of its own."""
+"""The maximum number of fields in a query string. It allows one for every type of event."""
 
 
 def read_arguments(verb: Verb, request: Request, node: str) -> dict[str, object]:
@@ -48,7 +48,8 @@ def json_body(request: Request) -> dict[str, Any]:
 
 
 def _from_query(verb: Verb, request: Request) -> dict[str, Any]:
-    """A list may be given as ``a=1,2`` or as ``a=1&a=2``. Any other argument has one value."""
+    """The arguments in the query string. A list may be given as ``a=1,2`` or as ``a=1&a=2``. Any
+    other argument has one value."""
     if request.body:
         raise UsageError("a GET must not have a body", "put the arguments in the query string")
     try:

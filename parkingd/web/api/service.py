@@ -54,7 +54,7 @@ from parkingd.web.http.messages import (
 from parkingd.web.http.server import HttpServer, Route
 
 BODY_BYTES_MAX: Final = 16 * 1024
-"""The largest ordinary request is one that carries an operator's reason."""
+"""The body limit of an ordinary request. The largest one carries an operator's reason."""
 
 ROWS_BYTES_MAX: Final = 64 * 1024
 """The body limit of `import_rows`, `list_rows` and `try_camera`: one control socket request."""
@@ -78,7 +78,8 @@ _Serve = Callable[[Answers, Verb, dict[str, object], Request], Awaitable[Respons
 
 
 class ApiService:
-    """Binds its address on construction. Raises ConfigError if that fails."""
+    """The server of the HTTP API. It binds its address on construction. Raises ConfigError if that
+    fails."""
 
     _flag = "--api"
     _headers: Headers = ()
@@ -96,8 +97,8 @@ class ApiService:
         health: NodeHealth | None = None,
         pictures: Pictures | None = None,
     ) -> None:
-        """``ended``: see `HttpServer`. ``cameras`` may change. ``observe`` passes a fact about
-        cameras to the node."""
+        """``ended`` is called when the server stops accepting connections. ``cameras`` may change.
+        ``observe`` passes a fact about cameras to the node."""
         self._is_private = tls is not None or is_loopback(address.host)
         self._leaving: set[asyncio.Task[Any]] = set()
         """The client tasks with a pending `leave` request."""
@@ -246,8 +247,8 @@ class ApiService:
         return self._answers.refusal(trouble, (allow(methods),), more)
 
     def _methods(self, path: str) -> tuple[str, ...]:
-        """The methods of this path, which the OpenAPI document tells everybody; none if it is
-        unknown. ``*`` stands for the whole port."""
+        """The HTTP methods that this path allows; none for an unknown path. They are no secret,
+        because the OpenAPI document is public. The path ``*`` stands for the whole port."""
         if path == "*":
             return (*READ_METHODS, *POST)
         if camera_in(path) is not None:
@@ -278,14 +279,15 @@ class ApiService:
     async def _read(
         self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
     ) -> Response:
-        """A late read does no harm, so its time begins with its turn."""
+        """Serve a read when its turn comes. Its timeout begins only then, because a late read does
+        no harm."""
         async with self._capacity.reads:
             return await answers.ask(verb.name, args)
 
     async def _read_for_lane(
         self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
     ) -> Response:
-        """Such a read never needs the disk, so it waits only for the event loop."""
+        """Serve a read of a lane. It never needs the disk, so it waits only for the event loop."""
         await self._capacity.others.pacer.wait()
         return await answers.ask(verb.name, args)
 
@@ -331,6 +333,7 @@ class ApiService:
 
 
 def _log_refusal(request: Request, code: str, **more: str) -> None:
-    """Rate-limited for each code. It omits the path, which may contain a token."""
+    """Log a refused request, with a rate limit for each code. The path is omitted, because it may
+    contain a token."""
     values = {"reason": code, "from": request.host, **more}
     _log.warning("access_refused", extra={"values": values, "limit_key": f"access_{code}"})

@@ -32,7 +32,7 @@ WAIT_S: Final = 10
 """The long-poll time, and so the interval of keepalives. Proxies close a stream after 60 s."""
 
 PAGE_LINES: Final = 100
-"""A page stays in memory until its client has read it."""
+"""The number of events in a page. A page stays in memory until its client has read it."""
 
 UNBUFFERED: Final = ("X-Accel-Buffering", "no")
 """Without this header, nginx holds events back until its buffer is full."""
@@ -111,7 +111,8 @@ class EventStream:
 
 
 def _reset_event(page: Page) -> Document:
-    """Its ``seq`` is the end of the journal, where the stream continues."""
+    """The event ``begun_anew``, for a client whose last id belongs to another journal. Its ``seq``
+    is the end of the journal, where the stream continues."""
     reset = {"type": BEGUN_ANEW, "seq": page.last, "time": page.at, "journal": page.journal}
     return {"api": API, "kind": "Event", "node": page.node, "at": page.at} | reset
 

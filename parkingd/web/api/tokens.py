@@ -116,7 +116,8 @@ class Tokens:
         return found if isinstance(found, Grant) else None
 
     def _find(self, token: str) -> Grant | Trouble | None:
-        """A removal overrides the file, and so does the role of a replicated token."""
+        """Look up a token. The replicated state takes precedence over the token file, both for a
+        removal and for the role."""
         access, digest = self.access, digest_of(token)
         if id_of(digest) in access.removed:
             return None

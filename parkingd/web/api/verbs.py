@@ -22,16 +22,16 @@ EVENTS: Final = replace(
     answer="Event",
     arguments=(Argument("after", commands.LINE_SEQ, _AFTER), *commands.LINE_FILTERS),
 )
-"""It polls `journal`."""
+"""The verb of the event stream, which is implemented by polling `journal`."""
 
 CSV_ANSWER: Final = "CSV"
 """The answer of the paths that respond with text."""
 
 FILE_LENGTH_MAX: Final = 1_400_000
-"""A file of 1 MiB in base64."""
+"""The maximum length of an uploaded file: 1 MiB, encoded in base64."""
 
 WAIT_S_MAX: Final = 50
-"""Proxies give up after 60 s."""
+"""The longest timeout of `wait`. Proxies give up after 60 s."""
 
 
 def _with(name: str, argument: Argument) -> Verb:

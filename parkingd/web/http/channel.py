@@ -21,7 +21,8 @@ PAUSE_S: Final = 20.0
 """The longest time that a client may take none of a response, or send none of a body."""
 
 UNSENT_BYTES_MAX: Final = 32 * 1024
-"""Unsent bytes in the kernel. Its buffers count towards the memory limit of a container."""
+"""The limit on a connection's unsent bytes in the kernel, whose buffers count towards the memory
+limit of a container."""
 
 OPENING_BYTES: Final = 256
 TLS_RECORD_BYTES: Final = 16 * 1024
@@ -31,8 +32,8 @@ RESET_POLL_S_MAX: Final = 1.0
 TLS_HANDSHAKE: Final = b"\x16\x03"
 
 Tls = ssl.SSLContext | Callable[[str], ssl.SSLContext] | None
-"""The TLS of a port. A function gives the context for the local address of a connection, and its
-port also accepts plain HTTP."""
+"""The TLS configuration of a port. It may be a function that returns the context for the local
+address of a connection. The port then also accepts plain HTTP."""
 
 ResultT = TypeVar("ResultT")
 
@@ -109,8 +110,9 @@ class Channel:
             pause_s = min(pause_s * 1.5, RESET_POLL_S_MAX)
 
     async def _through_tls(self, operation: Callable[[], ResultT]) -> ResultT:
-        """Raises _Ended at the end of the input. OpenSSL is not told of that end, because it
-        would refuse to write the response for a half-closed client."""
+        """Run a TLS operation, and send and receive bytes until it completes. Raises _Ended at the
+        end of the input. OpenSSL is not told of that end, because it would refuse to write the
+        response for a half-closed client."""
         while True:
             try:
                 return operation()

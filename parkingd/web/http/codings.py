@@ -12,7 +12,8 @@ from parkingd.web.http.messages import BadRequest
 PIECE_BYTES: Final = 32 * 1024
 COMPRESSED: Final = ("gzip", "x-gzip", "deflate")
 PLAIN: Final = ("", "identity", "none", "utf-8", "utf8")
-"""Some devices put their character set into this header."""
+"""The values of Content-Encoding that mean no compression. Some devices put their character set
+into this header."""
 
 _GZIP_OR_ZLIB: Final = 32 + zlib.MAX_WBITS
 

@@ -31,7 +31,8 @@ HEAD_S: Final = 20.0
 """The timeout for a request head from its first byte, and for a connection's first byte."""
 
 BODY_BYTES_PER_S_MIN: Final = 10
-"""A body may take `channel.PAUSE_S`, and one second more for this many bytes."""
+"""The minimum speed of an upload. A body may take `channel.PAUSE_S`, and one second more for this
+many bytes."""
 
 _STATUS_LINE_START: Final = b"HTTP/1.1 "
 _ABSOLUTE: Final = re.compile(r"\Ahttps?://[^/?]*/?", re.IGNORECASE)
@@ -40,7 +41,8 @@ _QUOTED: Final = re.compile(r""":? (bytearray\()?b['"].*""", re.DOTALL)
 
 
 class Exchange:
-    """Reading raises BadRequest, and all methods raise OSError."""
+    """Reads one request and sends its response. Reading raises BadRequest, and all methods raise
+    OSError."""
 
     def __init__(self, connection: channel.Channel, received: bytes, headers: Headers = ()) -> None:
         """``received``: what the client sent after its previous request. ``headers`` are added to
@@ -53,7 +55,8 @@ class Exchange:
         self._must_close = False
         self._sent_ahead = 0
         self._padding: bytes | None = None
-        """`Response.padding`, once the head of the response has been sent."""
+        """The bytes that may be sent to test whether the client is still there
+        (`Response.padding`); None until the head of the response has been sent."""
         self._writing = asyncio.Lock()
 
     @property

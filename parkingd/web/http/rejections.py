@@ -1,4 +1,4 @@
-"""What the server rejects by itself, for an owner that wants to tell an operator."""
+"""Describes the connections and requests that the HTTP server itself rejects, for operators."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ class Rejection(NamedTuple):
     host: str
     fault: Fault
     request: Request | None = None
-    """As much of the head as is known."""
+    """The head of the request, as far as it could be read."""
     reason: str = ""
-    """Quotes nothing that the client has sent."""
+    """A description for people. It never quotes what the client has sent."""
 
 
 def failed_handshake(host: str, opening: bytes, error: OSError) -> Rejection | None:
-    """None if the client spoke neither HTTP nor TLS, as a probe of the port does. ``opening``: the
-    first bytes of the connection."""
+    """The rejection for a failed TLS handshake. None if the client spoke neither HTTP nor TLS, as a
+    probe of the port does. ``opening``: the first bytes of the connection."""
     if (request := _request_of(host, opening)) is not None:
         return Rejection(host, Fault.PLAIN_HTTP, request)
     if not opening.startswith(TLS_HANDSHAKE):
@@ -49,7 +49,8 @@ def failed_handshake(host: str, opening: bytes, error: OSError) -> Rejection | N
 
 
 def bad_request(host: str, opening: bytes, request: Request | None, error: BadRequest) -> Rejection:
-    """``opening``: the first bytes of a connection without TLS, else empty."""
+    """The rejection for a request that is malformed or too large. ``opening``: the first bytes of a
+    connection without TLS, else empty."""
     if opening.startswith(TLS_HANDSHAKE):
         return Rejection(host, Fault.UNEXPECTED_TLS)
     is_large = error.response.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE

@@ -45,10 +45,11 @@ from parkingd.web.http.rejections import Fault, Rejection, bad_request, failed_h
 from parkingd.web.http.shares import LARGE_MAX, Busy, Client, Share
 
 UNIDENTIFIED_MAX: Final = 256
-"""Connections that have not sent a request yet, or whose last request had no route."""
+"""The maximum number of connections that have not sent a request yet, or whose last request had no
+route."""
 
 UNROUTED_PER_S: Final = 500
-"""Responses to requests without a route, such as those without a token."""
+"""The rate limit for responses to requests without a route, such as those without a token."""
 
 IDLE_S: Final = 90.0
 """The keep-alive timeout. Prometheus scrapes once a minute."""
@@ -100,7 +101,8 @@ def _as_text(failure: Failure) -> Response:
 
 
 class HttpServer:
-    """Binds its address on construction. Raises ConfigError if that fails."""
+    """The HTTP server of one port. It binds its address on construction. Raises ConfigError if that
+    fails."""
 
     def __init__(
         self,
@@ -262,7 +264,8 @@ class HttpServer:
         return current.is_reusable
 
     def _admit(self, client: Client, request: Request) -> Route | Response:
-        """The route of the request, in whose share it now has a place; or its response."""
+        """Route the request, and give its connection a place in the route's share. Returns a
+        response instead if the request is refused or answered at once."""
         try:
             route = self._route(request)
         except Exception as error:  # noqa: BLE001 - see `request_errors`
@@ -310,7 +313,8 @@ class HttpServer:
     async def _read_body(
         self, client: Client, current: Exchange, request: Request, route: Route
     ) -> bytes:
-        """The body, unless the route takes it. Raises BadRequest."""
+        """Read and decode the body. The result is empty if `Route.take_body` receives the pieces.
+        Raises BadRequest."""
         if not current.is_body_pending:
             return b""
         body, size = bytearray(), 0

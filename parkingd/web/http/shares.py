@@ -20,10 +20,11 @@ from typing import Final
 from parkingd.web.http.channel import Channel
 
 LARGE_MAX: Final = 32
-"""The large requests of one share, waiting or being served."""
+"""The maximum number of large requests in one share, waiting or being served."""
 
 LARGE_SERVED_MAX: Final = 3
-"""Those whose response is being built or sent. A list of 100,000 cars has 17 MB."""
+"""The maximum number of large requests in one share whose response is being built or sent. A list
+of 100,000 cars has 17 MB."""
 
 LARGE_WAIT_S: Final = 20.0
 
@@ -33,7 +34,8 @@ class Busy(Exception):
 
 
 class Turns:
-    """A context that a few requests may be in at a time. Entering raises Busy after ``wait_s``."""
+    """A semaphore with a timeout, which limits concurrent requests. Entering it raises Busy after a
+    wait of ``wait_s``."""
 
     def __init__(self, name: str, count: int, wait_s: float) -> None:
         self._name = name
@@ -83,7 +85,7 @@ class Share:
 
     @property
     def is_full(self) -> bool:
-        """Whether a further connection needs the place of another."""
+        """Whether the share has reached its limit of connections."""
         return len(self.clients) >= self.connections_max
 
     @property
@@ -110,8 +112,8 @@ class Share:
         client.move(self)
 
     def close_one(self) -> None:
-        """Close a connection of the host that has most: one that has had a response if possible,
-        and of those the one that has been silent longest."""
+        """Close one connection of the host with the most connections. A connection that has already
+        had a response goes first, and then the one that has been silent longest."""
         counts = Counter(each.host for each in self.clients)
         min(
             self.clients, key=lambda each: (-counts[each.host], each.is_new, _heard_s(each))
@@ -119,7 +121,8 @@ class Share:
 
 
 class OpenShare(Share):
-    """A share that refuses no request, but closes another connection for it."""
+    """A class of clients whose requests are always accepted. If the limit of connections is
+    reached, another connection is closed to make room."""
 
     def admit(self, client: Client, unidentified: Share) -> bool:
         """Give the client a place."""
@@ -142,11 +145,12 @@ class Client:
     is_large: bool = False
     """Whether it carries a large request."""
     expendable_from_s: float = math.inf
-    """The loop time from which its request gives way to a new one, if the share is full."""
+    """The loop time from which this connection may be closed to make room in a full share."""
 
     @property
     def is_expendable(self) -> bool:
-        """Whether its upload is slow, or its client may have gone."""
+        """Whether the connection may be closed to make room, because its upload is slow or its
+        client may have gone."""
         return asyncio.get_running_loop().time() >= self.expendable_from_s
 
     def move(self, share: Share | None) -> None:

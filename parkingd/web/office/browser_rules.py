@@ -34,7 +34,8 @@ _HOST: Final = re.compile(r"([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])(:[0-9
 
 
 def forgery(request: Request) -> Trouble | None:
-    """The refusal of a request that may come from another origin than the office's page."""
+    """Check for cross-site request forgery. Returns the error if the request may come from another
+    origin than the office's page."""
     headers = request.headers
     if "sec-fetch-site" in headers:
         is_foreign = headers["sec-fetch-site"] != "same-origin"

@@ -17,10 +17,11 @@ LENGTH_MIN: Final = 15
 LENGTH_MAX: Final = 256
 DISTINCT_MIN: Final = 5
 OWN_LENGTH_MIN: Final = 8
-"""The characters that must remain without repetitions and without words that anybody would try."""
+"""The minimum length of a password after repetitions and easily guessed words have been removed."""
 
 SCHEME: Final = "scrypt-14-8-5"
-"""Other parameters need another name, because all nodes must be able to verify a stored hash."""
+"""The name of the hash function and its parameters. Other parameters need another name, because all
+nodes must be able to verify a stored hash."""
 SALT_BYTES: Final = 16
 
 _OBVIOUS_WORDS: Final = ("parkingd", "password", "passwort")
@@ -65,5 +66,5 @@ def _hash(password: str, salt: str) -> str:
 
 
 def _normalized(password: str) -> str:
-    """Keyboards differ in how they encode a letter with an accent."""
+    """The password in Unicode NFKC. Keyboards differ in how they encode a letter with an accent."""
     return unicodedata.normalize("NFKC", password)

@@ -37,7 +37,8 @@ PICTURES_PATH: Final = "/pictures/"
 
 
 class OfficeService(ApiService):
-    """Binds its address on construction. Raises ConfigError if that fails."""
+    """The server of the office port. It binds its address on construction. Raises ConfigError if
+    that fails."""
 
     _flag = "--office"
     _headers = HEADERS
@@ -113,7 +114,8 @@ class OfficeService(ApiService):
         return Response(200, b"", media_type, stream=pieces, length=len(data))
 
     def _caller(self, request: Request) -> Grant | Trouble:
-        """A proxy in front may add credentials of its own, so a valid session comes first."""
+        """The account or token that has sent the request. A valid session takes precedence, because
+        a reverse proxy may add credentials of its own."""
         if (account := self.sessions.account(request)) is not None:
             return forgery(request) or account
         if "authorization" in request.headers:

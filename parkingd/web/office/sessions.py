@@ -31,7 +31,8 @@ from parkingd.web.office.throttle import Throttle
 from parkingd.web.office.tickets import REMEMBERED_S, SESSION_S, Tickets, is_remembered
 
 BODY_BYTES_MAX: Final = 4 * 1024
-"""Enough for the longest password with every character escaped."""
+"""The body limit of these requests: enough for the longest password with every character
+escaped."""
 
 WRONG_PASSWORD: Final = Trouble(
     "wrong_password", "the name or the password is wrong", "an operator can give you a new link"
@@ -48,7 +49,7 @@ _log = logging.getLogger("parkingd")
 
 
 class Sessions:
-    """The session paths of one node."""
+    """Handles the requests for sign-in, sign-out, links and passwords at one node."""
 
     def __init__(
         self,
@@ -158,7 +159,8 @@ class Sessions:
     async def _set_password(
         self, request: Request, account: Grant, password: str, remember: bool
     ) -> Response | Trouble | None:
-        """A new session; None if the account was removed or got another password meanwhile."""
+        """Store a new password and start a session. Returns None if the account was removed or got
+        another password meanwhile."""
         if (reason := weakness(password, account.name)) is not None:
             return Trouble("weak_password", reason, "use four or more unrelated words")
         stored = await asyncio.wrap_future(self._hashing.submit(hash_password, password))
@@ -190,7 +192,8 @@ class Sessions:
         return found if isinstance(found, Trouble) else None
 
     def _start(self, request: Request, id_: str, stored: str, remember: bool) -> Response | None:
-        """A new session; None if the account has lost this password during the hash."""
+        """Start a session. Returns None if the account was removed or got another password while
+        the hash was being computed."""
         account = self._access().account(id_)
         if account is None or account.secret != stored:
             return None
@@ -201,7 +204,8 @@ class Sessions:
         return self._session(account, self._cookie(ticket, REMEMBERED_S if remember else None))
 
     def _cookie(self, ticket: str, age_s: int | None) -> Headers:
-        """``age_s``: None lets the browser drop the cookie when it is closed."""
+        """The Set-Cookie header of a session. If ``age_s`` is None, the cookie lasts until the
+        browser is closed."""
         age = "" if age_s is None else f"; Max-Age={age_s}"
         text = f"{self._cookie_name}={ticket}; Path=/; Secure; HttpOnly; SameSite=Strict{age}"
         return (("Set-Cookie", text),)
@@ -218,14 +222,16 @@ class Sessions:
 
 
 def cookie_name(keys: KeyPair) -> str:
-    """Each lot has its own, because browsers do not separate the cookies of a host by port."""
+    """The name of the session cookie. Each lot has its own, because browsers do not separate the
+    cookies of a host by port."""
     return f"__Host-parkingd-{keys.fingerprint}"
 
 
 def _report(
     event: str, request: Request, account: Grant | None, level: int = logging.WARNING
 ) -> None:
-    """An unknown name is not logged, because it may be a password in the wrong field."""
+    """Log an event about an account, such as a sign-in. An unknown name is not logged, because it
+    may be a password in the wrong field."""
     name = account and account.name
     values = {"account": name, "from": request.host}
     _log.log(level, event, extra={"values": values, "limit_key": name or ""})

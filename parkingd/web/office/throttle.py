@@ -9,7 +9,8 @@ from parkingd.core.lot.access import NAME_LENGTH_MAX
 FREE_ATTEMPTS: Final = 5
 WAIT_S_MAX: Final = 60
 NAMES_MAX: Final = 10_000
-"""Each name costs its sender a hash, so displacing a name takes longer than waiting for it."""
+"""The maximum number of names that are tracked. Each attempt costs a password hash, so pushing a
+name out of the table takes longer than waiting for its delay."""
 
 
 class Throttle:

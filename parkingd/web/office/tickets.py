@@ -23,7 +23,8 @@ _TICKET: Final = re.compile(r"(([A-Z2-7]{13})\.([0-9]{1,12})\.[0-9a-f]{16})\.([0
 
 
 def is_remembered(ticket: str, now_s: float) -> bool:
-    """Whether this valid ticket outlasts an ordinary session, with an hour for other clocks."""
+    """Whether this valid ticket is of a "remember me" session, which lasts longer than an ordinary
+    one. An hour is allowed for differences between the nodes' clocks."""
     _, until_s, *_ = ticket.split(".")
     return int(until_s) > now_s + SESSION_S + 3_600
 

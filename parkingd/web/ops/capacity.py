@@ -1,4 +1,4 @@
-"""Which requests the ops port accepts, and the share of each. Probes have their own."""
+"""The requests that the ops port accepts, and their limits. Probes have their own connections."""
 
 from __future__ import annotations
 
@@ -12,13 +12,15 @@ from parkingd.web.http.shares import OpenShare, Share
 
 PROBES: Final = ("/livez", "/readyz")
 PROBES_MAX: Final = 128
-"""A probe is never refused, because Kubernetes would restart the node."""
+"""The maximum number of connections for health probes. A probe is never refused, because Kubernetes
+would restart the node."""
 
 READERS_MAX: Final = 64
 
 PROBES_PER_S: Final = 500
 PAGES_PER_S: Final = 100
-"""Responses are built on the event loop, where the metrics take some milliseconds."""
+"""The rate limits for probes and for all other requests. Responses are built on the event loop,
+where the metrics take some milliseconds."""
 
 
 class Router:
@@ -29,7 +31,7 @@ class Router:
         self._pages = Route(Share("readers", READERS_MAX, PAGES_PER_S), answer)
 
     def route(self, request: Request) -> Route | Response:
-        """See `HttpServer`."""
+        """The route for a request of which the head has been read, or an immediate response."""
         if request.method == "OPTIONS":
             return options(READ_METHODS)
         if request.method not in READ_METHODS:

@@ -29,7 +29,7 @@ requests. The next request resumes the scan."""
 
 ReadLines = Callable[[ReadJournal], Awaitable[Document]]
 CountsSince = Callable[[ReadCounts], Awaitable[Document | None]]
-"""Returns None if the node has no counts."""
+"""A function that reads the shared counts. It returns None if the node has no counts."""
 
 
 class Day:

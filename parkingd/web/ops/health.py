@@ -25,7 +25,8 @@ from parkingd.protocol.members import MemberState
 from parkingd.web.ops.scrape import DaemonView
 
 LOOP_STALL_MS_MAX: Final = 5_000
-"""A node's timer fires at least four times a second."""
+"""The liveness check fails if the node's timer has not fired for this long. It normally fires at
+least four times a second."""
 
 DEGRADATIONS: Final = {
     "alone": "no other node is alive",

@@ -214,7 +214,8 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
 
 
 def _warning_labels(warning: NodeWarning) -> tuple[str, ...]:
-    """The other values of a warning may be free text, which must not become a label."""
+    """The labels of a warning's metric. Only its gate or name is used as the subject. The other
+    values of a warning may be free text, which must not become a label."""
     kind, values = warning.kind, warning.values
     subject = f"gate {values['gate']}" if "gate" in values else str(values.get("name", ""))
     notifies = kind.notifies and not warning.is_minor
@@ -419,7 +420,8 @@ def _cars(scrape: MetricsInput) -> Iterator[Metric]:
 
 
 def _cameras(scrape: MetricsInput) -> Iterator[Metric]:
-    """Senders choose their names, so all that are not configured have the empty name."""
+    """The metrics of the cameras. All senders that are not configured share the empty name, so that
+    they cannot create labels."""
     cameras = [row for row in scrape.cameras if row.nodes]
     states = [((row.name, it), row.state == it) for row in cameras for it in CAMERA_STATES]
     strangers = any(row.state == "refused" for row in scrape.cameras if not row.nodes)

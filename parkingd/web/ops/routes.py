@@ -150,7 +150,8 @@ class Routes:
         return self._json(await self._backend.ask(ReadLot(), Lot), HTTPStatus.OK)
 
     async def _sign(self, _: bool) -> Response:
-        """A node that is not ready may have an old count, so it gives none."""
+        """The free spaces and the state, for a sign. A node that is not ready refuses the request,
+        because its count may be old."""
         lot = await self._backend.ask(ReadLot(), Lot)
         status, daemon = await self._backend.ask(ReadStatus(), Status), self._backend.daemon()
         if problems := [it.problem for it in ready_checks(daemon, status) if it.problem]:

@@ -26,7 +26,7 @@ class DaemonView:
     is_discovered: bool
     """Every discovery source has completed its first round."""
     started_s: float
-    """Wall time, seconds since 1970."""
+    """The Unix time at which the daemon started."""
     network: Counters
     control: Mapping[str, int]
     certificate_expiries_s: Mapping[str, int]
@@ -41,9 +41,9 @@ class MetricsInput:
     status: Status
     warnings: tuple[NodeWarning, ...]
     members: tuple[MemberRow, ...]
-    """The node itself first."""
+    """All members, with this node first."""
     gates: tuple[GateRow, ...]
-    """Empty while there is no lot to read."""
+    """All gates; empty while the node has no lot."""
     candidates: tuple[CandidateRow, ...]
     cameras: tuple[CameraRow, ...]
     clock_offsets_s: tuple[tuple[str, float], ...]

@@ -43,14 +43,17 @@ ANSWER_S: Final = 1.5
 """The timeout of a query to the node. Probes time out after one or two seconds."""
 
 GRACE_S: Final = 0.5
-"""The node's deadline is this much earlier, so that the client learns why a query has failed."""
+"""The node's deadline is this much earlier than the timeout of a query, so that the client learns
+why a query has failed."""
 
 LINES_S: Final = 4.0
-"""The journal searches for up to 2 s, and the disk may have to finish a commit first."""
+"""The timeout for reading the journal or the counts. The journal searches for up to 2 s, and the
+disk may have to finish a commit first."""
 
 
 class OpsService:
-    """Binds its address on construction. Raises ConfigError if that fails."""
+    """The server of the ops port. It binds its address on construction. Raises ConfigError if that
+    fails."""
 
     def __init__(
         self,
@@ -60,7 +63,7 @@ class OpsService:
         daemon: Callable[[], DaemonView],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
-        """``ended``: see `HttpServer`."""
+        """``ended`` is called when the server stops accepting connections."""
         self.node = calls.node
         self.tally = Tally()
         self.daemon = daemon
