@@ -24,7 +24,7 @@ TEXT_BYTES_MAX: Final = 256 * 1024
 """The size of a message without its pictures. Parsed, it can take 40 times as much memory."""
 
 FIELDS_MAX: Final = 256
-"""Fields of a form, or parts of a multipart body."""
+"""The maximum number of fields in a form, or of parts in a multipart body."""
 
 EMPTY: Final = b" \t\r\n\0\xef\xbb\xbf"
 """White space, the NUL terminator of a C string, and the UTF-8 byte order mark."""
@@ -50,13 +50,14 @@ Text = bytes | dict[bytes, bytes]
 
 
 def charset(content_type: str) -> str:
-    """The character set of a text that is not valid UTF-8: a common one that is declared."""
+    """The character set for a body that is not valid UTF-8. It is the declared one if that is
+    common, and otherwise UTF-8."""
     declared = _CHARSET.search(content_type)
     return declared[1] if declared else "utf-8"
 
 
 class BodyReducer:
-    """Reduces one body."""
+    """Removes the pictures from one body while it arrives, and keeps its text."""
 
     def __init__(self, content_type: str) -> None:
         self._content_type = content_type
@@ -64,10 +65,12 @@ class BodyReducer:
         self._problem = ""
         self._is_finished = False
         self.shown: Text = b""
-        """For people: the result of `finish`, or else the beginning of a body that is text."""
+        """The text to show to people: the result of `finish`, or else the beginning of a body that
+        is text."""
 
     def feed(self, data: bytes) -> None:
-        """Take the next piece. A problem is reported by `finish`, when the camera can read it."""
+        """Take the next piece of the body. Only `finish` reports errors, because a camera reads no
+        response while it is sending."""
         if self._problem:
             return
         try:
@@ -115,7 +118,8 @@ def _check_size(size: int) -> None:
 
 
 class _Value:
-    """A document, whose long values are dropped; or one value, which is dropped if it is long."""
+    """Collects one document or one plain value. The long values in a document are dropped, and a
+    long plain value is dropped as a whole."""
 
     def __init__(self, document_starts: bytes) -> None:
         self._document_starts = document_starts
@@ -162,7 +166,8 @@ def _emptied(match: re.Match[bytes]) -> bytes:
 
 
 class _Fields:
-    """Named values, one after another. The first that is a document is the result."""
+    """Collects the fields of a form or the parts of a multipart body. The first one that is a
+    document is the result."""
 
     def __init__(self) -> None:
         self._fields: dict[bytes, bytes] = {}
@@ -199,7 +204,7 @@ class _Fields:
 
 
 class _Form(_Fields):
-    """``application/x-www-form-urlencoded``."""
+    """Parses a body of the type ``application/x-www-form-urlencoded``."""
 
     def _split(self, data: bytes, *, is_last: bool) -> None:
         *complete, rest = data.split(b"&", FIELDS_MAX + 1)

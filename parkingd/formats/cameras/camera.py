@@ -1,4 +1,4 @@
-"""One camera's table, and what it finds in the fields of a single message."""
+"""The configuration of one camera, with methods that read the fields of one message."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ class Camera:
     zone: tzinfo | None
     """The zone of times that name none; None: the node's."""
     confidence_min: float
-    """In percent."""
+    """The confidence, in percent, below which a plate counts as unreadable."""
     ask: bool
     """Whether an entering car needs admission (``enter`` instead of ``track``)."""
     topic: str
@@ -77,13 +77,15 @@ class Camera:
 
     @property
     def availability_topic(self) -> str:
-        """Empty if the format has none, or if `topic` may be that of several senders."""
+        """The MQTT topic that says whether the camera is online. It is empty if the format has no
+        such topic, or if `topic` may match several senders."""
         prefix = self.topic.rpartition("/")[0]
         last = self.format.availability
         return f"{prefix}/{last}" if prefix and last and "+" not in prefix else ""
 
     def without_car(self, message: Message) -> Heartbeat | PassedOver | None:
-        """What the message is if it reports no car. Raises UsageError if it has another format."""
+        """Classify a message that reports no car; None if it reports one. Raises UsageError if the
+        message has another format."""
         known = self.format
         if meets(message, known.test):
             return PassedOver("it is a test", "test")
@@ -126,7 +128,8 @@ class Camera:
         return text
 
     def gate_of(self, message: Message) -> int:
-        """Raises UsageError."""
+        """The number of the car's gate, from the configuration or from the message. Raises
+        UsageError."""
         if isinstance(self.gate, int):
             return self.gate
         text = text_at(message, self.gate)
@@ -163,7 +166,7 @@ class Camera:
         return None
 
     def is_confident(self, message: Message, notes: Notes) -> bool:
-        """Whether the plate reaches `confidence_min`. A message without a confidence does."""
+        """Whether the plate reaches `confidence_min`. True if the message has no confidence."""
         path, top = self.format.confidence, self.format.confidence_max
         if not (path and self.confidence_min):
             return True
@@ -204,7 +207,8 @@ def _missing(message: Message, path: str, what: str) -> UsageError:
 
 
 def _contents(message: Message) -> str:
-    """The format that reads this message, or else its fields."""
+    """A hint about an unexpected message: the known format that fits it, or else the names of its
+    fields."""
     for name, known in FORMATS.items():
         if has(message, known.plate) and has(message, known.time) and meets(message, known.only):
             return f'it looks like format = "{name}"'

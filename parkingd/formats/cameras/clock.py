@@ -29,19 +29,21 @@ TOLERANCE_S: Final[float] = DEVICE_CLOCK_TOLERANCE_S
 """A live message takes at most this long to arrive. A greater offset deserves a warning."""
 
 LATE_S: Final = 8.0
-"""A live message whose lead is further below the offset is *late*: its car may have left.
-This is the 5 s of P12, and 3 s for stamps in whole seconds and for slow recognition."""
+"""A live message is *late* if its lead is more than this below the offset: its car may have left.
+This is the 5 s of the promise P12, plus 3 s for stamps in whole seconds and for slow
+recognition."""
 
 DRIFT_S_MAX: Final = 600.0
-"""A first message that is late by less is more probably from a slow clock than from a buffer."""
+"""The age up to which a camera's first message counts as live. A slow clock is then more likely
+than a buffer."""
 
 BUFFER_S_MAX: Final = 7 * 86_400.0
-"""An older stamp is from a clock that was never set."""
+"""The maximum age of a buffered message. An older stamp is from a clock that was never set."""
 
 _PACE_S: Final = (1.0, 30.0)
 """Leads count as equal within a fifth of the time between their messages, within these bounds."""
 _REREAD_S: Final = 5.0
-"""Two messages that arrive closer together may be neighbours in a buffer."""
+"""Two messages that arrive closer together than this may be neighbours in a buffer."""
 _FORGETTING: Final = 0.01
 """The offset follows smaller leads at this rate, which exceeds the drift of any clock."""
 _ZONE_STEP_S: Final = 900.0
@@ -54,14 +56,15 @@ class Stamp(NamedTuple):
     """The time in a message."""
 
     at_s: float
-    """In seconds since 1970."""
+    """The time in seconds since 1970."""
     face_ms: int
-    """The same without the time zone applied, so that it is equal at every node."""
+    """The time in milliseconds without a time zone applied, so that it is equal at every node."""
     is_zone_assumed: bool = False
 
 
 def parse_stamp(text: str, zone: tzinfo | None, now_s: float) -> Stamp | None:
-    """The time in this text, or None. ``zone``: of a text that names none; None: the machine's."""
+    """The time in this text, or None. ``zone`` applies if the text names no zone; None means the
+    zone of the machine."""
     try:
         if compact := _COMPACT.fullmatch(text):
             date, time, ms, suffix = compact.groups()
@@ -99,8 +102,8 @@ class CameraClock:
     _previous: _Sample | None = None
 
     def late_s(self, stamp: Stamp, arrived_s: float, car: str) -> float | None:
-        """By how much the next message is late; None if it is not, or if rule 2 shows that the
-        clock was set back. It teaches nothing."""
+        """By how many seconds this message is late. None if it is not late, or if the camera's
+        clock was set back (rule 2 above). Unlike `age_s`, this changes no state."""
         sample, previous = _Sample(stamp.at_s - arrived_s, arrived_s, car), self._previous
         if self.offset_s is None or previous is None:
             return None

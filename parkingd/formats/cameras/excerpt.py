@@ -13,10 +13,12 @@ from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX, TEXT_LENGT
 HIDDEN: Final = "***"
 
 READ_BYTES: Final = 4 * DEVICE_MESSAGE_BYTES_MAX
-"""So much of a message is read, because indentation and thumbnails take no room in the excerpt."""
+"""How much of a message is read. It is more than the excerpt holds, because indentation and
+thumbnails are removed."""
 
 _WORD: Final = re.compile(r"[\w.~+/\\-]{16,}=*", re.ASCII)
-"""It may be a token, or a picture if it has `_PICTURE_LENGTH_MIN` characters."""
+"""Matches a long word, which may be a token, or a picture if it has `_PICTURE_LENGTH_MIN`
+characters."""
 _PICTURE_LENGTH_MIN: Final = 200
 
 _SECRET_FIELD: Final = re.compile(
@@ -47,7 +49,8 @@ def message_excerpt(text: Text, is_token: IsToken) -> str:
 
 
 def path_excerpt(path: str, is_token: IsToken) -> str:
-    """A path into which a mistake may have put a token, even a wrong one."""
+    """The path of a request, safe to show. Anything that looks like a token is hidden, even an
+    invalid one."""
     path = _QUERY_START.sub(HIDDEN, _without_words(path[:READ_BYTES], is_token))
     return printable(_RANDOM_RUN.sub(HIDDEN, path))[:TEXT_LENGTH_MAX]
 

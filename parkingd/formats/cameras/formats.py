@@ -31,11 +31,13 @@ class Format:
     test: Mapping[str, str] = field(default_factory=dict)
     """The conditions of the message of the product's test button."""
     availability: str = ""
-    """The last level of the MQTT topic, beside that of its cars, that says whether it runs."""
+    """The last level of the MQTT topic that says whether the product runs. The other levels are the
+    same as in the topic of its cars."""
     last: Mapping[str, str] = field(default_factory=dict)
     """The conditions of the message that follows when the car is out of sight."""
     may_be_only_last: bool = False
-    """Whether that is the only message of a car by default. Alone, it then opens a barrier."""
+    """Whether the product by default sends only the `last` message of a car. That message then
+    opens a barrier if no other came before it."""
     camera: str = ""
     """The path of the camera's name, if the product serves several cameras."""
     zones: str = ""
@@ -51,7 +53,8 @@ class Format:
     no_plate: Mapping[str, str] = field(default_factory=dict)
     """The conditions of a car without a plate, whatever is at the path of the plate."""
     id: tuple[str, ...] = ()
-    """Together these values are unique per car, and equal in all messages of that car."""
+    """The paths whose values together identify a car. They are equal in all messages of that
+    car."""
     time: str = ""
     resent: str = ""
     """The path of a boolean that is true if the message was buffered."""
@@ -62,8 +65,8 @@ class Format:
     """The path of the direction of travel."""
     towards: tuple[str, ...] = ()
     away: tuple[str, ...] = ()
-    """The values of `motion`, as seen from the camera. Without them and without angles it is
-    ``in`` or ``out``, as the installer has defined them in the camera."""
+    """The values of `motion` for a car that moves towards the camera, and away from it. A format
+    with neither these values nor angles sends ``in`` or ``out``, as defined in the camera."""
     has_angles: bool = False
     """Whether `motion` is in degrees."""
     answer: Mapping[str, object] = field(default_factory=dict)
@@ -73,7 +76,8 @@ class Format:
 
     @property
     def is_loop(self) -> bool:
-        """Whether it reports cars without a plate."""
+        """Whether the device is an induction loop or a light beam, which reports cars without a
+        plate."""
         return bool(self.occupied)
 
 

@@ -14,14 +14,16 @@ _FREE: Final = "off|false|0"
 
 
 class LoopState:
-    """A car is a change from free to occupied. A loop is free until it says otherwise."""
+    """Tracks whether one induction loop is occupied. It starts as free, and each change from free
+    to occupied is one car."""
 
     def __init__(self, camera: Camera) -> None:
         self._camera = camera
         self._is_occupied = False
 
     def without_car(self, message: Message) -> PassedOver | None:
-        """Note the state, and say why it is no new car. Raises UsageError."""
+        """Update the state from this message. Returns None for a new car, and otherwise why there
+        is none. Raises UsageError."""
         path = self._camera.format.state
         given = self._camera.given
         if not path or not (message or "state" in given):

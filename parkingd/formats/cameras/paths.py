@@ -76,7 +76,7 @@ def shown(path: str) -> str:
 
 
 def redacted(text: str) -> str:
-    """A camera's value for use in a sentence, unless it could be a plate."""
+    """A camera's value, quoted for a message to people; "something else" if it could be a plate."""
     is_word = text.replace("_", "").isalpha() and len(text) <= 32
     return repr(text) if is_word else "something else"
 

@@ -21,7 +21,7 @@ _START: Final = re.compile(
     rb"\n\r?\n(\xff\xd8\xff|\x89PNG)|/9j\\?/|%2[Ff]9j(?:%5[Cc])?%2[Ff]|iVBORw0KGg"
 )
 _OVERLAP_BYTES: Final = 80
-"""More than the length of any match."""
+"""The overlap between two steps of a search. It exceeds the length of any match."""
 _END: Final = re.compile(rb"""["'<\]=-]|&(?!#)|%(?:22|3[CcDd])""")
 _ESCAPE: Final = re.compile(rb"(?:%|\\u00)([0-9A-Fa-f]{2})|\\[nr]|&#\w{2,3};")
 _ESCAPE_BYTES_MAX: Final = 6
@@ -38,8 +38,9 @@ class _Span(NamedTuple):
 
 
 def extract(body: mmap, content_type: str) -> Generator[None, None, str | None]:
-    """Replace a body by its picture, in place and in short steps, and return its media type. The
-    body ends at its position; if that is the end of the map, the rest was cut off."""
+    """Replace a body by its picture, in place, and return the media type; None if there is no
+    picture. The generator yields after each short step. The body ends at ``body.tell()``. If it
+    fills the whole map, its end was cut off."""
     span = yield from _largest_picture(body, content_type)
     yield from _decode_to_front(body, span)
     body.resize(max(1, body.tell()))  # A map cannot be empty.

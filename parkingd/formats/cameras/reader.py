@@ -39,12 +39,14 @@ CARS_MAX: Final = 16
 
 RECENT_CARS: Final = 64
 RECENT_S: Final = 120.0
-"""For so many messages and so long, a later message can refer to a car."""
+"""How many messages the reader remembers, and for how long, so that a later message can refer to
+their car."""
 
 COPIES_S: Final = 4.0
-"""Equal messages without an id that reach different nodes within one such period of the clock are
-one request. Half: twice as many copies straddle two periods. Double: a new reading of the waiting
-car can get an id that is too old to open the barrier."""
+"""The length of the periods in which equal messages without an id count as one request, if they
+reach different nodes. With half the length, twice as many copies would fall into different periods.
+With twice the length, a new reading of a waiting car could get an id that is too old to open the
+barrier."""
 
 
 class _Seen(NamedTuple):
@@ -73,7 +75,7 @@ class _Seen(NamedTuple):
 
 
 class CameraReader:
-    """Thread-safe."""
+    """Translates the messages of one camera into readings. Thread-safe."""
 
     def __init__(
         self, camera: Camera, has_barrier: Callable[[int], bool] = lambda _: False
@@ -81,7 +83,8 @@ class CameraReader:
         self.camera = camera
         self._has_barrier = has_barrier
         self.answer = camera.format.answer
-        """Fields for every response that a repetition of the message cannot improve."""
+        """The fields that tell the camera not to repeat its message. Every response has them,
+        unless a repetition could succeed."""
         self._lock = threading.Lock()
         self._clock = CameraClock()
         self._loop = LoopState(camera)
@@ -95,7 +98,8 @@ class CameraReader:
         return self._clock.offset_s
 
     def for_trial(self) -> CameraReader:
-        """A reader that knows the camera, and whose messages leave no trace here."""
+        """A reader for a dry run. It starts with this reader's knowledge of the clock and the
+        direction, and does not change this reader."""
         trial = CameraReader(self.camera, self._has_barrier)
         trial._clock, trial._forward_lead = copy(self._clock), self._forward_lead
         return trial
@@ -125,7 +129,7 @@ class CameraReader:
         return self.read_parsed([fields | each for each in messages], arrived_s)
 
     def read_parsed(self, messages: Sequence[Message], arrived_s: float) -> list[Reading]:
-        """As `read`, for messages that are already parsed."""
+        """One reading for each car in these parsed messages."""
         path = self.camera.format.plate
         every = (car for message in messages for car in each_car(message, path, CARS_MAX + 1))
         cars = list(islice(every, CARS_MAX + 1))
@@ -206,7 +210,8 @@ class CameraReader:
                 self.answer = {**self.answer, name: text}
 
     def _loop_car(self, message: Message, arrived_s: float, numbers: Counter[bytes]) -> Car:
-        """Without a barrier a denied car would come in uncounted, so it is not decided."""
+        """The request for a car that a loop has detected. At a gate without a barrier the car is
+        only tracked, because a denied car would drive in and not be counted."""
         camera = self.camera
         gate = camera.gate_of(message)
         stated_way = camera.direction_of(message, Notes()) if camera.is_two_way else None
@@ -233,8 +238,9 @@ class CameraReader:
         return (it for it in reversed(self._recent) if arrived_s - it.arrived_s <= RECENT_S)
 
     def _may_have_recorded(self, seen: _Seen) -> bool:
-        """False if a record of this car would be that of another camera, which faces the other way.
-        Where a car has several messages, the first may have gone to another node."""
+        """Whether this camera may have recorded the car before. If not, any record is from another
+        camera, which faces the other way. Always true for a format with several messages per car,
+        because the first may have gone to another node."""
         return bool(self.camera.format.last) or any(
             it.form == seen.form or (seen.passage and it.passage == seen.passage)
             for it in self._newest(seen.arrived_s)

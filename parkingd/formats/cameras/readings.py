@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final, TypeAlias
 
 OTHER_FORMAT: Final = "other_format"
-"""The code of the reason for a message that has nothing of its camera's format."""
+"""The error code for a message that does not have the format of its camera."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,8 @@ class PassedOver:
 
     reason: str
     cause: str
-    """The key of `device_refusals.IGNORED`; empty only if another node records the message."""
+    """Why the message is ignored, as a key of `device_refusals.IGNORED`; empty only if another node
+    records the message."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,19 +12,21 @@ from parkingd.formats.cameras.tables import read_replicated_camera
 
 
 class CameraRegistry:
-    """A table in the node's own file replaces a replicated one of the same name."""
+    """Holds a reader for each camera of the node. A table in the node's own file replaces a
+    replicated one of the same name."""
 
     def __init__(self, own: Iterable[Camera] = (), attached: Iterable[int] = ()) -> None:
         """``attached``: the gates whose relay is on this machine."""
         self._attached = frozenset(attached)
         self._devices = NO_DEVICES
         self.readers = {camera.name: self._reader(camera) for camera in own}
-        """By name; read only. Only the event loop may iterate over it."""
+        """The reader of each camera, by name. Callers must not change this dictionary. Only the
+        event loop may iterate over it."""
         self._own = frozenset(self.readers)
 
     @property
     def cameras(self) -> list[Camera]:
-        """The tables of the readers."""
+        """The configuration of each camera."""
         return [reader.camera for reader in self.readers.values()]
 
     def update(self, devices: Devices) -> list[ConfigError]:

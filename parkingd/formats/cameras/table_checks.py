@@ -21,8 +21,8 @@ _DIRECTION_WORDS: Final = frozenset(
     both any auto in/out in|out in,out inout forward reverse ein aus einfahrt ausfahrt
     """.split()  # noqa: SIM905 - a list literal would take one line for each word
 )
-"""Every direction other than ``in`` and ``out`` is the path of a field. These words were meant as a
-direction."""
+"""Words that a user probably meant as a direction. They would be read as the path of a field, like
+every value except ``in`` and ``out``."""
 
 _NO_PATH: Final = re.compile(r"^[$/]|\[(\d*|\*)\]|(^|[.|])([.|]|$)")
 """JSONPath, XPath, or a path with an empty name."""
@@ -51,7 +51,7 @@ def table_faults(camera: Camera) -> Iterator[tuple[str, str]]:
 
 
 def table_doubts(camera: Camera) -> Iterator[str]:
-    """Settings that are probably mistakes, and what is guessed about the others."""
+    """Warnings about settings that are probably mistakes, or whose meaning has to be guessed."""
     known, given = camera.format, camera.given
     for key, path in _single_word_paths(camera):
         yield f"{key} = {path!r} is taken for the name of a field in the camera's messages"

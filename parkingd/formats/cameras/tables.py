@@ -54,7 +54,8 @@ _LOOP_KEYS: Final = {"state", "occupied"}
 _PLATE_KEYS: Final = {"plate", "time", "zone", "confidence_min", "confidence", "confidence_max"}
 
 _TOPIC: Final = re.compile(r"(?=[^$].{0,199}$)((\+|[^+#/]*)/)*(\+|#|[^+#/]*)")
-"""A wildcard is a whole level. Under ``$share`` only one node would get each message."""
+"""Matches a valid MQTT filter, in which a wildcard is a whole level. A leading ``$`` is refused,
+because under ``$share`` only one node would get each message."""
 _OFFSET: Final = re.compile(r"(?:UTC|GMT)?([+-])(0?\d|1[0-4])(?::?([0-5]\d))?|UTC|GMT", re.ASCII)
 
 
@@ -68,7 +69,7 @@ def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
 
 
 def read_replicated_camera(name: str, table: object) -> Camera:
-    """A camera of `Devices.cameras`. Raises ConfigError."""
+    """Parse the table of a camera that all nodes share (`Devices.cameras`). Raises ConfigError."""
     return _camera(name, table, place_of_camera(name), is_replicated=True)
 
 
@@ -155,8 +156,9 @@ def _format(given: _Table) -> Format:
 
 
 def _with_paths(known: Format, plate: str | None, time: str | None) -> Format:
-    """The format that also recognises a car, and its id, by the table's own paths. They come last,
-    so a message with the usual fields has the same id in every version."""
+    """The format with the user's paths of the plate and the time added as alternatives, for
+    recognising a car and its id. They are tried last, so a message with the usual fields has the
+    same id in every version."""
     for usual, own in ((known.plate, plate), (known.time, time)):
         if usual and own:
             known = replace(

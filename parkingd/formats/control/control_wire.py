@@ -31,16 +31,17 @@ CONTROL_VERSION: Final = 1
 
 REQUEST_BYTES_MAX: Final = FRAME_BYTES_MAX
 REPLY_BYTES_MAX: Final = 16 * 1024 * 1024
-"""A page of stays is about 100 KiB and a list of 200 members 40 KiB. A daemon is trusted more than
-its clients, but its replies are still bounded."""
+"""The maximum size of one reply frame. A page of stays is about 100 KiB and a list of 200 members
+40 KiB. A daemon is trusted more than its clients, but its replies are still bounded."""
 
 UNCHECKED_BYTES_MAX: Final = 512
-"""A request of this size needs less than a megabyte, whatever lengths it declares."""
+"""A request of up to this size is decoded without a check of the lengths that it declares. It
+cannot need a megabyte."""
 
 ID_MAX: Final = 2**63 - 1
 VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
-"""One day. Only ``wait`` can take that long."""
+"""The longest timeout of a request: one day. Only ``wait`` can take that long."""
 
 _UNPACK_ERRORS: Final = (
     ValueError,
@@ -90,11 +91,13 @@ class BadRequest(NamedTuple):
 
 
 _pack_reply: Final[Callable[[object], bytes]] = msgpack.Packer().pack
-"""Creating a packer costs as much as packing a frame. Only the daemon's loop uses this one."""
+"""A reused packer, because creating one costs as much as packing a frame. Only the daemon's event
+loop uses it."""
 
 
 def encode_request(request: Request) -> bytes:
-    """Raises ValueError for invalid Unicode, and OverflowError for an integer above 64 bits."""
+    """The frame for this request. Raises ValueError for invalid Unicode, and OverflowError for an
+    integer above 64 bits."""
     id_, verb, args, deadline_ms, until_ms, first_ms = request
     fields = {
         "v": CONTROL_VERSION,
@@ -111,7 +114,8 @@ def encode_request(request: Request) -> bytes:
 
 
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
-    """Raises WireError if the frame has no valid id to reply to."""
+    """Parse and validate a client's frame. Raises WireError if the frame has no valid id to reply
+    to."""
     if UNCHECKED_BYTES_MAX < len(frame) <= REQUEST_BYTES_MAX:
         _check_complete(frame)
     fields = _unpack_map(frame, REQUEST_BYTES_MAX)
@@ -160,7 +164,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any], str]) ->
 
 
 def decode_reply(frame: bytes) -> Reply:
-    """Raises WireError for anything that is not a reply."""
+    """Parse a daemon's frame. Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
     reply = Reply._make((*map(fields.get, _REPLY_KEYS), fields.get("zone", "")))
     if tuple(map(type, reply)) != _REPLY_TYPES:

@@ -10,7 +10,8 @@ from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS, RECOUN
 HOUR_MS: Final = 4 * QUARTER_MS
 DAY_MS: Final = 24 * HOUR_MS
 NEWER_TYPES: Final = (("entry_withdrawn", "exit_withdrawn"), (RECOUNTED,))
-"""The event types that version 0.2.0, and then version 0.1.0, rejects as a filter."""
+"""The event types that older daemons reject as a filter: first those that 0.2.0 rejects, then those
+that only 0.1.0 rejects."""
 MOVES: Final = (*ENTRIES, *EXITS, "removed", RECOUNTED)
 """The event types that change the occupancy or report an entry or exit."""
 

@@ -67,7 +67,8 @@ def rfc3339(wall_ms: int) -> str:
 
 @lru_cache(maxsize=64)
 def _second(seconds: int) -> str:
-    """Cached, because many answers have the same second."""
+    """A Unix time as date and time of day in UTC. It is cached, because many answers have the same
+    second."""
     return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(seconds))
 
 
@@ -188,7 +189,7 @@ def _term_fields(
 
 
 def period_item(period: Ticket) -> Document:
-    """See `document_shapes.LaterPeriod`."""
+    """One period of a ticket as a JSON object (`document_shapes.LaterPeriod`)."""
     return {
         "access": "deny" if period.is_denied else "allow",
         "until": None if period.until_ms is None else rfc3339(period.until_ms),
@@ -230,7 +231,8 @@ SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "holders": lambda holder: {"holder": holder},
     "periods": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
 }
-"""Keys of a page that hold a row index with values, and the fields that the item gets for them."""
+"""The columns that a page sends beside its rows, because only some rows have a value. Each is a
+list of ``[row index, *values]``. Its function converts the values to fields of that row's item."""
 
 
 def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
@@ -247,7 +249,8 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
 
 
 def _join_renewals(item: Document) -> None:
-    """Show each period of a listed plate with its renewals, and add when the ticket ends."""
+    """Merge each period of a listed plate with its renewals, and add the end of the ticket to the
+    item."""
     from parkingd.core.cars.rights import ticket_end_ms  # noqa: PLC0415 - slow to load
 
     stored = periods_of(item) if item["until"] or item["later"] else []

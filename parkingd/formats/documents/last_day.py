@@ -57,14 +57,15 @@ class LastDay:
         self._joined_ms = 0
         """The time of the node's last snapshot transfer."""
         self._slots: dict[int, Slot] = {}
-        """Number of the slot since 1970 -> its cars in the journal."""
+        """The traffic according to the journal, by the number of the slot since 1970."""
         self._corrected: dict[int, Slot] = {}
-        """The first slot of each quarter, with the difference to the shared counts."""
+        """The first slot of each quarter of an hour, adjusted so that the quarter's sums equal the
+        shared counts."""
         self._counted_ms: int | None = None
         """The start of the shared counts; None: there are none."""
         self.peak: tuple[int, int] | None = None
-        """By how many cars the peak of the shared counts exceeds the current occupancy, and the
-        start of its first quarter; None: they have no change."""
+        """By how many cars the day's peak exceeds the current occupancy, and the start of the first
+        quarter with that peak. None if the shared counts show no change in occupancy."""
 
     @property
     def has_begun(self) -> bool:

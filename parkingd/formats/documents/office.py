@@ -34,11 +34,11 @@ CAMERA_FAULTS: Final = (
     WarningKind.CAMERA_UNSERVED,
     WarningKind.CAMERA_UNREACHABLE,
 )
-"""The kinds whose value ``name`` is a camera that does not work as it should."""
+"""The kinds of warnings about a faulty camera. Their value ``name`` names the camera."""
 
 
 class Site(NamedTuple):
-    """What the daemon adds to the office: see `document_shapes.Office`."""
+    """The fields of the `Office` document that the daemon supplies: the title and the URLs."""
 
     title: str
     api_url: str | None
@@ -47,7 +47,8 @@ class Site(NamedTuple):
 
 
 class OfficePast(NamedTuple):
-    """What the journal adds to the office."""
+    """The parts of the `Office` document that come from the journal: the latest cars and changes,
+    and today's traffic by gate."""
 
     cars: Mapping[int, list[Document]] = {}
     changes: Sequence[Document] = ()
@@ -58,7 +59,8 @@ class OfficePast(NamedTuple):
 def office_past(
     latest: Latest, shown: Callable[[Occurrence], Document], oldest_ms: int, changes_since_ms: int
 ) -> OfficePast:
-    """``shown`` converts a line. ``oldest_ms``: older lines have expired."""
+    """Select the latest cars and changes from the journal, and add up the traffic of each gate.
+    ``shown`` converts a line to a document. Lines before ``oldest_ms`` have expired."""
     cars: defaultdict[int, list[Document]] = defaultdict(list)
     changes: list[Document] = []
     for line in (it for it in latest.lines if it.at_ms >= oldest_ms):
@@ -95,7 +97,8 @@ def with_record(
 def _gate_event(
     queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document] = ()
 ) -> Document:
-    """See `document_shapes.GateEvent`. ``by_hand``: the latest entries that people have made."""
+    """A car's event, with the current facts about its plate and whether a denied driver still waits
+    (`document_shapes.GateEvent`). ``by_hand``: the latest entries that people have made."""
     plate = event.get("plate")
     found = dict(event) if plate is None else _with_plate(queries, event, now, by_hand)
     if event["type"] == "denied":
@@ -144,7 +147,7 @@ def _body(outcome: Outcome) -> Document:
 
 
 def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
-    """``past``: None if the journal cannot be read."""
+    """The body of the `Office` document. ``past``: None if the journal cannot be read."""
     cars, changes, entries, exits = past or OfficePast()
     gates = [
         row
@@ -203,7 +206,7 @@ def _device(warning: NodeWarning) -> str | None:
 def search_item(
     queries: OfficeQueries, plate: str, match: str, last: Document | None, now: Now
 ) -> Document:
-    """``last``: the plate's latest event at a gate."""
+    """One item of a `SearchResult`. ``last``: the plate's latest event at a gate."""
     facts = queries.plate(plate)
     return {
         "plate": plate,

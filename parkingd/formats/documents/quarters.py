@@ -22,7 +22,7 @@ class GateCount(NamedTuple):
 
     quarter: int
     gate: int
-    """0: an exit at a gate that does not exist."""
+    """The number of the gate; 0 for an exit at a gate that does not exist."""
     entries: int
     exits: int
     denied: int

@@ -17,7 +17,7 @@ LIST_COLUMNS: Final = (
     "plate", "access", "group", "permit", "valid_from", "until", "days", "hours", "zone", "reason",
     "holder",
 )  # fmt: skip
-"""The header of an exported list of known plates, by which an import recognises the guard."""
+"""The header of an exported list of known plates. An import recognises an export by these names."""
 
 _START: Final = r"(?:^|(?<=;))"
 _FORMULA: Final = r"(?=[ '\"]*[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])"

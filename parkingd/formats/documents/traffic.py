@@ -25,7 +25,8 @@ MONTH: Final = "month"
 PERIODS: Final = (HOUR, DAY, MONTH)
 
 _STEPS: Final = {HOUR: timedelta(hours=1), DAY: timedelta(hours=28), MONTH: timedelta(days=32)}
-"""From the start of a period into the next one. A day has at least 20 hours and at most 28."""
+"""For each kind of period, a duration that leads from the start of a period into the next one. A
+day has at least 20 hours and at most 28."""
 
 COUNTED: Final = (*MOVES, DENIED)
 """The types of events that a report needs."""

@@ -18,7 +18,8 @@ class WarningRow(NamedTuple):
 
     @property
     def is_critical(self) -> bool:
-        """A code that this version does not know counts as a plain warning."""
+        """Whether the warning is critical. A code that this version does not know counts as a plain
+        warning."""
         return self.code in KINDS and KINDS[self.code].severity is Severity.CRITICAL
 
     @property

@@ -33,7 +33,7 @@ class CarColumns(NamedTuple):
     """The columns of the rows that have one set of names."""
 
     fields: dict[str, Column]
-    """By the fields of ``--column``."""
+    """The column of each field. The fields have the names that ``--column`` takes."""
     unused: tuple[str, ...]
     width: int
 
@@ -72,8 +72,8 @@ class ColumnChooser:
         has_default_gate: bool,
         cells: Callable[[int], Iterable[str]],
     ) -> CarColumns | None:
-        """None if no column has the plates. ``cells`` reads the column with an index again. Raises
-        UsageError."""
+        """Choose the column of each field; None if no column has the plates. ``cells`` returns all
+        cells of the column with a given index. Raises UsageError."""
         plates = self._named(Name.PLATE) or self._named(Name.PLATE_VARIANT)
         self._take("plate", sorted(plates, key=lambda it: it.values.share(looks_like_plate) < 0.5))
         if "plate" not in self._fields:
@@ -150,7 +150,8 @@ class ColumnChooser:
     def _take_gate(
         self, columns: Sequence[Column], is_gate: Callable[[str], object], has_default: bool
     ) -> None:
-        """A column without any known gate gives way to ``--gate``, unless it is named like one."""
+        """Choose the gate column, preferably one that contains a known gate. With ``--gate``, any
+        other column is used only if its name means a gate."""
         direction = self._fields.get("direction")
         known = [column for column in columns if column.values.share(is_gate)]
         named = [it for it in columns if it.name is Name.GATE and it is not direction]

@@ -63,7 +63,7 @@ class DetectedFormat(NamedTuple):
     form: str
     encoding: str | None
     rows: int
-    """Lines that may be cars."""
+    """The number of lines that may be cars."""
     header: int | None
     """The line number of the header."""
     columns: dict[str, str]
@@ -216,7 +216,7 @@ class CarList:
         return chain.from_iterable(self.blocks())
 
     def blocks(self) -> Iterator[Iterable[AnyRow]]:
-        """The same rows, some hundred at a time."""
+        """Every row of the file, in blocks of some hundred."""
         self._warnings = {}
         _, _, gate, choices = self._options
         gate_of = lru_cache(VALUES_MAX)(lambda text: self._gate(text or str(gate or "")))

@@ -57,8 +57,8 @@ class RowReader:
         gate_of: Callable[[str], int | None],
         warn: Callable[[int, str], None],
     ) -> None:
-        """``order``: of day and month. ``gate_of`` maps a cell, even an empty one, to its gate.
-        ``warn`` receives the line and the description of every guess."""
+        """``order`` says whether the day or the month comes first. ``gate_of`` maps a cell, even an
+        empty one, to its gate. ``warn`` receives the line and the description of every guess."""
         fields = columns.fields
         self.width = columns.width
         self._pick = itemgetter(*(fields[it].place if it in fields else -1 for it in CARS.fields))
@@ -91,7 +91,8 @@ class RowReader:
     def _plates(
         self, cells: Sequence[str], regions: Sequence[str], ats: Sequence[str]
     ) -> Sequence[str] | None:
-        """None if a cell has no valid plate, or may be the word for a total."""
+        """The plates of a whole column. None if a cell has no valid plate, or may be the word for a
+        total."""
         shapes = shapes_of(cells)
         if not any(regions) and "".join(ats).isascii() and all(map(is_usual, shapes)):
             plates = cells
@@ -104,7 +105,8 @@ class RowReader:
         return plates if have_digits or TOTALS.isdisjoint(map(plain, plates)) else None
 
     def _times(self, dates: Sequence[str], clocks: Sequence[str]) -> list[int] | None:
-        """None if a time is missing, invalid, a placeholder or in the future."""
+        """The entry times of a whole column, in wall milliseconds. None if a time is missing,
+        invalid, a placeholder or in the future."""
         texts = map(_time_text, dates, clocks) if any(dates) else clocks
         found = list(map(self._came.wall_ms, texts))
         if str in map(type, found):
@@ -113,7 +115,8 @@ class RowReader:
         return None if is_placeholder(min(times)) or max(times) > self._future_ms else times
 
     def read(self, line: int, cells: Sequence[str]) -> Row | LeftRow | BadRow | SkippedRow:
-        """Validate a row here, because the daemon would refuse its whole batch."""
+        """Parse and validate one row. If an invalid row were sent, the daemon would refuse its
+        whole batch."""
         cell, region, at, date, clock, exit_at, exit_date, exit_clock, word = self._pick(
             [*cells, *self._padding]
         )
@@ -148,8 +151,9 @@ class RowReader:
         return LeftRow(line, plate, gate, None, since_ms) if direction == OUT else row
 
     def _entry_ms(self, came: str, *, has_left: bool) -> int | str | None:
-        """As `wall_ms` returns it; None if there is none. A placeholder may mean that the car has
-        not come, so it puts no car inside."""
+        """The entry time in wall milliseconds, an error text, or None if the row has no time. A
+        placeholder date is an error unless the car has left, because it may mean that the car never
+        came."""
         since_ms = self._came.wall_ms(came)
         if is_placeholder(since_ms):
             return None if has_left else "is a placeholder at an end of the calendar"

@@ -14,7 +14,8 @@ from typing import Final, NamedTuple
 from parkingd.errors import UsageError
 
 IGNORE: Final = "ignore"
-"""As a field: the column is not read. As the meaning of a word: rows with it are skipped."""
+"""The value with which ``--column`` skips a column, and ``--word`` skips the rows that have a
+word."""
 JOINED: Final = {"holder": " ", "reason": ", "}
 """The fields whose cells in several columns become one text, and what joins them."""
 WORDS_SHOWN_MAX: Final = 6
@@ -23,7 +24,8 @@ _NEEDS_NO_ESCAPE: Final = re.compile(r'[^"$`\\!]*')
 
 
 class Vocabulary(NamedTuple):
-    """What the two flags of one command accept, besides `IGNORE`."""
+    """The fields that ``--column`` and the meanings that ``--word`` accept in one command, besides
+    `IGNORE`."""
 
     fields: tuple[str, ...]
     meanings: tuple[str, ...]
@@ -49,9 +51,10 @@ class Choices(NamedTuple):
     """The user's choices. They override what a reader would detect."""
 
     columns: tuple[tuple[str, str], ...] = ()
-    """(field, column). A column is given by its name, or by its number from 1."""
+    """The field and the column of each ``--column``. A column is given by its name, or by its
+    number from 1."""
     words: tuple[tuple[str, str], ...] = ()
-    """(word, meaning)."""
+    """The word and the meaning of each ``--word``."""
 
     @classmethod
     def parse(cls, columns: Iterable[str], words: Iterable[str], known: Vocabulary) -> Choices:
@@ -141,15 +144,15 @@ def _quoted(text: str) -> str:
 
 
 class Answer(NamedTuple):
-    """One choice that settles a refusal."""
+    """One possible answer to the question of what an unclear column or word means."""
 
     column: str | None
     word: str | None
-    """Either this or ``column`` is None."""
+    """The unclear word; None if the answer is about a column."""
     meaning: str
     """The field of the column, or the meaning of the word."""
     example: str = ""
-    """A cell of a column that has only a number."""
+    """A sample cell, to identify a column that has no name."""
 
 
 class UnclearList(UsageError):

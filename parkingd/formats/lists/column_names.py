@@ -77,7 +77,8 @@ _DEVICES: Final = names_of(
     "camera camera_id camera_name device device_id device_name terminal station Kamera Säule",
     "caméra borne cámara telecamera câmera камера カメラ 摄像机 카메라",
 )
-"""A device column is the gate if there is no gate column."""
+"""Names of a column with a camera or another device. A device column is the gate if there is no
+gate column."""
 _ENTRY_TIMES: Final = names_of(
     "entry_time entry_timestamp entry_date_time entered_at entered in_time time_in check_in",
     "check_in_time arrival arrival_time arrived arrived_at since start start_time",
@@ -192,7 +193,8 @@ class Name(Enum):
 
     PLATE = auto()
     PLATE_VARIANT = auto()
-    """Such as ``Reg Number`` or ``Plates``. It counts only where no column has the name `PLATE`."""
+    """A less certain name for the plate, such as ``Reg Number`` or ``Plates``. It counts only where
+    no column has the name `PLATE`."""
     REGION = auto()
     GATE = auto()
     DEVICE = auto()
@@ -200,7 +202,7 @@ class Name(Enum):
     TIME = auto()
     DATE = auto()
     GATE_OR_TIME = auto()
-    """Such as ``Einfahrt`` or ``entrance``."""
+    """A name that may mean a gate or a time, such as ``Einfahrt`` or ``entrance``."""
     EXIT_TIME = auto()
     EXIT_GATE = auto()
     EXIT_OTHER = auto()
@@ -209,7 +211,8 @@ class Name(Enum):
     DIRECTION = auto()
     EVENT = auto()
     STATE = auto()
-    """Such as ``type`` or ``status``, which often have nothing to do with a direction."""
+    """A name such as ``type`` or ``status``. The column may hold the direction, but often does
+    not."""
 
 
 _NAMES: Final = {
@@ -302,7 +305,8 @@ class Columns(NamedTuple):
 
     @classmethod
     def of(cls, names: Sequence[str], choices: Choices = NO_CHOICES) -> Columns | None:
-        """None if no name means the plate."""
+        """Find the columns of the plate and the region in this header. None if no name means the
+        plate."""
         chosen = choices.fields(names)
 
         def find(field: str, name: Name) -> int | None:

@@ -14,7 +14,7 @@ from parkingd.formats.lists.plate_cells import NO_VALUES
 from parkingd.formats.lists.records import Table
 
 VALUES_MAX: Final = 200
-"""A column with more different values is summarised by its first ones."""
+"""The maximum number of distinct values that are kept for a column. The first ones are kept."""
 
 _MARKERS: Final = frozenset(("", *NO_VALUES))
 _DATE_WITH_ORDER: Final = re.compile(r"\n(?:[^\W\d]+\W+)?(\d\d?[-/] ?\d\d?[-/] ?\d{4})")

@@ -39,7 +39,7 @@ _STAYING: Final = names_of(
     "paid unpaid validated overstay overdue late active open ok here tracked anpr lpr manual auto",
     "ticket season permit visitor resident staff bezahlt unbezahlt geparkt",
 )
-"""Words in such a column that describe a stay, and do not end it."""
+"""Words in a column such as ``status`` that describe a stay, and do not end it."""
 _ABBREVIATIONS: Final = names_of("aus ut ud ra")
 """Words for an exit that are also regions or initials."""
 
@@ -74,7 +74,8 @@ class DirectionFinder:
     """Chooses among the columns of one list."""
 
     def __init__(self, choices: Choices, cells: Callable[[int], Iterable[str]], plate: int) -> None:
-        """``cells`` reads the column with an index again. ``plate`` is the index of the plates."""
+        """``cells`` returns all cells of the column with a given index. ``plate`` is the index of
+        the plate column."""
         self._choices = choices
         self._cells = cells
         self._plate = plate
@@ -139,8 +140,8 @@ class DirectionFinder:
         return self._alternates(column, 2)
 
     def _alternates(self, column: Column, least: int) -> bool:
-        """Whether the column has few words, and a car that comes again mostly has another one.
-        ``least``: how many cars must show that."""
+        """Whether the column behaves like a direction: it has few distinct words, and the word
+        usually changes between two rows of one car. It must change for at least ``least`` cars."""
         if not 2 <= len(_words(column)) <= (3 if column.name else 2):
             return False
         last: dict[str, str] = {}

@@ -20,8 +20,8 @@ from parkingd.protocol.readings.car_events.row_ids import key_request
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]
-"""Line, plate, gate, entry time and request id. A car that has left also has its exit time, and
-the gate of its entry if that is another one."""
+"""A row as it is sent to the daemon: line, plate, gate, entry time and request id. A car that has
+left also has its exit time, and the gate of its entry if that is another one."""
 
 BATCH_BYTES_MAX: Final = 48 * 1024
 """The size of the rows in one request; leaves room in a frame of 64 KiB."""
@@ -56,7 +56,7 @@ class LeftRow(NamedTuple):
     left_ms: int | None
     """The exit time; None if the list has none."""
     entry_gate: int | None = None
-    """None: the car came in at ``gate``."""
+    """The gate of the entry; None if it is the same as ``gate``."""
 
     @property
     def at_ms(self) -> int | None:
@@ -65,8 +65,8 @@ class LeftRow(NamedTuple):
 
 
 def timed_rows(cars: Iterable[tuple[int, str, int, int | None, int | None]]) -> list[SentRow]:
-    """The rows of a program: line, plate, gate, entry time and exit time. Raises UsageError if a
-    row has neither time."""
+    """The rows to send for a program's cars. Each car is a tuple of line, plate, gate, entry time
+    and exit time. Raises UsageError if a row has neither time."""
     rows: list[Row | LeftRow] = []
     for line, plate, gate, since_ms, left_ms in cars:
         if left_ms is not None:
@@ -110,10 +110,12 @@ class _Events:
         self._has_times = own.count(None) < len(own)
         self._times = [written_ms if at_ms is None else at_ms for at_ms in own]
         self._whens: list[int | str] = [day if at_ms is None else at_ms for at_ms in own]
-        """As in `row_request`."""
+        """What identifies the time of each row in its request id: the time itself, or the day of
+        the list if the row has none. See `row_request`."""
 
     def sort(self) -> None:
-        """Apply the rules of `in_order`."""
+        """Sort the events by time, fill in missing times, and separate equal ones: see
+        `in_order`."""
         if self._has_times and is_newest_first(self._rows):
             self._reorder(range(len(self._rows))[::-1])
         keys = self._keys
@@ -156,7 +158,8 @@ class _Events:
                 next_ms[key] = self._times[place] if row.since_ms is None else row.since_ms
 
     def _sort_by_time(self) -> None:
-        """Within a millisecond, the end of a stay that began earlier comes first."""
+        """Sort the rows by time. Within a millisecond, the end of a stay that began earlier comes
+        first."""
         ranks = []  # Two for each millisecond: integers sort faster than pairs.
         for row, at_ms in zip(self._rows, self._times, strict=True):
             ends_stay = row.since_ms is not None and row.since_ms < at_ms and row.at_ms is not None
@@ -170,7 +173,8 @@ class _Events:
         self._whens = [self._whens[place] for place in order]
 
     def _separate(self, places: list[int]) -> None:
-        """Move apart those of these events that one car has in one millisecond."""
+        """Move events of one car in the same millisecond apart, where their order matters.
+        ``places`` are the indexes of the rows to check."""
         last: dict[str, tuple[int, int, int]] = {}
         for place in places:
             row, key, at_ms = self._rows[place], self._keys[place], self._times[place]

@@ -26,7 +26,7 @@ from parkingd.formats.lists.records import (
 from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
 
 ARRAY_LENGTH_MAX: Final = 64 * 1024 * 1024
-"""An array is read as a whole."""
+"""The maximum length of a file with a JSON array, which has to be read into memory as a whole."""
 DEPTH_MAX: Final = 3
 
 _DECODER: Final = json.JSONDecoder()

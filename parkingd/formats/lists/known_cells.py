@@ -18,11 +18,13 @@ from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
 
 WHOLE_LENGTH_MIN: Final = 5
-"""A shorter text beside another may be part of one plate, as in ``MH12 AB1234``."""
+"""The minimum length of a plate in a cell that has several. A shorter text beside another may be
+part of one plate, as in ``MH12 AB1234``."""
 SINGLE_LENGTH_MAX: Final = 11
-"""The longest usual plates in Latin letters are Indian ones."""
+"""The maximum length of one plate in Latin letters. The longest usual plates are Indian ones."""
 PIECES_MAX: Final = 18
-"""Six plates of three pieces. This bounds the search for the gaps between plates."""
+"""The maximum number of pieces between spaces or dashes: six plates of three pieces each. This
+bounds the search for the gaps between plates."""
 
 _SEPARATOR: Final = re.compile(
     "[\n,;|&+/\\\\\N{IDEOGRAPHIC COMMA}\N{FULLWIDTH COMMA}\N{FULLWIDTH SEMICOLON}]"
@@ -35,7 +37,8 @@ _NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
 _PLATE_AND_NAME: Final = re.compile(r"(?:\S*\d.*|[A-Z][a-z]+) [A-Z][a-z]{2}")
 _PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*\s[a-z]{3}")
 _PLATE_AND_WORD: Final = re.compile(r"(?=\S*\d)[A-Z\d]{6,} [A-Z]{3,}|[A-Z]{4,} [A-Z\d]{6,}")
-"""The word may be a vanity plate, a make or a placeholder."""
+"""Matches a plate with a word before or after it. The word may be a vanity plate, a make or a
+placeholder."""
 _PLACEHOLDERS: Final = names_of(
     "tbd tba tbc to_be_determined to_be_confirmed to_be_advised to_follow todo pending missing",
     "new new_car new_plate no_car no_vehicle not_known not_yet temp temporary rental rental_car",
@@ -80,7 +83,7 @@ def has_more_than_a_plate(text: str) -> bool:
 
 
 def stands_for_no_plate(text: str) -> bool:
-    """Whether people write this while they do not know the plate."""
+    """Whether this text is a placeholder that people write for an unknown plate."""
     return plain(text) in _PLACEHOLDERS
 
 

@@ -51,9 +51,9 @@ class Column:
     """One column of a table."""
 
     position: int
-    """From 0."""
+    """The index of the column, from 0."""
     name: str
-    """Empty if the column has no header."""
+    """The name in the header; empty if there is none."""
     words: tuple[str, ...]
     """Its distinct cells, without the empty one."""
 
@@ -97,7 +97,8 @@ class Layout:
         free = [it for it in columns if it.position not in self._chosen and (it.name or it.words)]
         self.tags = self._chosen_as("tag", columns)
         self.plates = self._plate_columns(columns, free)
-        """A row lists the cars in each of these columns, and in each of `tags`."""
+        """The columns with plates. A row applies to the cars in all of them, and in all of
+        `tags`."""
         if not (self.plates or self.tags):
             self.tags = [it for it in free if it.has_tags][:1]
         if not (self.plates or self.tags):
@@ -121,11 +122,11 @@ class Layout:
             or [column for it, column in self.fields.items() if it == field]
             for field in JOINED
         }
-        """The columns of the fields that may have several."""
+        """The columns of each field whose text may be joined from several columns."""
         self._take_holder([it for it in others if plain(it.name) == "holder"][:1])
 
     def guess_holder(self) -> None:
-        """Read the holder from columns with a likely name, unless it has a column."""
+        """If no column is read as the holder yet, choose the columns whose names suggest one."""
         named = {it.name: it for it in (*self.unused, *self.access) if it.words}
         self._take_holder([named[it] for it in likely_holder(list(named))])
 

@@ -71,7 +71,8 @@ from parkingd.formats.lists.workbook import Workbook
 from parkingd.protocol.values.limits import LISTED_MAX, TEXT_LENGTH_MAX
 
 ROWS_MAX: Final = 3 * LISTED_MAX
-"""A full list has two periods for each plate, and a file may also have rows to leave out."""
+"""The maximum number of rows in a file. A full list has two periods for each plate, and a file may
+also have rows to leave out."""
 
 _NO_LIMIT: Final = names_of(
     "unlimited permanent forever never always indefinite no_expiry no_limit open",
@@ -122,9 +123,9 @@ class ReadOptions(NamedTuple):
     defaults: PlateRow = PlateRow(0, "", None, None, None, None)
     """The values for empty cells."""
     flagged: frozenset[str] = frozenset()
-    """The fields for which a flag gives such a value."""
+    """The fields whose value in ``defaults`` was given by a flag."""
     guesses_holder: bool = False
-    """For a caller that shows the guess before anything changes."""
+    """Whether to guess the holder's column. Only a caller that shows a preview should set this."""
 
 
 class KnownList:
@@ -143,7 +144,7 @@ class KnownList:
         self.car_columns: dict[str, str] = {}
         """The columns that name the cars, each with ``plate`` or ``tag``."""
         self.advice: dict[str, None] = {}
-        """See `Layout.advice`."""
+        """Hints on how to import the unused columns, as an ordered set."""
         self.unused: dict[str, None] = {}
         self.offered: dict[str, str] = {}
         """The columns that have no certain meaning, each with ``holder`` or `IGNORE`."""

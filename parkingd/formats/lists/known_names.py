@@ -68,7 +68,7 @@ _HOLDERS: Final = names_of(
     "holder_name full_name name nom naam owner owner_name customer_name customer tenant driver",
     "employee Inhaber Halter Kunde Mieter Fahrer Mitarbeiter titulaire titular company Firma",
 )
-"""The likeliest first."""
+"""Names of a column with the holder, the most likely first."""
 _FIELDS: Final = {
     **dict.fromkeys(_UNTIL, "until"),
     **dict.fromkeys(_FROM, "from"),

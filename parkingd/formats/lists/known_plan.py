@@ -78,7 +78,7 @@ class ImportPlan:
         self.left_out = [it for it in file.rows if not isinstance(it, PlateRow)]
         self.warnings = list(file.warnings)
         self._warned_plates: defaultdict[str, list[str]] = defaultdict(list)
-        """The start of a warning -> the plates that follow it."""
+        """The plates that each warning names, by the text that comes before them."""
         self._rows: dict[str, list[PlateRow]] = {}
         for row in file.rows:
             if isinstance(row, PlateRow):
@@ -96,7 +96,8 @@ class ImportPlan:
         ]
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
-        """``changes``, of which those that take something away come first, and ``unchanged``."""
+        """The fields ``changes`` and ``unchanged`` of a preview. The changes that take access away
+        come first."""
         changed = (it for it in (*self.dropped.values(), *self.writes) if it.before != it.after)
         with_losses, without_losses = [], []
         for planned in changed:
@@ -192,7 +193,8 @@ class ImportPlan:
                 self.removals += [(key, it.start) for it in later]
 
     def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
-        """Raises ValueError, or UsageError for an unknown zone."""
+        """The periods of one plate after its rows have been applied. Raises ValueError, or
+        UsageError for an unknown zone."""
         if "from_ms" not in self._file.unmentioned[rows[0].line]:
             starts = {it.ticket.start for it in rows}
             kept = (it for it in periods[1:] if it.start in starts or not self._is_replaced(it))
@@ -219,7 +221,8 @@ class ImportPlan:
         return any(it.is_denied and it.end > self._now_ms for it in periods)
 
     def _make_room(self) -> None:
-        """As in the node, expired entries give way, the earliest first."""
+        """Keep the list within `LISTED_MAX`. As in the node, expired entries are dropped, the
+        earliest first. New plates that still do not fit are left out."""
         removed_count = sum(1 for it in self.dropped.values() if not it.after)
         room = max(0, LISTED_MAX - len(self._listed) + removed_count)
         added = [it for it in self.writes if not it.before]

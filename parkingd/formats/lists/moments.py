@@ -19,7 +19,8 @@ MONTH_FIRST: Final = "month-first"
 BEFORE_1970: Final = "is before 1970"
 MINUTE_MS: Final = 60_000
 PLACEHOLDER_MS: Final = 2 * 24 * 60 * MINUTE_MS
-"""Covers the first and the last day of the calendar in every zone."""
+"""A time this close to the start of 1970 or the end of 9999 is a placeholder. That covers the first
+and the last day of the calendar in every zone."""
 
 _YEAR_FIRST: Final = re.compile(
     r"(?P<year>\d{4})(?:(?P<mark>[-/.]|[年년] ?) ?)(?P<month>\d{1,2})(?:[-/.]|[月월]) ?"
@@ -156,7 +157,8 @@ def wall_ms(text: str, order: str | None, is_utc: bool = False) -> int | str:
 
 
 def is_placeholder(at_ms: int | str) -> bool:
-    """Whether this result of `wall_ms` is at an end of the calendar, where programs mean "none"."""
+    """Whether this parsed time is at an end of the calendar. Programs write such a time to mean "no
+    time"."""
     if isinstance(at_ms, str):
         return at_ms == BEFORE_1970
     return not PLACEHOLDER_MS < at_ms < WALL_MS_MAX - PLACEHOLDER_MS
@@ -260,7 +262,8 @@ def _date(text: str, order: str | None) -> tuple[tuple[int, int, int], int] | st
 
 
 def _full_year(digits: str) -> int:
-    """``70`` is the zero of Unix time. Any other year is in this century, as in ``31.12.99``."""
+    """The year for two digits. ``70`` is 1970, the zero of Unix time. Any other year is in this
+    century, as in ``31.12.99``."""
     return 1970 if digits == "70" else 2000 + int(digits)
 
 

@@ -13,9 +13,9 @@ from parkingd.formats.lists.text_source import TextSource
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
 _ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
-"""A spreadsheet took a plate such as 12E4567 for a number."""
+"""Matches what remains of a plate such as 12E4567 after a spreadsheet has read it as a number."""
 _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
-"""A program took a plate of digits for a number."""
+"""Matches a plate of digits that a program has written as a decimal number."""
 _USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
 """The form of nearly all plates, and of no date. A match is valid unless it is too long."""
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
@@ -57,7 +57,8 @@ def tidy(text: str) -> str:
 
 
 def is_usual(cell: str) -> bool:
-    """Whether this cell, and every other of its shape, is a plate as it stands."""
+    """Whether this cell is a valid plate that needs no cleaning. The result is the same for all
+    cells of one shape (see `shapes`)."""
     return len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell) is not None
 
 
@@ -116,7 +117,8 @@ def _no_plate(text: str) -> BadPlate:
 
 
 def _is_unicode(text: str) -> bool:
-    """JSON can name half a surrogate pair, which no encoding can carry."""
+    """Whether the text can be encoded. JSON can name half a surrogate pair, which no encoding can
+    carry."""
     try:
         text.encode()
     except UnicodeEncodeError:

@@ -50,7 +50,7 @@ class Table(NamedTuple):
     widths: Sequence[int]
     """The number of cells in each row."""
     columns: Sequence[Sequence[str]]
-    """Short rows are filled with empty cells."""
+    """The cells of each column. Short rows are filled with empty cells."""
 
     @classmethod
     def of(

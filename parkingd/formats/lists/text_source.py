@@ -60,7 +60,8 @@ class TextSource:
         return enumerate(chain.from_iterable(self.blocks()), 1)
 
     def blocks(self) -> Iterator[list[str | None]]:
-        """The same lines without their numbers, many at a time. Only the first can be None."""
+        """The lines of the file in blocks, without their numbers. A line that is too long is None,
+        and is always the first of its block."""
         self._source.seek(0)
         text = io.TextIOWrapper(self._source, self.encoding, errors="replace", newline=None)
         try:

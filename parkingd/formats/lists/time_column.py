@@ -1,4 +1,4 @@
-"""Parses the many times of one column: each hour once, to which minutes and seconds are added."""
+"""Parses a column of times quickly. Each hour is parsed once, and minutes and seconds are added."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Final
 from parkingd.formats.lists.moments import MINUTE_MS, wall_ms
 
 HOURS_KEPT: Final = 16_384
-"""Enough for a year of rows in any order."""
+"""The size of the cache of parsed hours: enough for a year of rows in any order."""
 
 _MINUTES: Final = re.compile(r"([^:]*\d):([0-5]\d)(?::([0-5]\d))?(?![:.,\d])(.*)")
 """A time, split at its minutes and seconds."""
@@ -24,7 +24,8 @@ class TimeColumn:
         self._hour_ms = lru_cache(HOURS_KEPT)(self._start_ms)
 
     def wall_ms(self, text: str) -> int | str:
-        """The result of `wall_ms`, which is itself faster for ISO 8601."""
+        """The time in wall milliseconds, or an error text. ISO 8601 bypasses the cache, because
+        parsing it directly is faster."""
         if text[4:5] != "-" and (found := _MINUTES.fullmatch(text)):
             before, minute, second, after = found.groups()
             if (hour_ms := self._hour_ms(before, second is not None, after)) is not None:
