@@ -55,11 +55,13 @@ _IFF_UP: Final = 0x1
 _IFF_RUNNING: Final = 0x40
 
 _IF_INET6: Final = Path("/proc/self/net/if_inet6")
-"""With the mount option ``subset=pid`` there is no /proc/net."""
+"""The kernel's list of IPv6 addresses. With the mount option ``subset=pid`` there is no
+/proc/net."""
 _SCOPE_GLOBAL: Final = 0x00
 _SCOPE_LINK: Final = 0x20
 _UNUSABLE_FLAGS: Final = 0x01 | 0x08 | 0x20 | 0x40
-"""Temporary, duplicate, deprecated, tentative."""
+"""The flags of an IPv6 address that is not advertised: temporary, duplicate, deprecated,
+tentative."""
 
 
 class OwnNetwork(NamedTuple):
@@ -162,7 +164,8 @@ def is_loopback(host: str) -> bool:
 
 
 def holds(address: str) -> bool:
-    """Whether this machine has the IPv4 address. `bind` cannot tell under ``ip_nonlocal_bind``."""
+    """Whether this machine has the IPv4 address. A test with `bind` would always succeed under
+    ``ip_nonlocal_bind``."""
     with socket.socket(type=socket.SOCK_DGRAM) as probe, suppress(OSError):
         probe.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton(address))
         return True

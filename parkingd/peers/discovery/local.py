@@ -37,7 +37,8 @@ STARTUP_S: Final = 10.0
 """The period after the start in which other local daemons are likely to be starting too."""
 STARTUP_INTERVAL_S: Final = 0.25
 INTERVAL_S: Final = 2.0
-"""A slow scan suffices: a daemon that starts later reads this daemon's file and sends a hello."""
+"""The interval between scans after the start. A slow scan suffices: a daemon that starts later
+reads this daemon's file and sends a hello."""
 
 SUFFIX: Final = ".addr"
 FILE_BYTES_MAX: Final = 4_096
@@ -96,7 +97,8 @@ class AddressFile:
 class _CachedFile:
     stamp: _Stamp
     content: AddressFile | None
-    """None if the file is invalid. This result is cached, so the file is not reread each round."""
+    """The parsed file. None if the file is invalid. This result is cached, so the file is not
+    reread each round."""
     candidate: Candidate | None
 
 

@@ -44,7 +44,8 @@ from parkingd.protocol.wire.messages import Address
 SERVICE_TYPE: Final = "_parkingd._tcp.local."
 
 FIRST_ROUND_S: Final = 0.6
-"""Responses to the first query arrive within 0.3 s. If it is lost, the second follows after 1 s."""
+"""How long the start waits for responses. Responses to the first query arrive within 0.3 s. If it
+is lost, the second follows after 1 s."""
 CHECK_S: Final = 1.0
 """How often the source checks whether the local network has changed or a query is due."""
 MISSING_ROUND_S: Final = 15.0
@@ -318,7 +319,8 @@ class MdnsSource:
             self._log_mismatch(peer, mismatch)
 
     def _is_worth_dialling(self, host: str) -> bool:
-        """A loopback address is of use only to a daemon that has no other address itself."""
+        """Whether to propose this announced address. A loopback address is of use only to a daemon
+        that has no other address itself."""
         is_on_loopback = all(map(is_loopback, self._bound_network.addresses))
         return dialable(host) and (is_on_loopback or not is_loopback(host))
 

@@ -54,7 +54,8 @@ ROUND_S: Final = 5.0
 CONCURRENT_TARGETS_MAX: Final = 16
 """The number of targets resolved concurrently. 256 targets take 0.35 s with a nearby server."""
 SEARCH_DOMAINS_MAX: Final = 6
-"""Kubernetes lists three search domains, followed by those of the host."""
+"""The maximum number of search domains that are tried. Kubernetes lists three search domains,
+followed by those of the host."""
 TEXT_LENGTH_MAX: Final = 300
 """The maximum length of an error description. A name of 255 bytes may need four characters per byte
 when it is escaped."""

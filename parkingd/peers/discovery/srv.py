@@ -31,14 +31,16 @@ from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 ALONE_INTERVAL_S: Final = 2.0
-"""Half the interval would double the queries of every starting node. Twice the interval would delay
-discovery accordingly."""
+"""The interval between lookups while no other member is alive. Half the interval would double the
+queries of every starting node. Twice the interval would delay discovery accordingly."""
 INTERVAL_S: Final = 10.0
-"""Members gossip each other's addresses, so these queries only find nodes that no member knows."""
+"""The interval between lookups while another member is alive. Members gossip each other's
+addresses, so these queries only find nodes that no member knows."""
 JITTER: Final = 0.2
 """The fraction by which an interval varies at random, in either direction."""
 ROUND_WAIT_S: Final = ROUND_S + 1.0
-"""A lookup takes longer than this only while it parses a very long response."""
+"""How long the source waits for a lookup. A lookup takes longer than this only while it parses a
+very long response."""
 WITHDRAW_AFTER: Final = 6
 """Consecutive responses without an address before it is withdrawn: servers may rotate subsets."""
 ADDRESSES_PER_TARGET_MAX: Final = 8

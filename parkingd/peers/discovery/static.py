@@ -27,7 +27,8 @@ from parkingd.protocol.api.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
 
 INTERVAL_S: Final = 5.0
-"""Half the interval would double the queries; twice would notice a changed address later."""
+"""The interval between lookups. Half the interval would double the queries; twice would notice a
+changed address later."""
 FIRST_ROUND_S: Final = 2.0
 WITHDRAW_AFTER: Final = 12
 """Consecutive successful responses without an address before it is withdrawn: one minute."""

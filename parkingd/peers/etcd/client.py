@@ -29,8 +29,8 @@ from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
 
 TIMEOUT_S: Final = 0.5
-"""The request timeout. With half, a busy etcd disk looks like a lost quorum. With twice as much,
-failover to another member takes longer."""
+"""The request timeout. If it were half as long, a busy etcd disk would look like a lost quorum. If
+it were twice as long, failover to another member would take longer."""
 SLOW_TIMEOUT_S: Final = 1.4
 """The timeout once etcd may be slow rather than down: a little less than the node's timeout."""
 TIMEOUTS_MAX: Final = 4
@@ -46,7 +46,8 @@ up from another node."""
 TRIM_EVERY: Final = 1_000
 """The number of events between two deletions of old runs."""
 MESSAGE_LENGTH_MAX: Final = 300
-"""Of an error message in a response. Those of etcd are shorter; a proxy may send a whole page."""
+"""The maximum length of an error message in a response. Those of etcd are shorter; a proxy may send
+a whole page."""
 
 FORMAT: Final = b"1"
 
@@ -54,7 +55,8 @@ FORMAT: Final = b"1"
 _NO_SPACE: Final = "database space exceeded"
 _AUTH_DISABLED: Final = "authentication is not enabled"
 _STALE_TOKEN: Final = ("invalid auth token", "revision of auth store is old", "user name is empty")
-"""The token has expired, users or roles have changed, or authentication was enabled."""
+"""The errors of etcd that require a new token: the token has expired, users or roles have changed,
+or authentication was enabled."""
 _UNAUTHENTICATED: Final = 16
 _NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 """The errors that different OpenSSL versions report for a plain-text response."""
@@ -83,14 +85,15 @@ class Etcd:
         """``ended`` is the done callback of every task."""
         self._credentials = credentials
         self._gateways = [Gateway(address) for address in credentials.access.addresses]
-        """The first endpoint is the current one."""
+        """A connection for each endpoint. The first is the one in use."""
         self._prefix = f"/parkingd/{cluster}/"
         self._observe = observe
         self._ended = ended
         self._timeouts = 0
         """The number of timeouts since the last fast response."""
         self._token: str | None = None
-        """None: the client must authenticate. Empty: etcd has no authentication enabled."""
+        """The authentication token. None: the client must authenticate. Empty: etcd has no
+        authentication enabled."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._lock = asyncio.Lock()
         """Serializes requests, because each endpoint has one connection."""

@@ -11,13 +11,13 @@ from parkingd.system.text_files import decoded
 
 
 class EtcdCredentials:
-    """The constructor and the methods raise ConfigError if a file cannot be used. A method that
-    fails keeps the previous value."""
+    """The TLS context and the password for etcd. The constructor and the methods raise ConfigError
+    if a file cannot be used. A method that fails keeps the previous value."""
 
     def __init__(self, access: EtcdAccess) -> None:
         self.access = access
         self.tls: ssl.SSLContext | None = None
-        """None if no endpoint uses TLS."""
+        """The TLS context; None if no endpoint uses TLS."""
         self.password = ""
         self.reload_password()
         self.reload_tls()

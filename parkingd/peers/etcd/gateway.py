@@ -15,7 +15,8 @@ import h11
 from parkingd.peers.etcd.access import EtcdAddress
 
 RESPONSE_BYTES_MAX: Final = 32 * 1024 * 1024
-"""Four times the largest response, which is 64 runs of the largest import."""
+"""The size limit of a response. It is four times the largest valid one, which has 64 runs of the
+largest import."""
 HEAD_BYTES_MAX: Final = 64 * 1024
 
 

@@ -29,7 +29,8 @@ PRIVATE_NETWORKS: Final = tuple(map(ip_network, (
 )))  # fmt: skip
 
 NO_HOST_NAME: Final = x509.DNSName("invalid")
-"""A type of name that has no constraint is unrestricted. No host has this name (RFC 6761)."""
+"""The only host name that the authority may certify, which no host has (RFC 6761). Without this
+constraint, all host names would be allowed."""
 
 AUTHORITY_YEARS: Final = (2025, 2125)
 SERIAL_BYTES: Final = 16

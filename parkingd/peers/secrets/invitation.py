@@ -22,7 +22,7 @@ from parkingd.protocol.wire.messages import Address, host_and_port
 
 MARK: Final = "parkingd1."
 TEXT_BYTES_MAX: Final = 16_384
-"""Large enough for an invitation with the longest cookie."""
+"""The maximum size of an invitation's text. It has room for the longest cookie."""
 ADDRESSES_MAX: Final = 8
 
 DEFAULT_CLUSTER: Final = "default"

@@ -30,7 +30,7 @@ DEFAULT_FILE: Final = ".parkingd.cookie"
 DATA_DIR_FILE: Final = "cookie"
 """The cookie file in the data directory, used when an invitation's cookie is not the machine's."""
 COOKIE_BYTES_MAX: Final = 4_096
-"""A larger file is assumed to be the wrong file."""
+"""The maximum size of a cookie file. A larger file is assumed to be the wrong file."""
 COOKIE_RANDOM_BYTES: Final = 32
 """The number of random bytes in a generated cookie: the size of the key."""
 

@@ -21,7 +21,7 @@ _SECRETS: Final = (
     r"((?<![\w-]))[0-9a-fA-F]{40,}+(?![\w/.-])",
     r"((?<![\w-]))(?=[\w-]*[A-Z])(?=[\w-]*[a-z])(?=[\w-]*[0-9])[\w-]{40,}+(?![/.])",
 )
-"""The first group of each pattern is kept, and the rest is masked."""
+"""The patterns of secrets. The first group of each pattern is kept, and the rest is masked."""
 
 
 def masked(text: str) -> str:

@@ -23,7 +23,8 @@ from parkingd.core.lot.devices import Endpoint
 
 KEYS_FILE: Final = "seal-keys"
 KEYS_MAX: Final = 4
-"""A node that was away may bring a password that is sealed under an earlier cookie."""
+"""The number of keys that a node keeps. A node that was away may bring a password that is sealed
+under an earlier cookie."""
 KEY_BYTES: Final = 32
 NONCE_BYTES: Final = 12
 BLOCK_BYTES: Final = 32
@@ -49,13 +50,14 @@ class Sealer:
         self._ciphers = list(map(AESGCM, keys))
 
     def seal(self, password: str, device: Endpoint) -> str:
-        """The text that may be replicated."""
+        """Encrypt the password of this device. The result is safe to replicate."""
         nonce, clear = os.urandom(NONCE_BYTES), password.encode()
         clear += bytes(-len(clear) % BLOCK_BYTES)
         return b64encode(nonce + self._ciphers[0].encrypt(nonce, clear, _bound(device))).decode()
 
     def unseal(self, sealed: str, device: Endpoint) -> Unsealed | None:
-        """None if the text was sealed for another device, or under an unknown cookie."""
+        """Decrypt the password of this device. None if the text was sealed for another device, or
+        under an unknown cookie."""
         for cipher in self._ciphers:
             with suppress(InvalidTag, ValueError):
                 raw = b64decode(sealed)

@@ -9,7 +9,8 @@ from parkingd.errors import ConfigError
 from parkingd.protocol.api.arguments import NAME_RULE
 
 TOKEN_LENGTH_MIN: Final = 16
-"""In characters. A shorter token could be guessed, as the API does not rate-limit attempts."""
+"""The minimum number of characters in a token. A shorter token could be guessed, as the API does
+not rate-limit attempts."""
 
 NEW_TOKEN: Final = "`openssl rand -hex 32` makes one"
 HINT: Final = f"write lines such as 'lane TOKEN NAME'; the roles are {', '.join(ROLES)}"

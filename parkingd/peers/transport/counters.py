@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Counters:
-    """Messages and bytes are counted at the application level, without encryption overhead."""
+    """The traffic counters of one transport. Messages and bytes are counted at the application
+    level, without encryption overhead."""
 
     messages_in: int = 0
     messages_out: int = 0

@@ -34,8 +34,9 @@ from parkingd.protocol.wire.messages import Address
 from parkingd.system.descriptors import EXHAUSTED
 
 IDLE_LINKS_MAX: Final = 16
-"""An idle link holds four descriptors, and exchanges TCP keepalives. With half the limit, every
-second exchange among ten members opens a link, which takes a few milliseconds."""
+"""The number of links above which idle ones are closed. An idle link holds four descriptors, and
+exchanges TCP keepalives. With half the limit, every second exchange among ten members opens a link,
+which takes a few milliseconds."""
 
 CLOSED_AT_ONCE_MAX: Final = 4
 """The number of idle links closed per message sent. After a start there is a link to every member,
@@ -50,7 +51,8 @@ them occupies a link for at most 3 s."""
 
 WAITING_FRAMES_MAX: Final = 4
 WAITING_S: Final = 1.0
-"""A frame that waited longer would be stale: by then the node has retried with another member."""
+"""How long a frame may wait for the handshake. A frame that waited longer would be stale: by then
+the node has retried with another member."""
 
 
 class Dealers:

@@ -26,7 +26,7 @@ class IsolationTimer:
         return max(0.0, self._expiry.when() - self._loop.time())
 
     def start(self, duration_s: float, on_expiry: Callable[[], None]) -> None:
-        """Run for this time from now, in place of any earlier time."""
+        """Start the timer with this duration. That replaces a timer that is running."""
 
         def expire() -> None:
             self.cancel()

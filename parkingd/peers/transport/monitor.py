@@ -50,7 +50,8 @@ LISTENER_EVENTS: Final = int(
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
-"""Excludes ACCEPT_FAILED: out of descriptors, libzmq reports it faster than the loop can read."""
+"""The events that are monitored on a listening socket. ACCEPT_FAILED is excluded: when descriptors
+run out, libzmq reports it faster than the loop can read."""
 PROTOCOL_ERROR_CRYPTOGRAPHIC: Final = 0x11000001
 """ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC: the keys do not match."""
 PROTOCOL_ERROR_MECHANISM: Final = 0x11000002

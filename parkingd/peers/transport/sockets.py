@@ -36,10 +36,12 @@ Socket: TypeAlias = "zmq.Socket[bytes]"
 Context: TypeAlias = "zmq.Context[Socket]"
 
 FRAME_BYTES_SLACK: Final = 1024
-"""CURVE adds 33 bytes to a frame, and the limit counts the encrypted form."""
+"""The margin that is added to libzmq's limit on the size of a frame. CURVE adds 33 bytes to a
+frame, and the limit counts the encrypted form."""
 
 SOCKETS_MAX: Final = 4_096
-"""libzmq's default of 1,023 is reached by 340 DEALERs: each has two sockets for its monitor."""
+"""The maximum number of sockets in a context. libzmq's default of 1,023 is reached by 340 DEALERs:
+each has two sockets for its monitor."""
 
 CONNECT_TIMEOUT_MS: Final = 1_000
 HANDSHAKE_TIMEOUT_MS: Final = 2_000
@@ -47,11 +49,13 @@ HANDSHAKE_TIMEOUT_MS: Final = 2_000
 busy for a while."""
 
 RECONNECT_MS: Final = 100
-"""libzmq doubles this delay up to `RECONNECT_MS_MAX`, and adds jitter of the same size."""
+"""The first delay before a reconnection. libzmq doubles this delay up to `RECONNECT_MS_MAX`, and
+adds jitter of the same size."""
 RECONNECT_MS_MAX: Final = 1_000
 RECONNECT_NEVER: Final = 24 * 3_600_000
-"""A link is closed long before this time. With -1, its own value for "never", libzmq lists the
-network adapters when a connection ends, and aborts the process if no descriptor is left."""
+"""A reconnection delay that never elapses, because the link is closed long before. With -1, its own
+value for "never", libzmq lists the network adapters when a connection ends, and aborts the process
+if no descriptor is left."""
 
 UNACKNOWLEDGED_MS_MAX: Final = 3_000
 KEEPALIVE_IDLE_S: Final = 2

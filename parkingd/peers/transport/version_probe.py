@@ -36,7 +36,8 @@ REPLY_S: Final = 2.0
 
 
 class VersionProbe:
-    """Asks the given addresses, and the live members that their nodes name. It opens no port."""
+    """Collects the hellos of the nodes at the given addresses, and of the live members that those
+    nodes know. It opens no port."""
 
     def __init__(self, keys: KeyPair, cluster: str, name: str) -> None:
         """``cluster`` is the cluster name on the wire, and ``name`` is that of this node."""
@@ -57,7 +58,7 @@ class VersionProbe:
         )
 
     def ask(self, address: Address) -> None:
-        """Begin to ask this address, unless it has been asked."""
+        """Start to request the hello of this address, unless that was done before."""
         link = canonical_address(address)
         if link is not None and link not in self._inboxes and len(self._inboxes) < CANDIDATES_MAX:
             self._inboxes[link] = asyncio.Queue()

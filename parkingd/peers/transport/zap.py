@@ -21,7 +21,8 @@ from parkingd.peers.transport.sockets import Context, new_inproc
 ZAP_ENDPOINT: Final = "inproc://zeromq.zap.01"
 ZAP_VERSION: Final = b"1.0"
 REQUEST_FRAMES_MAX: Final = 7
-"""Version, request id, domain, address, routing id, mechanism, and one credential for CURVE."""
+"""The frames of a ZAP request: version, request id, domain, address, routing id, mechanism, and one
+credential for CURVE."""
 
 
 class ZapHandler:
