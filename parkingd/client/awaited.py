@@ -30,7 +30,8 @@ THREADS_MAX: Final = 32
 queue. Each call holds a connection, which uses one file descriptor."""
 
 WAITING_MAX: Final = 256
-"""The same for `watch`, `log` and `wait`. A daemon serves as many waiting readers."""
+"""The limit on concurrent calls of `watch`, `log` and `wait`. A daemon has the same limit for
+waiting readers."""
 
 _CARS: Final = ("enter", "track", "exit", "back_out")
 _WAITING: Final = ("watch", "log", "wait")
@@ -77,7 +78,8 @@ def _iterated(
 
 
 class AsyncCarPark(Requests):
-    """Like `CarPark`. `log`, `past` and `watch` are async iterators, which start when iterated."""
+    """The asyncio client for a car park, with the methods of `CarPark` as coroutines. `log`, `past`
+    and `watch` are async iterators, which start when iterated."""
 
     def __init__(self, connections: Connections, timeout_s: float) -> None:
         """Programs call `parkingd.connect_async` instead."""

@@ -97,7 +97,8 @@ from parkingd.peers.secrets.invitation import peer_address
 from parkingd.system.clock import wall_ms
 
 RECONNECT_S: Final = 60.0
-"""A daemon restarts within seconds, and a machine reboots within a minute."""
+"""How long `watch` tries to reconnect by default. A daemon restarts within seconds, and a machine
+reboots within a minute."""
 
 ISOLATION_TIME: Final = timedelta(seconds=30)
 INVITATION_TIME: Final = timedelta(hours=1)
@@ -124,7 +125,8 @@ class _Request(Protocol[P, T_co]):
 
 
 def _request(method: Callable[Concatenate[Requests, P], T_co]) -> _Request[P, T_co]:
-    """Give a method both of its types. At run time it is unchanged."""
+    """Declare a method as blocking in `CarPark` and as a coroutine in `AsyncCarPark`. This affects
+    only the type checker."""
     return cast("_Request[P, T_co]", method)
 
 
@@ -457,7 +459,8 @@ class Requests:
 
     @_request
     def export_known_plates(self, group: str | None = None) -> str:
-        """The same as CSV, which ``parkingd-ctl list import`` reads."""
+        """The known plates, or those of one group, as CSV, which ``parkingd-ctl list import``
+        reads."""
         pages: list[str] = []
         self._perform(lambda ask: export_list(ask, pages.append, group))
         return "".join(pages)
@@ -579,7 +582,8 @@ class Requests:
 
     @_request
     def link_user(self, name: str, role: str | None = None) -> UserLink:
-        """Like `add_user`, in place of an existing account, whose role is the default."""
+        """Replace an account by a new one, and create the link that sets its password. By default
+        the role stays the same."""
         return self._ask(UserLink, "user_link", name=name, role=role)
 
     @_request
@@ -654,7 +658,7 @@ class Requests:
 
     @_request
     def doctor(self) -> Checkup:
-        """The checks of a technician, each with what to do."""
+        """Check the node and its car park for faults. Each finding says what to do."""
         return answer_of(Checkup, self._perform(doctor))
 
     @_request
@@ -737,7 +741,7 @@ class Requests:
         return found
 
     def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
-        """Like `_ask`, for requests that must not be retried."""
+        """Send a request that must not be retried, and return its answer."""
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S.get(verb, 0))
         return answer_of(kind, self._send(verb, args, timeout_s, once=True))
 

@@ -45,14 +45,16 @@ from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import SOCKET_SUFFIX, lock_holder, lock_path
 
 GRACE_S: Final = 0.25
-"""The daemon replies at the deadline of a request; that reply may take this long to arrive."""
+"""The time that is allowed for a reply to arrive, if the daemon sends it at the request's
+deadline."""
 
 WATCH_S: Final = 0.25
 """The interval at which a waiting client checks that the daemon is alive."""
 
 START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
-"""A daemon takes its lock a moment before it binds its socket."""
+"""How often and how long a client looks for the socket of a starting daemon. A daemon takes its
+lock a moment before it binds its socket."""
 
 RECEIVE_FRAMES_MAX: Final = 16
 """The most socket reads that `is_usable` performs; further pages wait in the daemon."""
@@ -291,7 +293,8 @@ def trouble_of(reply: Reply) -> Trouble:
 
 
 def _find(path: Path, name: str, until_s: float) -> Trouble | None:
-    """None if a daemon is running at this path and this user may use its socket."""
+    """Check that a daemon is running at this path, and that this user may use its socket. Returns
+    the error, or None."""
     not_permitted = Trouble(
         CODE_NOT_PERMITTED,
         f"the control socket {path} belongs to another user",

@@ -43,7 +43,8 @@ def _always() -> bool:
 
 
 class Connection:
-    """Starts connecting on construction. Raises OSError if no socket can be created."""
+    """One connection to a control socket. It starts connecting on construction. Raises OSError if
+    no socket can be created."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

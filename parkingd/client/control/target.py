@@ -86,8 +86,9 @@ def find_socket(
 
 
 def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
-    """The first daemon that is ready, or else responds; None if they may keep different lots. One
-    that reports no lot counts with those in its directory, where daemons discover each other."""
+    """Choose one of several daemons: the first that is ready, or else the first that responds.
+    Returns None if they may belong to different lots. A daemon that reports no lot is assumed to
+    share the lot of the others in its directory, because they discover each other there."""
     probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
     statuses = {it: status for it in daemons if (status := status_of(it, probe_s)) is not None}
     lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}

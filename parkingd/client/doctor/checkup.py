@@ -37,7 +37,7 @@ _VERBS: Final = (
 )
 
 _MDNS_FAILURES: Final = ("off", "not_announced", "blocked")
-"""The states in `discover` of multicast DNS itself, and not of an address."""
+"""The states with which `discover` reports that multicast DNS itself does not work."""
 
 CONNECT_S: Final = 1.0
 """The timeout of the connection to the shared address, which is in the same network."""
@@ -53,7 +53,7 @@ _UNDECIDED: Final = UNKNOWN, "undecided", "the node cannot tell yet", "Run this 
 
 
 def read(ask: Ask) -> Readings | Trouble:
-    """Send the requests. None of them changes anything."""
+    """Fetch the answers that the checks need. No request changes anything."""
     if isinstance(status := ask("status", {}), Trouble):
         return status
     answers = {verb: ask(verb, {}) for verb in _VERBS}
@@ -160,7 +160,8 @@ def _alive_count(readings: Readings) -> int:
 
 
 def _multicast(readings: Readings, *, is_alone: bool) -> Results:
-    """A failure is only a note for a node that has found a member in another way."""
+    """Report failures of multicast DNS. They are only notes if the node has found a member in
+    another way."""
     remedy = (
         "Free and allow UDP port 5353; avahi must not have `disallow-other-stacks=yes`. Or give "
         "--no-mdns to parkingd or `parkingd install`, and name the others with --peer."
@@ -219,7 +220,7 @@ def _cameras(readings: Readings) -> Results:
 
 
 def _barriers(readings: Readings) -> Results:
-    """The barriers, the signs and the MQTT broker."""
+    """Check the barriers, the signs and the MQTT broker."""
     rows = [it for it in readings["devices"]["items"] if not findings.is_camera(it["device"])]
     reached = dict.fromkeys(it["device"] for it in rows if it["state"] == "ok")
     tried = {it["device"] for it in rows if it["state"] != "unknown"}
@@ -267,7 +268,8 @@ def _try_address(host: str, port: int) -> Result:
 
 
 def _failover(readings: Readings) -> Results:
-    """The mistakes behind a "no" are warnings of the other checks."""
+    """Report whether the lanes would survive the loss of a machine. A "no" is only a note, because
+    other checks warn of its causes."""
     remedy = "See what a lane needs in docs/operate/troubleshooting.md."
     match readings["status"].get("failover"):
         case {"state": "yes", "text": text}:
@@ -359,4 +361,4 @@ _CHECKS: Final[Mapping[str, tuple[str, Callable[[Readings], Results]]]] = {
     "notify": ("status", _notify),
     "past": ("machine", _past),
 }
-"""Check -> the verbs without whose answers it cannot be made, and its function."""
+"""For each check, the verbs whose answers it needs, and its function."""

@@ -1,4 +1,5 @@
-"""Fetches a backup and writes it: a daemon in a sandbox sees other files than its caller."""
+"""Fetches a backup from the daemon and writes it to a file. The client writes the file, because a
+daemon in a sandbox does not see the same file system."""
 
 from __future__ import annotations
 
@@ -18,8 +19,8 @@ from parkingd.storage.disk.files import NO_ROOM
 
 
 def save_backup(ask: Ask, path: Path) -> Document | Trouble:
-    """Write a new file of mode 0600, which gets its name when it is complete and on the disk. Under
-    sudo it belongs to the caller."""
+    """Write a backup to a new file of mode 0600, which gets its name when it is complete and on the
+    disk. Under sudo it belongs to the caller."""
     exists = Trouble("storage_failed", f"{path} exists", "give the name of a new file")
     if os.path.lexists(path):
         return _of_node(ask, exists)
@@ -45,7 +46,8 @@ def save_backup(ask: Ask, path: Path) -> Document | Trouble:
 
 
 def _of_node(ask: Ask, trouble: Trouble) -> Trouble:
-    """Programs expect this error from a daemon, with the name of its node."""
+    """Add the node's name to a local error, because programs expect this error to come from a
+    daemon."""
     answer = ask("version", {})
     return answer if isinstance(answer, Trouble) else trouble._replace(node=answer["node"])
 
@@ -57,7 +59,8 @@ def unwritten(where: str, error: OSError) -> Trouble:
 
 
 def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Document | Trouble:
-    """Raises OSError. ``folder``: for the temporary file of a daemon that cannot send parts."""
+    """Fetch a backup in parts, and write it to ``out``. Raises OSError. A daemon that cannot send
+    parts writes a temporary file instead, for which it may use ``folder``."""
     part = ask("backup", {})
     if isinstance(part, Trouble) and part.code == CODE_USAGE:  # Version 0.3.0 or older.
         machine = ask("machine", {})
@@ -79,13 +82,14 @@ def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Docume
 
 
 def _lacks_room(why: Trouble) -> bool:
-    """Version 0.4.0 sends no code, so its hint is recognised."""
+    """Whether the daemon has no disk space for its copy. Version 0.4.0 sends no code, so its hint
+    is recognised."""
     return code_of(why.reason) == NO_ROOM or why.hint.startswith("free some space, or give a file")
 
 
 def _through_file(ask: Ask, out: IO[bytes], parent: Path | None) -> Document | Trouble:
-    """Let the daemon write into a new folder. One with another view of ``parent`` does not find
-    that folder, so it fails and leaves no copy."""
+    """Let the daemon write the backup into a new folder in ``parent``, and copy it to ``out``. A
+    daemon in a sandbox may not see that folder. It then fails, and leaves no copy behind."""
     with tempfile.TemporaryDirectory(prefix="backup-", dir=parent) as folder:
         with suppress(OSError):  # Root lets the daemon in.
             os.lchown(folder, Path(folder).parent.stat().st_uid, -1)

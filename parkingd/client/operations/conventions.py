@@ -30,8 +30,9 @@ LONGER_TIMEOUTS_S: Final[Mapping[str, float]] = {
     "backup": 60.0,
     "report": 30.0,
 }
-"""A leaving node waits up to 8 s for its peers, and a backup depends on the disk. After an upgrade
-or a large import, the first report waits until the cars are counted."""
+"""The default timeouts of the slow commands. A leaving node waits up to 8 s for its peers, and a
+backup depends on the disk. After an upgrade or a large import, the first report waits until the
+cars are counted."""
 
 REQUEST_ID_DIGITS: Final = 32
 _REQUEST_ID: Final = re.compile(rf"[0-9a-fA-F]{{{REQUEST_ID_DIGITS}}}")

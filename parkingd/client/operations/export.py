@@ -54,7 +54,8 @@ def export_list(
 
 
 def _local_limit(text: str, *, is_end: bool) -> str:
-    """A UTC time as local time; midnight as the first or the last valid day."""
+    """The start or end of a ticket, converted from UTC to local time. Midnight is written as a
+    date: the first valid day for a start, and the last valid day for an end."""
     with suppress(OverflowError, ValueError):  # The end of the year 9999.
         at = datetime.fromisoformat(text).astimezone().replace(tzinfo=None)
         if at.time() != time():
@@ -65,7 +66,7 @@ def _local_limit(text: str, *, is_end: bool) -> str:
 
 
 def csv_header(*, is_log: bool) -> str:
-    """The first line."""
+    """The header line of the exported cars, or of the exported log."""
     return csv_line(EVENT_COLUMNS if is_log else VEHICLE_COLUMNS)
 
 

@@ -33,7 +33,8 @@ from parkingd.formats.documents.document_values import API, Document, rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
 
 PAGE_EVENTS: Final = 500
-"""About 100 KiB: enough to read a month in seconds, with little memory."""
+"""The number of events in a page. That is about 100 KiB: enough to read a month in seconds, with
+little memory."""
 
 WAIT_S: Final = 20
 """The long-poll time: how long the daemon may wait for an event before it replies."""
@@ -53,7 +54,7 @@ CATCH_UP_S: Final = 600
 """For this long after a reset, an old event is taken for a replay. Later it is an imported row."""
 
 BEGUN_ANEW: Final = "begun_anew"
-"""Says that a reader's cursor is not of this journal."""
+"""The code of the notice that a reader's cursor belongs to another journal."""
 
 _TRANSIENT: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
 

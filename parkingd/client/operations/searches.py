@@ -48,7 +48,8 @@ def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document
 
 
 def _matcher(plate: str) -> Callable[[str], bool]:
-    """A test for plate keys. `fnmatch` makes an expression that needs no exponential time."""
+    """A function that tests whether a plate key matches this pattern. It uses `fnmatch`, whose
+    regular expressions never take exponential time."""
     if len(plate) > RAW_LENGTH_MAX:
         raise UsageError(f"the pattern has more than {RAW_LENGTH_MAX} characters")
     pattern, _, named = plate.partition(REGION_MARK)

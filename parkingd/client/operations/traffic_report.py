@@ -54,9 +54,9 @@ def report(
     each_gate: bool,
     rows_max: float = math.inf,
 ) -> Document | Trouble:
-    """The report, in the car park's zone or else local time. By default it ends now, and begins at
-    midnight; by day, `DEFAULT_DAYS` ago; by month, with the same month of last year.
-    ``rows_max``: a larger report is refused."""
+    """Build the report, in the car park's time zone or else in local time. By default it ends now.
+    The default start is midnight for hours, `DEFAULT_DAYS` ago for days, and the same month of last
+    year for months. A report with more than ``rows_max`` rows is refused."""
     if by not in PERIODS:
         raise UsageError(f"{by!r} is not a valid period", f"give one of {', '.join(PERIODS)}")
     if isinstance(lot := ask("lot", {}), Trouble):
