@@ -40,7 +40,7 @@ DISTRICTS: Final = ("TR", "OL", "UL", "KA", "HB", "WIL", "BIT", "GP", "B", "M")
 
 
 class Reading(NamedTuple):
-    """What the operator reported."""
+    """One occupancy figure that the operator of the car park reported."""
 
     at: datetime
     occupied: int
@@ -70,7 +70,7 @@ class Hour(NamedTuple):
     """The steps of one hour. Hour 0 holds the cars that were inside when the day began."""
 
     end: int
-    """0 to 24, UTC."""
+    """The hour of the day at which this hour ends: 0 to 24, UTC."""
     steps: tuple[Step, ...]
     operator: int
     """The last occupancy that the operator reported by the end of this hour."""
@@ -99,7 +99,8 @@ def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iter
 
 
 def hours_of(steps: Sequence[Step]) -> list[Hour]:
-    """Hour 0 and the 24 hours of the day. A reading seconds after a full hour counts as on it."""
+    """Group the steps into hour 0 and the 24 hours of the day. A reading that is only seconds after
+    a full hour counts for the hour before."""
     by_end: dict[int, list[Step]] = {}
     for step in steps:
         at = step.reading.at

@@ -23,7 +23,7 @@ from parkingd.cli.top.ink import Line, Part, line
 NEXT_KEY: Final = "n"
 
 REFUSAL_S: Final = 3.0
-"""For this long the line says why a key had no effect."""
+"""How long the dashboard shows why a key had no effect."""
 
 
 class Fault(Enum):
@@ -81,7 +81,7 @@ class Faults:
             self._end(name)
 
     def _toggle(self, fault: Fault, name: str) -> None:
-        """A key ends its own fault, and replaces another one."""
+        """End this fault if the node has it. Otherwise begin it, in place of any other fault."""
         self.is_used = True
         if name in self._active and self._end(name) is fault:
             return
@@ -122,7 +122,8 @@ class Faults:
             self._lanes.call(name, "isolate", {"duration_s": duration_s})
 
     def picture(self) -> Line:
-        """The keys, the node that they apply to, and the faults in effect. Any thread may ask."""
+        """The line that shows the keys, the node that they apply to, and the active faults.
+        Thread-safe."""
         parts: list[Part] = [("Faults: ", "title")]
         for fault in Fault:
             parts += [(fault.key, "strong"), (f" {fault.name.lower()} ", "dim")]

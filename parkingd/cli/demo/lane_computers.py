@@ -18,12 +18,13 @@ NAMES: Final = ("larry", "gary", "harry")
 
 REQUEST_S_MAX: Final = 15.0
 AGREE_S_MAX: Final = 60.0
-"""Connected nodes converge within a second, or within 5 s after one was down. The rest is for a
-busy machine."""
+"""The timeout for the nodes to agree. Connected nodes converge within a second, or within 5 s after
+one was down. The rest is for a busy machine."""
 COUNT_S_MAX: Final = 15.0
 """The default time for a node to reach an expected count."""
 AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
-"""The limit while a node is dead: the others may lack events that only that node recorded."""
+"""The time to reach an expected count while a node is dead. It is short, because the others may
+lack events that only that node recorded."""
 CONNECT_S_MAX: Final = 60.0
 
 
@@ -198,7 +199,7 @@ class LaneComputers:
         return lots[self.running[0]]
 
     def check_cars(self, plates: set[str]) -> None:
-        """Every node must list exactly these cars, each once."""
+        """Check that every node lists exactly these cars, each once."""
         for name in NAMES:
             listed = [item["plate"] for item in self.call(name, "vehicles", {})["items"]]
             lost, extra = plates.difference(listed), set(listed).difference(plates)

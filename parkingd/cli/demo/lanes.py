@@ -25,7 +25,8 @@ from parkingd.devices.barriers.stand_in import Received, StandInRelay
 HOST: Final = "127.0.0.1"
 
 PULSE_MS: Final = 200
-"""Shorter than a real pulse, so that an arm comes down between the cars of an accelerated day."""
+"""The length of a relay pulse. It is shorter than a real pulse, so that an arm comes down between
+the cars of an accelerated day."""
 
 POSTS_MAX: Final = 32
 """The number of posts in flight. A node that has just started may be slow to respond."""
@@ -103,7 +104,7 @@ class Lanes(LaneComputers):
 
     @property
     def alive(self) -> list[str]:
-        """The daemons that serve, the one that has run longest first. Any thread may ask."""
+        """The daemons that run and are not frozen, the oldest process first. Thread-safe."""
         return [name for name in self._existing if name not in self._frozen]
 
     @property
@@ -184,12 +185,12 @@ class Lanes(LaneComputers):
             self.pulses_without_one += 1
 
     def summary(self) -> str:
-        """What the relay has received."""
+        """A sentence with the number of pulses that the relay has received."""
         dead = self.pulses_without_one
         return f"the relay got {self.pulses:,} pulses, {dead:,} of them while a node was dead"
 
     def picture(self, glyphs: Glyphs) -> list[Line]:
-        """The arms as the relay holds them now, and which nodes are dead."""
+        """Two dashboard lines that show the position of each barrier arm, and the dead nodes."""
         upper: list[Part] = [("Barriers:", "title")]
         lower: list[Part] = [" " * len("Barriers:")]
         for gate in self._gates:

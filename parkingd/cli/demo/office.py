@@ -32,7 +32,8 @@ TASK: Final = "Open it, and let in the driver who waits."
 
 
 class DemoOffice:
-    """Serves the visitor until it is closed. Raises Unexpected."""
+    """Sets up the office of the demo, and serves it to the visitor until `close`. Raises
+    Unexpected."""
 
     def __init__(self, cluster: LocalCluster, lanes: Lanes, say: Callable[[str], None]) -> None:
         self._cluster = cluster
@@ -78,14 +79,14 @@ class DemoOffice:
 
     @property
     def task(self) -> str:
-        """What a visitor without the dashboard and its keys can try."""
+        """The instructions for a visitor who has no dashboard, and so cannot use its keys."""
         process = self._cluster.processes.get(NAMES[0])
         if process is None or process.poll() is not None:
             return TASK
         return f"{TASK} Then stop {NAMES[0]}: kill -9 {process.pid}"
 
     def picture(self) -> list[Line]:
-        """The link and the task."""
+        """Two dashboard lines: the link to the office, and what to try there."""
         port = self.proxy.port
         forward = f"  (ssh -L {port}:{HOST}:{port})" if "SSH_CONNECTION" in os.environ else ""
         link = line(("Office: ", "title"), self.proxy.link, (forward, "dim"))

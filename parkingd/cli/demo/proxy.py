@@ -24,13 +24,15 @@ from parkingd.cli.demo.lanes import HOST
 from parkingd.web.office.browser_rules import PAGE_HEADER
 
 SECRET_BYTES: Final = 8
-"""With this, the link and the flag that forwards its port fit into 80 columns."""
+"""The length of a secret in a URL. The link and the ssh flag that forwards its port must fit into
+80 columns."""
 
 Reply = tuple[int, Mapping[str, str], bytes]
 
 
 class OfficeProxy(ThreadingTCPServer):
-    """``ports`` returns those of the living offices. ``on_visit`` runs when a link is used."""
+    """A reverse proxy that forwards a browser's requests to a running daemon. ``ports`` returns the
+    office ports of the running daemons. ``on_visit`` is called when a link is used."""
 
     daemon_threads = True
     request_queue_size = 64

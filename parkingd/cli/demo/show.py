@@ -38,13 +38,13 @@ from parkingd.system.clock import wall_ms
 
 SHOWN: Final = "larry"
 VICTIMS: Final = tuple(name for name in NAMES if name != SHOWN)
-"""The daemons to kill. The first one is left to the visitor."""
+"""The daemons that the schedule kills. Only the visitor can kill `SHOWN`."""
 
 BEGINS_AT_S: Final = 8 * 3_600
 """The second of the day at which the replay starts. There is little traffic before it."""
 
 BEGINS_AT_HOUR: Final = 9
-"""The same moment on the clocks of the recorded car parks; their files are in UTC."""
+"""`BEGINS_AT_S` as the local hour of the recorded car parks. Their files are in UTC."""
 
 DAY_S: Final = 86_400
 
@@ -54,7 +54,7 @@ DOWN_SHARE: Final = 0.4
 REJOIN_POLL_S: Final = 0.5
 
 KEYS_S: Final = 0.1
-"""The longest time for which a key waits between two cars."""
+"""The interval at which key presses are handled while the replay waits for the next car."""
 
 
 class Arrival(NamedTuple):
@@ -65,7 +65,8 @@ class Arrival(NamedTuple):
 
 
 class Dashboard:
-    """Shows the dashboard and the barriers in this terminal. Without one it only keeps time."""
+    """Shows the dashboard and the barriers in this terminal. Without a terminal, it only paces the
+    replay and prints comments."""
 
     def __init__(self, cluster: LocalCluster, meanwhile: Callable[[], None] = lambda: None) -> None:
         """``meanwhile`` is called repeatedly during every `wait`."""
@@ -138,7 +139,7 @@ class Show:
         self.came = self.left = self.turned_away = self.kills = 0
 
     def open(self, movements: Sequence[Movement]) -> None:
-        """Take over the cars that are there in the morning."""
+        """Remember the cars that are inside when the replay begins."""
         self._inside = {each.plate for each in movements}
 
     def run(self, arrivals: Iterator[Arrival], speed: float, seconds: float | None) -> None:

@@ -52,7 +52,8 @@ class Concern(NamedTuple):
 
 
 def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
-    """The warnings of the node, the most severe first; without any, what its verdict waits for."""
+    """A concern for each warning of the node, the most severe first. If the node only waits for
+    something, that is the concern."""
     for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
         advice = "act now" if row.is_critical else "see below"
         yield Concern(

@@ -21,13 +21,14 @@ GATES_WIDTH: Final = 36
 GAP: Final = 3
 
 CURVE_WIDTH_MIN: Final = 30
-"""A narrower window shows the curve without the gates."""
+"""The minimum width of the curve beside the gates. With less room, the gates are left out."""
 
 HEADS: Final = f"{'last hour':>23}{'24 hours':>13}"
 """The heading above the columns of the gates."""
 
 TICKS_MS: Final = 15 * MINUTE_MS
-"""In every time zone a full hour is a full quarter of an hour."""
+"""The step in which the time axis is searched for full hours. The offset of every time zone is a
+multiple of it."""
 
 WIDE_HOURS: Final = 3
 NARROW_HOURS: Final = 6
@@ -38,7 +39,8 @@ MIDDLE_ROWS: Final = 6
 """From this height on, the vertical axis also has a label at half the capacity."""
 
 CURVE_MINUTES_MIN: Final = 120
-"""With cars in a shorter part of the day, the curve is a few columns beside an empty area."""
+"""The curve is shown only if cars were inside for this many minutes of the day. Otherwise it would
+be almost empty."""
 
 
 class _Scale(NamedTuple):

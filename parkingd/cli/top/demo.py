@@ -60,7 +60,7 @@ _LONGEST: Final = (
     ("OLKM71", 3, 1_102),
     ("ULX2201", 1, 655),
 )
-"""Plate, gate and minutes."""
+"""The longest stays: the plate, the gate and the minutes of each."""
 
 _LATEST: Final[tuple[tuple[float, str, dict[str, Any]], ...]] = (
     (21.4, "admitted", {"plate": "KAPI314", "gate": 2, "member": "larry", "seq": 1_388}),
@@ -87,7 +87,8 @@ _LATEST: Final[tuple[tuple[float, str, dict[str, Any]], ...]] = (
     (0.6, "member_suspect", {"member": "harry"}),
     (0.3, "gate_released", {"gate": 4, "member": "gary", "target": "larry", "seq": 2_044}),
 )
-"""Seconds ago, type and fields. ``seq`` is the number of the event at its origin."""
+"""The latest events: the age in seconds, the type and the fields of each. ``seq`` is the number of
+the event at its origin."""
 
 _IDS: Final = {"gary": "6a6d1f0c52e3b7a1", "harry": "6a6d1f1390c4d26e", "larry": "6a6d1f07e81b3f45"}
 
@@ -98,12 +99,12 @@ _DELIVERIES: Final = (
     ("larry", 1_389, 1_389, "gap_repair", 6.9),
     ("larry", 1_390, 1_390, "push", 1.4),
 )
-"""Origin, first and last seq, path, and seconds ago."""
+"""The ranges of events that have arrived: origin, first and last seq, path, and age in seconds."""
 
 
 def demo_model() -> Model:
-    """Three nodes, one of them cut off and behind; a gate that moves, more cars than spaces, a
-    plate in conflict."""
+    """The sample model. It has three nodes, of which one is cut off and behind. It also has a gate
+    that moves, more cars than spaces, and a plate in conflict."""
     model = Model()
     for message in _messages():
         model = after(model, message)

@@ -18,7 +18,8 @@ BAR_WIDTH_MAX: Final = 100
 """The maximum width of the bar: one column per percent."""
 
 DETAIL_LINES_MAX: Final = 2
-"""The lines for a warning, and again for its remedy. The smallest window has no more to spare."""
+"""The maximum number of lines for a warning. Its remedy gets as many. The smallest window has no
+room for more."""
 
 GROUPS_MAX: Final = 3
 """The number of groups that fit beside the bar. `lot` shows all of them."""
@@ -27,7 +28,7 @@ BARS_MIN: Final = MINUTE_BUCKETS
 """The minimum length of a sparkline: one minute, the period of the rate beside it."""
 
 SWITCH_NOTE_S: Final = 10.0
-"""For this long the second line says that the dashboard has gone on with another node."""
+"""How long the header says that the dashboard has switched to another node."""
 
 _FLOW_CAPTION_WIDTH: Final = 100
 """A narrower window leaves out the caption of the sparkline."""
@@ -129,7 +130,8 @@ def _style(concern: Concern) -> str:
 
 
 def _details(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
-    """The concerns, and the remedy of the worst one. A maximised panel takes the room of that."""
+    """The header lines with the concerns, and with the remedy of the worst one. The remedy is left
+    out while a panel is maximised."""
 
     def lines(text: str, style: str, count: int = 1) -> list[Line]:
         rows = wrapped(text, width) or [""]
@@ -160,7 +162,8 @@ def _joined(texts: list[str], width: int) -> str:
 
 
 def _with_isolations(model: Model) -> list[Concern]:
-    """An isolation explains the other concerns, so only a critical one precedes it."""
+    """The model's concerns, and one for each isolated node. An isolation explains the other
+    concerns, so only critical ones come before it."""
     undo = "`isolate off` there ends it"
     isolations = [
         Concern(name, f"{name} is isolated for another {ago(left_s)}; {undo}", "", grace_s=0.0)

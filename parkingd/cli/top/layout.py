@@ -22,7 +22,7 @@ from parkingd.cli.top.ui import Extent, Panel, Ui
 
 WIDTH_MIN: Final = 60
 HEIGHT_MIN: Final = 18
-"""A shorter window cannot show a line of each panel."""
+"""The minimum height of the window. A shorter window cannot show a line of each panel."""
 
 PANEL_HEIGHT_MIN: Final = 3
 """The minimum height of a panel: title, column headings and one row."""
@@ -37,14 +37,14 @@ COLUMN_GAP: Final = 2
 LEFT_SHARE: Final = 0.53
 RIGHT_WIDTH_MIN: Final = 72
 LEFT_WIDTH_MIN: Final = 48
-"""The left one of two columns gets its share of the width, but first the right one gets enough for
-the version vectors of three nodes."""
+"""The minimum widths of the two columns. The left column gets `LEFT_SHARE` of the width, or less if
+the right one needs the room for the version vectors of three nodes."""
 
 MEMBERS_FIXED_WIDTH: Final = 24
 """The width of the members beside the gates, without their names."""
 
 TRIO_ROWS: Final = 3
-"""The rows of three nodes take precedence over the lines below them."""
+"""A panel shows this many rows, enough for three nodes, before it gives room to its footer."""
 
 TRIO_HEIGHT: Final = 5
 REPLICAS_HEIGHT: Final = 7
@@ -52,14 +52,15 @@ REPLICAS_HEIGHT: Final = 7
 grows, so that the smallest window shows a partition."""
 
 GATES_HEIGHT: Final = 6
-"""The height of the four default gates, which stand beside the members. They come next."""
+"""The height of the four default gates, which stand beside the members. They get their height after
+the members and the replicas."""
 
 DAY_ROOM: Final = 24
 """The number of lines below the lot from which the 24-hour curve is shown."""
 DAY_SHARE: Final = 0.3
-"""The fraction of these lines that the curve takes."""
+"""The fraction of the lines below the lot that the 24-hour curve takes."""
 DAY_HEIGHT_MAX: Final = 19
-"""A taller curve adds no information."""
+"""The maximum height of the 24-hour curve. A taller curve adds no information."""
 
 STAYS_ROOM: Final = 24
 """The height of the stacked layout from which the stays get a panel of their own."""

@@ -16,7 +16,8 @@ STATUS_WAIT_S: Final = 1.0
 """A daemon that takes longer to report its status is passed over until the next attempt."""
 
 ISOLATION_WAIT_S: Final = 0.2
-"""The same limit for a silent member, which may be frozen. The panel of the replicas waits."""
+"""The timeout for the status of a silent member, which may be frozen. It is short, because it
+delays the panel of the replicas."""
 
 
 class LocalNodes:
@@ -55,8 +56,8 @@ class LocalNodes:
         return status.lot is not None and status.lot.lot == self.lot
 
     def isolated_s(self, names: Collection[str]) -> dict[str, float]:
-        """Those of these members that run beside the watched daemon and are isolated, each with the
-        remaining seconds. An isolation is not replicated, so only the daemon itself knows of it."""
+        """The remaining seconds of isolation, for each of these members that runs on this machine
+        and is isolated. An isolation is not replicated, so only the daemon itself knows of it."""
         directory = self._socket.parent
         found = {}
         for daemon in find_daemons([directory.parent], directory.name) if names else ():

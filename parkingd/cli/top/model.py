@@ -47,7 +47,8 @@ RATE_WINDOW_S: Final = 10.0
 STALE_AFTER_S: Final = 3.0
 """The data is stale if a running daemon has not answered for this long."""
 STALE_INTERVALS: Final = 2.5
-"""The same limit in poll intervals, for a dashboard that polls less often."""
+"""The number of poll intervals after which the data is stale, if that is longer than
+`STALE_AFTER_S`."""
 
 UNKNOWN: Final = "unknown"
 
@@ -108,7 +109,8 @@ class EventPage:
     items: tuple[Mapping[str, Any], ...]
     missed: int = 0
     is_first: bool = False
-    """It begins another journal, which may repeat the events that the model has."""
+    """Whether this is the first page of a journal. It may repeat events that the model already
+    has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,7 +161,7 @@ class LastCar(NamedTuple):
 
 
 class Predecessor(NamedTuple):
-    """The node that the dashboard watched before, and when it went on with another."""
+    """The node that the dashboard watched before, and the time of the switch to another node."""
 
     name: str
     at: Moment
@@ -202,7 +204,7 @@ class Model:
     replicas: ReplicaList | None = None
     """None: not compared yet, or the daemon is too old."""
     isolated_s: Mapping[str, float] = field(default_factory=dict)
-    """See `Replicated`."""
+    """The remaining seconds of isolation of each isolated member on this machine."""
 
     events: tuple[Event, ...] = ()
     """The events, the newest last."""
@@ -283,7 +285,8 @@ class Model:
         return self.lost is None and age_s is not None and age_s > limit_s
 
     def without_states(self) -> Model:
-        """The model without what only a responding daemon can know of the other nodes."""
+        """The model with the states of members and gates unknown, and without roots. It is shown
+        while the daemon does not respond."""
         members = tuple(replace(each, state=UNKNOWN, rtt_ms=None) for each in self.members)
         gates = tuple(replace(each, state=UNKNOWN) for each in self.gates)
         return replace(self, members=members, gates=gates, groups=None)
@@ -340,13 +343,14 @@ def _folded(model: Model, message: Message) -> Model:
 
 
 def _compared(model: Model, digest: Digest) -> Model:
-    """The largest group comes first. Among equal sizes, the connected node's group does."""
+    """The model with the groups of equal roots from this digest, the largest first. Among groups of
+    equal size, that of the connected node is first."""
     groups = sorted(digest, key=lambda group: (-len(group.nodes), digest.node not in group.nodes))
     return replace(model, groups=tuple(groups), silent=digest.unreachable, replicas=None)
 
 
 def _replicated(model: Model, message: Replicated) -> Model:
-    """The groups of equal roots are those of the live nodes in the same answer."""
+    """The model with these version vectors, and with the live nodes grouped by their roots."""
     replicas = message.replicas
     names: dict[str, tuple[str, ...]] = {}
     for row in replicas:

@@ -27,10 +27,10 @@ WIDE_GAP_WIDTH: Final = 76
 
 OWNER_WIDTH_MIN: Final = 6
 GATE_FIXED_WIDTH: Final = 24
-"""The name of a gate leaves this much for its number, its state and its owner."""
+"""The width that is reserved for a gate's number, state and owner. Its name may take the rest."""
 
 WEEK_MS: Final = 6 * 24 * 3_600 * 1_000
-"""Beyond six days, the name of a weekday is ambiguous."""
+"""The age above which a time is shown as a date, because its weekday would be ambiguous."""
 
 FRESH_S: Final = 1.0
 """A member whose last message is younger than this (four heartbeats) is shown as "now"."""

@@ -66,7 +66,8 @@ class Traffic:
     gates: tuple[GateCars, ...]
     """The gates with cars, by number."""
     counted_peak: tuple[int, int] | None = None
-    """See `LastDay.peak`. Unlike the levels, it includes a peak that lasted less than a minute."""
+    """By how many cars the day's peak exceeds the current occupancy, and when its quarter of an
+    hour began. Unlike `levels`, this includes a peak that lasted less than a minute."""
 
     def levels(self, inside: int) -> list[int | None]:
         """The cars inside at the end of each minute. ``inside``: the cars that are inside now."""

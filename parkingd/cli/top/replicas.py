@@ -23,13 +23,14 @@ BRIEF_FROM_WIDTH: Final = 80
 """From this width the log and the tombstones share a line, unless the panel has the focus."""
 
 RECENT_S: Final = 60.0
-"""For this long, the title and a colour show that events have needed more than a push."""
+"""How long the title and a colour show that events have arrived by a repair instead of a push."""
 
 NAMES_MAX: Final = 3
-"""The members that are named for the log and for the tombstones, if each has its own line."""
+"""The maximum number of members that are named in the line of the log, and in that of the
+tombstones."""
 
 DELIVERIES_MAX: Final = 50
-"""More than a window has lines."""
+"""The maximum number of deliveries that are listed: more than a window has lines."""
 
 
 def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:

@@ -26,7 +26,8 @@ from parkingd.cli.top.paint import END_UPDATE
 
 ENTER_SCREEN: Final = b"\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[0m\x1b[2J"
 LEAVE_SCREEN: Final = END_UPDATE + b"\x1b[0m\x1b[?7h\x1b[?25h\x1b[?1049l"
-"""This also ends an interrupted synchronised update."""
+"""The escape sequences that restore the terminal. They also end an interrupted synchronised
+update."""
 
 LEAVE_WAIT_S: Final = 1.0
 """The timeout for writing to a blocked terminal when the dashboard starts or quits."""

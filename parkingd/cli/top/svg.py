@@ -76,7 +76,8 @@ def _shapes(number: int, row: Row) -> Iterator[str]:
 
 
 def _kind(cell: Cell) -> str:
-    """Each shape forms a run of its own, so that adjacent text keeps its position."""
+    """The character of a cell that is drawn as a shape, or else ``text``. Each shape forms a run of
+    its own, so that adjacent text keeps its position."""
     return cell.text if cell.text in _DRAWN else "text"
 
 
@@ -144,7 +145,8 @@ _DRAWN: Final = {
         for at, level in enumerate(UNICODE.sparks[:-1])
     },
 }
-"""Bars in neighbouring rows do not touch each other."""
+"""The characters that are drawn as rectangles. Bars in neighbouring rows do not touch each
+other."""
 
 _CURVES: Final = (PALETTE["curve"], PALETTE["over"])
 _JOINED: Final = {

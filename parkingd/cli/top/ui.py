@@ -207,4 +207,4 @@ _KEYS: Final[Mapping[str, Callable[[Ui], Ui]]] = {
     "-": _poll_faster,
     "_": _poll_faster,
 }
-"""Every other key scrolls, or does nothing."""
+"""The action of each key. Every other key scrolls, or does nothing."""

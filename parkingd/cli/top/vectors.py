@@ -19,12 +19,13 @@ from parkingd.protocol.api.replica_outcomes import OLD_IDS, ReplicaState
 CORNER: Final = "NODE \\ ORIGIN"
 
 NAME_WIDTH_MAX: Final = 12
-"""Where the nodes are numbered, a longer name loses its beginning: names differ at their ends."""
+"""The maximum width of a name in a table with numbered nodes. A longer name loses its beginning,
+because names usually differ at their ends."""
 
 LACK_WIDTH_MIN: Final = 3
 STATE_WIDTH_MIN: Final = 8
 AGE_WIDTH_MIN: Final = 8
-"""Room that is reserved, so that the columns stand still when a node falls behind."""
+"""The minimum widths of the state and the age, so that no column moves when a node falls behind."""
 
 
 class Vectors(NamedTuple):
