@@ -133,8 +133,10 @@ class CameraWarnings:
         """The interval of the heartbeats; 0 if it is unknown, or the camera goes on without them.
         A new measurement is stored."""
         states = sorted(_states(reports), key=lambda it: -it.heartbeat_ms)
-        registers, key = self._faults.registers, "i" + tag(states[0].name, 13)
-        stored_ms = int(text) if (text := registers.get(key)).isdecimal() else 0
+        registers = self._faults.registers
+        key = "i" + tag(states[0].name, 13)
+        stored_text = registers.get(key)
+        stored_ms = int(stored_text) if stored_text.isdecimal() else 0
         interval_ms = next((it.interval_ms for it in states if it.interval_ms), stored_ms)
         latest = max(states, key=lambda it: it.accepted_ms)
         without_since_ms = max(states[0].heartbeat_ms, latest.first_without_heartbeat_ms)

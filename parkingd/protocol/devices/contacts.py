@@ -82,13 +82,16 @@ class Contacts:
         """Report these devices, before they are heard, and no others of their kind."""
         for kind, name in list(self._configured):
             if kind == fact.kind and name not in fact.names:
-                slot = self._configured.pop((kind, name)).slot
-                self._exchange.put(slot, CameraState("", is_configured=False), now)
+                removed = self._configured.pop((kind, name))
+                self._exchange.put(removed.slot, CameraState("", is_configured=False), now)
         taken = {device.slot for device in self._configured.values()}
         slots = range(STRANGERS_MAX, CAMERA_REPORTS_MAX)
         free = (it for it in slots if it not in taken)
         for name in fact.names:
-            if (fact.kind, name) not in self._configured and (slot := next(free, 0)):
+            if (fact.kind, name) in self._configured:
+                continue
+            slot = next(free, None)
+            if slot is not None:
                 self._configured[fact.kind, name] = _Device(slot)
                 place = fact.places.get(name, CameraPlace())
                 state = CameraState(name[:NAME_LENGTH_MAX], is_configured=True, place=place)
@@ -113,13 +116,10 @@ class Contacts:
         if may_beat and device.rhythm.add(now.mono_ms, is_declared=is_declared):
             state = state._replace(heartbeat_ms=wall_ms, interval_ms=device.rhythm.interval_ms)
         cause = contact.cause
-        device.filtered += is_filtered
-        if (
-            is_filtered
-            and device.filtered >= FILTERED_MAX
-            and not (state.interval_ms or state.car_ms)
-        ):
-            cause = Cause.WRONG_FORMAT
+        if is_filtered:
+            device.filtered += 1
+            if device.filtered >= FILTERED_MAX and not (state.interval_ms or state.car_ms):
+                cause = Cause.WRONG_FORMAT
         if cause is None:
             state = self._accepted(device, state, contact, wall_ms)
         else:
@@ -171,7 +171,9 @@ class Contacts:
             state = state._replace(car_ms=wall_ms, plate=contact.plate)
             if contact.detail:
                 self._log(device, state, contact, None, contact.detail)
-        superseded = [it for key, it in self._strangers.items() if key[2] == contact.sender]
+        superseded = [
+            it for (_, _, sender), it in self._strangers.items() if sender == contact.sender
+        ]
         if device.refusals and (is_car or not CAUSES[state.cause].is_about_content):
             if state.refused_sender == contact.sender:
                 state = _closed(device, state)

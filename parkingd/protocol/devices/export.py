@@ -21,7 +21,8 @@ def exported(texts: Mapping[str, str]) -> str:
     lines = [_HEADER]
     for name, text, has_password in exported_tables(texts):
         lines += ["", f"[{name}]", *(_pair(*it) for it in json.loads(text).items())]
-        lines += [_KEPT] * has_password
+        if has_password:
+            lines.append(_KEPT)
     return "\n".join(lines) + "\n"
 
 

@@ -36,9 +36,10 @@ def device_list(
         source = table.get("topic", path)
         tables[place_of_camera(name)] = (str(table.get("format", "own")), str(source))
     states: defaultdict[str, list[_State]] = defaultdict(list)
-    for it in cameras:
-        reason = it.refusal.reason if it.refusal and it.state == "refused" else ""
-        states[place_of_camera(it.name)].append((it.nodes[0], it.state, reason, it.last_heard))
+    for camera in cameras:
+        reason = camera.refusal.reason if camera.refusal and camera.state == "refused" else ""
+        state = (camera.nodes[0], camera.state, reason, camera.last_heard)
+        states[place_of_camera(camera.name)].append(state)
     for row in endpoints:
         states[row.name].append((row.node, row.state, row.reason, row.checked))
     for name in map(place_of_camera, devices.cameras):

@@ -141,11 +141,17 @@ class Machines:
         problem = asked.problem if checked.has_link else "it has no link to that network"
         if asked.address not in ("", self.address):
             problem = f"its keepalived has the address {asked.address}"
+        if checked.holds_address:
+            role = HOLDER
+        elif problem:
+            role = UNABLE
+        else:
+            role = STANDBY
         return Machine(
             address=self.address,
             is_ready=checked.is_ready,
             hosts=checked.hosts,
-            role=HOLDER if checked.holds_address else UNABLE if problem else STANDBY,
+            role=role,
             problem=problem,
             managed_address=asked.address,
             has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings),

@@ -59,19 +59,19 @@ class Overview:
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """The devices on which an operator has to act."""
         warnings = [it for each in self._by_camera() for it in self._cameras.all(each, now)]
-        found: dict[object, NodeWarning] = {}
+        by_identity: dict[object, NodeWarning] = {}
         for warning in sorted(warnings, key=lambda it: it.is_minor):
-            found.setdefault(warning.identity, warning)
-        yield from found.values()
+            by_identity.setdefault(warning.identity, warning)
+        yield from by_identity.values()
         yield from self._endpoints.warnings(now)
 
     def outages(self, now: Now) -> dict[str, NodeWarning]:
         """The devices that work at no node, by their place in the file, each with its warning."""
-        found = self._endpoints.outages(now)
+        outages = self._endpoints.outages(now)
         for reports in self._by_camera():
             if warning := next(self._cameras.outages(reports, now), None):
-                found[place_of_camera(reports[0].state.name)] = warning
-        return found
+                outages[place_of_camera(reports[0].state.name)] = warning
+        return outages
 
     def _by_camera(self) -> list[list[Report[CameraState]]]:
         """The reports of each camera, the most recently heard first."""
@@ -137,11 +137,13 @@ _STATES: Final = {
 
 def _ignored_rows(reports: list[Report[CameraState]]) -> tuple[IgnoredRow, ...]:
     """Several nodes may have got each message, so their numbers are not added."""
-    rows = [
-        IgnoredRow(cause, reason, max(it.readings for it in own), max(it.last_ms for it in own))
-        for cause, reason in IGNORED.items()
-        if (own := [it for each in reports for it in each.state.ignored if it.cause == cause])
-    ]
+    rows = []
+    for cause, reason in IGNORED.items():
+        counts = [it for report in reports for it in report.state.ignored if it.cause == cause]
+        if counts:
+            readings = max(it.readings for it in counts)
+            last_ms = max(it.last_ms for it in counts)
+            rows.append(IgnoredRow(cause, reason, readings, last_ms))
     return tuple(sorted(rows, key=lambda it: -it.time))
 
 

@@ -17,10 +17,13 @@ from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX
 from parkingd.protocol.wire.messages import ApproachSeen, Quality
 
 HOUR_MS: Final = 3_600_000
+HOURS: Final = 24
+"""The number of whole hours that are counted, in addition to the current one."""
 RECENT: Final = 50
 CARS_MIN: Final = 10
 """So many cars show that a camera reads well."""
 
+CARS, EXITS = "cars", "exits"
 UNREADABLE, UNMATCHED = "unreadable", "unmatched"
 LIMITS: Final = {UNREADABLE: 12, UNMATCHED: 20}
 """Of `RECENT` cars. Half: a camera that reads 90 % of the plates warns by chance. Double: only one
@@ -35,6 +38,37 @@ class _Camera:
     is_worse: dict[str, bool] = field(default_factory=dict)
     """By fault, once the camera has been good."""
 
+    def count(self, car: bytes, counters: set[str], now: Now) -> None:
+        """Add a car to these counters. A car that was read before stays only in the counters that
+        all its readings share, so its best reading decides."""
+        hour = now.mono_ms // HOUR_MS
+        if car in self.recent:
+            hour, earlier = self.recent[car]
+            self.hours[hour].subtract(earlier)
+            counters = counters & earlier
+        self.recent[car] = hour, counters
+        self.hours[hour].update(counters)
+        if len(self.hours) > HOURS + 1:
+            del self.hours[min(self.hours)]
+        if len(self.recent) > RECENT:
+            del self.recent[next(iter(self.recent))]
+
+    def judge(self) -> None:
+        """Update `is_worse` from the recent cars."""
+        cars = [counters for _, counters in self.recent.values()]
+        exits = [it for it in cars if EXITS in it]
+        unreadable = sum(1 for it in cars if UNREADABLE in it)
+        unmatched = sum(1 for it in exits if UNMATCHED in it and UNREADABLE not in it)
+        self._judge_fault(UNREADABLE, unreadable, len(cars))
+        self._judge_fault(UNMATCHED, unmatched, len(exits))
+
+    def _judge_fault(self, fault: str, faulty: int, total: int) -> None:
+        is_below_half_limit = 2 * faulty * RECENT < LIMITS[fault] * total
+        if total >= CARS_MIN and is_below_half_limit:
+            self.is_worse[fault] = False
+        elif faulty >= LIMITS[fault] and fault in self.is_worse:
+            self.is_worse[fault] = True
+
 
 class ReadingQuality:
     """The counts of one node. They have no plate."""
@@ -48,33 +82,32 @@ class ReadingQuality:
             self._cameras.setdefault(seen.camera, _Camera())
         if (camera := self._cameras.get(seen.camera)) is None:
             return
-        facts = {UNREADABLE: seen.is_unreadable, UNMATCHED: seen.is_unmatched}
-        facts |= {"cars": True, "exits": not seen.car.is_entry}
-        new, hours, recent = {it for it in facts if facts[it]}, camera.hours, camera.recent
-        hour, old = recent.get(seen.car.id, (now.mono_ms // HOUR_MS, set()))
-        new &= old or new
-        recent[seen.car.id] = hour, new
-        hours[hour].subtract(old)
-        hours[hour].update(new)
-        if len(hours) > 24 + 1:
-            del hours[min(hours)]
-        if len(recent) > RECENT:
-            del recent[next(iter(recent))]
-        for fault, among in ((UNREADABLE, "cars"), (UNMATCHED, "exits")):
-            cars = [it for _, it in recent.values() if among in it]
-            bad = sum(fault in it and (fault == UNREADABLE or UNREADABLE not in it) for it in cars)
-            if len(cars) >= CARS_MIN and 2 * bad * RECENT < LIMITS[fault] * len(cars):
-                camera.is_worse[fault] = False
-            elif bad >= LIMITS[fault] and fault in camera.is_worse:
-                camera.is_worse[fault] = True
+        camera.count(seen.car.id, _counters_of(seen), now)
+        camera.judge()
 
     def of(self, name: str, now: Now) -> Quality:
         """The counts of this camera in the current hour and the 24 before it."""
-        camera, first = self._cameras.get(name) or _Camera(), now.mono_ms // HOUR_MS - 24
-        day = [it for hour, it in camera.hours.items() if hour >= first]
-        cars, unreadable, exits, unmatched = (
-            sum(it[name] for it in day) for name in ("cars", UNREADABLE, "exits", UNMATCHED)
-        )
+        camera = self._cameras.get(name) or _Camera()
+        first_hour = now.mono_ms // HOUR_MS - HOURS
+        day = [counts for hour, counts in camera.hours.items() if hour >= first_hour]
+
+        def total(counter: str) -> int:
+            return sum(counts[counter] for counts in day)
+
         worse = next((it for it in LIMITS if camera.is_worse.get(it)), "")
         reads_well = camera.is_worse.get(UNREADABLE) is False
-        return Quality(cars, unreadable, exits, unmatched, worse, reads_well)
+        return Quality(
+            total(CARS), total(UNREADABLE), total(EXITS), total(UNMATCHED), worse, reads_well
+        )
+
+
+def _counters_of(seen: ApproachSeen) -> set[str]:
+    """The fields of `Quality` in which this reading counts."""
+    counters = {CARS}
+    if not seen.car.is_entry:
+        counters.add(EXITS)
+    if seen.is_unreadable:
+        counters.add(UNREADABLE)
+    if seen.is_unmatched:
+        counters.add(UNMATCHED)
+    return counters

@@ -42,6 +42,13 @@ def free_on_signs(state: str, free: int, free_for_all: int | None) -> int:
     return max(0, free if free_for_all is None else free_for_all)
 
 
+def _lamp_ms(free: int, *, was_lit: bool) -> int | None:
+    """For how long to light a lamp that says FULL; None if the lamp stays dark."""
+    if free == 0:
+        return LIT_MS
+    return LAST_LIT_MS if was_lit else None
+
+
 class _Ordered(NamedTuple):
     value: int | None
     next_ms: int
@@ -85,7 +92,7 @@ class Signs:
             if last.refused_at is not None and last.refused_at == self._free(now):
                 continue
             if isinstance(sign, Relay) and free is not None:
-                value = LIT_MS if free == 0 else LAST_LIT_MS if last.value == LIT_MS else None
+                value = _lamp_ms(free, was_lit=last.value == LIT_MS)
             if value not in (None, last.value) or now.mono_ms >= last.next_ms:
                 interval_ms = READ_MS if value is None else RENEW_MS
                 self._ordered[sign] = _Ordered(value, now.mono_ms + interval_ms)

@@ -65,5 +65,7 @@ def _endpoint_risks(
             continue
         elif name in hosts and len(tried) < len(running):
             yield Risk(UNKNOWN, f"not every node has checked {name} yet")
+        elif reached:
+            yield Risk(NO, f"only {reached[0]} reaches {name}")
         else:
-            yield Risk(NO, f"{f'only {reached[0]}' if reached else 'no node'} reaches {name}")
+            yield Risk(NO, f"no node reaches {name}")

@@ -126,9 +126,9 @@ class LaneCheck:
         entering = [it for it in cameras if cameras[it].admits]
         leaving = [it for it in cameras if cameras[it].lets_out]
         for names in (entering, leaving):
-            found = [self._camera_obstacle(it, cameras[it], warnings) for it in names]
-            if all(found):
-                yield from filter(None, found)
+            obstacles = [self._camera_obstacle(it, cameras[it], warnings) for it in names]
+            if all(obstacles):
+                yield from filter(None, obstacles)
 
     def _is_stopped_by(self, unowned: NodeWarning, gate: int) -> bool:
         """An exit needs no owner, but it needs a disk."""
@@ -151,7 +151,7 @@ class LaneCheck:
         if not place.uses_broker and (obstacle := self._network_obstacle(by_node, warnings)):
             return obstacle
         outage = self._outages.get(place_of_camera(name))
-        return outage and _Obstacle("camera", outage, outage.witnesses)
+        return None if outage is None else _Obstacle("camera", outage, outage.witnesses)
 
     def _network_obstacle(
         self, by_node: Mapping[str, Report[CameraState]], warnings: Sequence[NodeWarning]
@@ -161,7 +161,7 @@ class LaneCheck:
             return _Obstacle("address", unheld)
         node = self._routes.blocking_node(by_node, self._running)
         blocked = _find(warnings, WarningKind.CAMERA_PORT_BLOCKED, node)
-        return blocked and _Obstacle("port", blocked)
+        return None if blocked is None else _Obstacle("port", blocked)
 
 
 def _find(

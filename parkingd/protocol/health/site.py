@@ -71,7 +71,7 @@ class SiteHealth:
         if len(settled) < len(mistakes):
             is_checking |= len(list(lanes.down([*warnings, *mistakes]))) > len(down)
         stopped = [*down, *(it for it in warnings if it.kind is WarningKind.GATES_UNOWNED)]
-        failover = failover_verdict([Risk(NO, it.text) for it in stopped[:1]] or risks)
+        failover = failover_verdict([Risk(NO, stopped[0].text)] if stopped else risks)
         causes = lanes.demote_consequences([*warnings, *settled])
         return Assessment([*down, *causes], is_checking, failover)
 

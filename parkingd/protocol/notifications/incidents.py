@@ -17,7 +17,7 @@ from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.node_warnings import RANKS, NodeWarning, WarningKind, worst_first
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.notifications.board import Board
-from parkingd.protocol.notifications.ledger import Told
+from parkingd.protocol.notifications.ledger import LedgerEntry
 from parkingd.protocol.notifications.warning_reports import WarningReport, witness_tag
 
 LASTED_MS: Final = 60_000
@@ -47,7 +47,7 @@ class Alarm(NamedTuple):
     """A warning that has to be sent."""
 
     report: WarningReport
-    told: Told
+    entry: LedgerEntry
     """Its entry in the ledger after the delivery."""
     is_reminder: bool
     keeps_returning: bool
@@ -59,14 +59,14 @@ class News:
 
     alarms: list[Alarm] = field(default_factory=list)
     """The worst first."""
-    repaired: dict[str, Told] = field(default_factory=dict)
-    corrections: dict[str, Told | None] = field(default_factory=dict)
+    repaired: dict[str, LedgerEntry] = field(default_factory=dict)
+    corrections: dict[str, LedgerEntry | None] = field(default_factory=dict)
     """The changes of the ledger that need no message."""
 
     @property
-    def entries(self) -> dict[str, Told | None]:
+    def entries(self) -> dict[str, LedgerEntry | None]:
         """The changes of the ledger after the delivery."""
-        return dict.fromkeys(self.repaired) | {it.report.key: it.told for it in self.alarms}
+        return dict.fromkeys(self.repaired) | {it.report.key: it.entry for it in self.alarms}
 
 
 @dataclass(slots=True)
@@ -151,7 +151,7 @@ class Incidents:
         return key in self.active and now.mono_ms - self._known[key].since_ms >= LASTED_MS
 
     def news(
-        self, ledger: Mapping[str, Told], omitted: str, settled: Collection[str], now: Now
+        self, ledger: Mapping[str, LedgerEntry], omitted: str, settled: Collection[str], now: Now
     ) -> News:
         """``omitted``: the key of a warning that this recipient does not get. ``settled``: the
         nodes that have finished their checks."""
@@ -160,49 +160,50 @@ class Incidents:
         for key, report in self.active.items():
             incident, before = self._known[key], ledger.get(key)
             began_ms = max(0, time_ms - (now.mono_ms - incident.began_ms))
-            told = Told(report.code, report.witnesses, began_ms, time_ms, report.all_clear)
+            entry = LedgerEntry(report.code, report.witnesses, began_ms, time_ms, report.all_clear)
             lasted_ms, keeps_returning = now.mono_ms - incident.since_ms, incident.episodes >= FLAPS
             if before is None:
                 is_due = self.has_lasted(key, now) and key != omitted
                 is_any_due |= is_due
                 # A younger critical warning joins the message, which would mislead without it.
                 if is_due or (report.is_critical and lasted_ms >= QUIET_MS):
-                    news.alarms.append(Alarm(report, told, False, keeps_returning))
+                    news.alarms.append(Alarm(report, entry, False, keeps_returning))
             elif report.code and not before.code:
-                news.corrections[key] = told
-            elif report.is_critical and abs(time_ms - before.told_ms) >= REMINDER_MS:
+                news.corrections[key] = entry
+            elif report.is_critical and abs(time_ms - before.sent_ms) >= REMINDER_MS:
                 is_any_due = True
-                told = told._replace(began_ms=before.began_ms)
-                news.alarms.append(Alarm(report, told, True, False))
+                entry = entry._replace(began_ms=before.began_ms)
+                news.alarms.append(Alarm(report, entry, True, False))
         if not is_any_due:
             news.alarms.clear()
-        if gone := {key: it for key, it in ledger.items() if key not in self.active}:
+        gone = {key: it for key, it in ledger.items() if key not in self.active}
+        if gone:
             self._add_ends(news, gone, settled, now)
         return news
 
     def _add_ends(
-        self, news: News, gone: Mapping[str, Told], settled: Collection[str], now: Now
+        self, news: News, gone: Mapping[str, LedgerEntry], settled: Collection[str], now: Now
     ) -> None:
         shared, now_ms = self._shared, now.mono_ms
         own = shared.settings.name
         running = {own, *shared.heard_by_others, *(it.name for it in shared.peers_in_lot())}
         members = {witness_tag(it): it for it in (*running, *shared.absent_nodes().values())}
         codes = {it.code for it in self.active.values()}
-        for key, told in sorted(gone.items(), key=lambda it: RANKS.get(it[1].code, len(RANKS))):
+        for key, entry in sorted(gone.items(), key=lambda it: RANKS.get(it[1].code, len(RANKS))):
             incident = self._known.setdefault(key, _Incident(now_ms, now_ms, now_ms))
-            witnesses = {members[it] for it in told.witnesses if it in members}
-            able = running if told.code == WarningKind.MEMBER_MISSING.code else settled
+            witnesses = {members[it] for it in entry.witnesses if it in members}
+            able = running if entry.code == WarningKind.MEMBER_MISSING.code else settled
             is_hidden = (
                 key in self._quiet
                 or self._board.is_any_full()
-                or not codes.isdisjoint(_REPLACED_BY.get(told.code, ()))
+                or not codes.isdisjoint(_REPLACED_BY.get(entry.code, ()))
             )
             if is_hidden or own not in settled or not witnesses.issubset(able):
                 incident.seen_ms = now_ms
             quiet_ms = FLAPPING_MS if incident.episodes >= FLAPS else QUIET_MS
             if now_ms - incident.seen_ms < quiet_ms:
                 continue
-            if told.code and members.keys() >= set(told.witnesses):
-                news.repaired[key] = told
+            if entry.code and members.keys() >= set(entry.witnesses):
+                news.repaired[key] = entry
             else:
                 news.corrections[key] = None

@@ -15,7 +15,7 @@ _ENTRY: Final = re.compile(r"([A-Z2-7,]*);(\w*);([0-9]{1,11});([0-9]{1,11}) (.*)
 """Version 0.4.0 reads the witnesses from the first word, and the text from the rest."""
 
 
-class Told(NamedTuple):
+class LedgerEntry(NamedTuple):
     """What a recipient was told of one warning. Times are cluster time."""
 
     code: str
@@ -23,37 +23,37 @@ class Told(NamedTuple):
     witnesses: tuple[str, ...] = ()
     """See `warning_reports.witness_tag`."""
     began_ms: int = 0
-    told_ms: int = 0
+    sent_ms: int = 0
     all_clear: str = ""
 
 
 class Ledger:
-    """Maps the key of a warning to a `Told`, for each recipient."""
+    """Maps the key of a warning to a `LedgerEntry`, for each recipient."""
 
     def __init__(self, registers: AlarmRegisters) -> None:
         self._registers = registers
 
-    def read(self, recipient: Recipient) -> dict[str, Told]:
+    def read(self, recipient: Recipient) -> dict[str, LedgerEntry]:
         """The entries of this recipient."""
         return {key: _parse(it) for key, it in self._registers.under(_prefix(recipient)).items()}
 
-    def write(self, recipient: Recipient, key: str, told: Told | None) -> None:
+    def write(self, recipient: Recipient, key: str, entry: LedgerEntry | None) -> None:
         """None removes the entry."""
-        self._registers.put(_prefix(recipient) + key, "" if told is None else _format(told))
+        self._registers.put(_prefix(recipient) + key, "" if entry is None else _format(entry))
 
 
 def _prefix(recipient: Recipient) -> str:
     return tag(recipient.secret, 6)
 
 
-def _format(told: Told) -> str:
-    times = f"{told.began_ms // 1000};{told.told_ms // 1000}"
-    return f"{','.join(told.witnesses)};{told.code};{times} {told.all_clear}"
+def _format(entry: LedgerEntry) -> str:
+    times = f"{entry.began_ms // 1000};{entry.sent_ms // 1000}"
+    return f"{','.join(entry.witnesses)};{entry.code};{times} {entry.all_clear}"
 
 
-def _parse(text: str) -> Told:
-    if (found := _ENTRY.fullmatch(text)) is None:
-        return Told("")
-    tags, code, began_s, told_s, all_clear = found.groups()
+def _parse(text: str) -> LedgerEntry:
+    if (match := _ENTRY.fullmatch(text)) is None:
+        return LedgerEntry("")
+    tags, code, began_s, sent_s, all_clear = match.groups()
     witnesses = tuple(filter(None, tags.split(",")))
-    return Told(code, witnesses, int(began_s) * 1000, int(told_s) * 1000, all_clear)
+    return LedgerEntry(code, witnesses, int(began_s) * 1000, int(sent_s) * 1000, all_clear)

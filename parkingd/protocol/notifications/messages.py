@@ -36,7 +36,8 @@ _KEEPS_RETURNING: Final = "This keeps returning, so its end is reported after a 
 def about_cars(cars: Sequence[tuple[str, str]]) -> Message:
     """``cars``: for each, what has happened, and what the list says about it."""
     paragraphs = tuple(tuple(filter(None, it)) for it in cars)
-    return Message("info", _title(cars[0][0], len(cars)), paragraphs)
+    first_headline, _ = cars[0]
+    return Message("info", _title(first_headline, len(cars)), paragraphs)
 
 
 def about_warnings(
@@ -69,7 +70,7 @@ def _may_stop_cars(alarm: Alarm) -> bool:
 def _fault_lines(alarms: Sequence[Alarm], zone: str) -> Iterator[str]:
     """Warnings with one remedy are one fault, such as a lane that is down and its cause."""
     yield from (f"{it.report.sentence}." for it in alarms)
-    yield f"Since {_local_time(min(it.told.began_ms for it in alarms), zone)}."
+    yield f"Since {_local_time(min(it.entry.began_ms for it in alarms), zone)}."
     yield alarms[0].report.remedy
     if any(it.keeps_returning for it in alarms):
         yield _KEEPS_RETURNING

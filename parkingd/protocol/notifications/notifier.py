@@ -38,7 +38,7 @@ from parkingd.protocol.notifications.board import (
 )
 from parkingd.protocol.notifications.channel import INTERVAL_MS, Channel, Delivery
 from parkingd.protocol.notifications.incidents import QUIET_MS, Incidents, News
-from parkingd.protocol.notifications.ledger import Ledger, Told
+from parkingd.protocol.notifications.ledger import Ledger, LedgerEntry
 from parkingd.protocol.notifications.messages import Message
 from parkingd.protocol.notifications.warning_reports import WarningReport
 from parkingd.protocol.wire.layout import shortened
@@ -60,7 +60,7 @@ _KINDS: Final = (WarningKind.NOTIFICATION_FAILED, WarningKind.NOTIFICATION_PARTI
 class _Order(NamedTuple):
     channel: Channel
     message: Message
-    entries: Mapping[str, Told | None] = {}
+    entries: Mapping[str, LedgerEntry | None] = {}
     """The changes of the ledger after the delivery."""
     arrivals_ms: int = 0
 
@@ -94,8 +94,10 @@ class Notifier:
     def tick(self, site: Assessment, now: Now) -> None:
         """Call this once a second."""
         shared = self._shared
-        for number in [key for key, it in self._tests.items() if it[1] <= now.mono_ms + 1_000]:
-            shared.outbox.reply(self._tests.pop(number)[0], CANCELLED)
+        for number, (handle, deadline_ms) in list(self._tests.items()):
+            if deadline_ms <= now.mono_ms + 1_000:
+                del self._tests[number]
+                shared.outbox.reply(handle, CANCELLED)
         if not (self._channels or shared.replica.state.metadata.devices.recipients):
             return
         is_critical = any(it.kind.severity is Severity.CRITICAL for it in site.warnings)
@@ -152,11 +154,11 @@ class Notifier:
         return self._faults.get(channel.subject) in (_PERMANENT, _TEMPORARY)
 
     def _warnings(self) -> Iterator[NodeWarning]:
-        for it in self._channels.values():
-            if self._is_failing(it):
-                yield WarningKind.NOTIFICATION_FAILED.of(name=it.recipient.name)
-            elif self._faults.get(it.subject):
-                yield WarningKind.NOTIFICATION_PARTIAL.of(name=it.recipient.name)
+        for channel in self._channels.values():
+            if self._is_failing(channel):
+                yield WarningKind.NOTIFICATION_FAILED.of(name=channel.recipient.name)
+            elif self._faults.get(channel.subject):
+                yield WarningKind.NOTIFICATION_PARTIAL.of(name=channel.recipient.name)
 
     def _serve(self, channel: Channel, site: Assessment, now: Now) -> None:
         shared, news = self._shared, self._news(channel, site, now)
@@ -170,8 +172,8 @@ class Notifier:
         due_ms = max(channel.next_ms, (shared.resumed_ms or 0) + GRACE_MS)
         if channel.in_flight or now.mono_ms < due_ms:
             return
-        for key, told in news.corrections.items():
-            self._ledger.write(channel.recipient, key, told)
+        for key, entry in news.corrections.items():
+            self._ledger.write(channel.recipient, key, entry)
         if channel.is_heartbeat:
             if self._do_lanes_work(channel, site) and self._can_warn():
                 self._send(_Order(channel, messages.PING))
@@ -189,9 +191,9 @@ class Notifier:
     def _news(self, channel: Channel, site: Assessment, now: Now) -> News:
         if not channel.recipient.warnings:
             return News()
-        settled = (
-            [] if site.is_checking else [n for n, it in channel.reports.items() if it.is_settled]
-        )
+        settled = []
+        if not site.is_checking:
+            settled = [node for node, report in channel.reports.items() if report.is_settled]
         ledger = self._ledger.read(channel.recipient)
         news = self._incidents.news(ledger, _failure_key(channel), settled, now)
         channel.refused.intersection_update(news.entries)
@@ -258,8 +260,8 @@ class Notifier:
         if is_delivered:
             channel.report = report._replace(delivered_ms=time_ms, failed_ms=0)
             channel.pace(now.mono_ms, is_test=order.message == messages.TEST)
-            for key, told in order.entries.items():
-                self._ledger.write(channel.recipient, key, told)
+            for key, entry in order.entries.items():
+                self._ledger.write(channel.recipient, key, entry)
         elif self._is_cut_off() and not result.is_permanent and order.message != messages.TEST:
             channel.next_ms = now.mono_ms + INTERVAL_MS  # This says nothing about the recipient.
         else:
@@ -272,9 +274,10 @@ class Notifier:
         if order.message != messages.PING:
             name, outcome = channel.recipient.name, result.error or "delivered"
             shared.outbox.notice(Level.INFO, "notification", recipient=name, result=outcome)
-        if test := self._tests.pop(result.number, None):
+        if result.number in self._tests:
+            handle, _ = self._tests.pop(result.number)
             row = _row(channel.recipient, shared.settings.name, channel.report)
-            shared.outbox.reply(test[0], RecipientList((row,)))
+            shared.outbox.reply(handle, RecipientList((row,)))
 
     def listing(self, now: Now) -> RecipientList:
         """Each recipient, with the latest attempt of any live node."""
@@ -295,7 +298,12 @@ def _failure_key(channel: Channel) -> str:
 
 def _row(to: Recipient, node: str, latest: Delivery) -> RecipientRow:
     time_ms = latest.attempted_ms or None
-    state = FAILED if latest.error else OK if time_ms else UNKNOWN
+    if latest.error:
+        state = FAILED
+    elif time_ms:
+        state = OK
+    else:
+        state = UNKNOWN
     by = node if time_ms else None
     return RecipientRow(
         to.name, to.kind, to.warnings, to.blocked, to.marked, state, by, time_ms, latest.error
