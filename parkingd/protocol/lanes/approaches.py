@@ -88,9 +88,10 @@ def continued(old: Approach, new: Approach, reread_ms: int, *, is_strict: bool) 
     car = old._replace(text=new.text, passage=new.passage, read_ms=at_ms, seen_ms=at_ms)
     if pause_ms < reread_ms or (_has_same_id(old, new) and pause_ms < PASSAGE_MS):
         return car._replace(is_assumed=old.is_assumed and new.is_assumed)
-    tries = min(TRIES, old.tries + (old.closes_ms is not None))
+    has_had_pulse = old.closes_ms is not None
+    tries = min(TRIES, old.tries + 1 if has_had_pulse else old.tries)
     is_in_step = old.pause_ms_min // 2 <= pause_ms <= old.pause_ms_max * 2
-    is_parked = tries == TRIES and is_in_step and old.closes_ms is not None
+    is_parked = tries == TRIES and is_in_step and has_had_pulse
     is_own_record = old.key in ("", new.text) or is_unreadable(old.key)
     is_waiting = pause_ms < SAME_STAY_MS and is_own_record and not new.is_assumed
     if not (is_parked or is_waiting) or (is_strict and old.is_entry and old.key):

@@ -88,7 +88,8 @@ class CameraLanes:
                 shared.outbox.reply(handle, uncounted_loops.response(shared, command, now))
                 return None
             return command
-        if (view := command.view) is None or not 1 <= command.gate <= state.metadata.gates:
+        view = command.view
+        if view is None or not 1 <= command.gate <= state.metadata.gates:
             return command
         effect = command.request and state.stays.request_effect(command.request)
         if effect and shared.event_time_ms(now) - physical_ms(effect[EFFECT_TIME]) >= LIVE_MS:
@@ -117,13 +118,18 @@ class CameraLanes:
         car = self._join(old, new, now)
         earlier = Earlier(car.key, car.denial if self._is_denial_shown(car, old, now) else "")
         ends_stay = bool(plate) and is_inside and not new.is_entry
-        is_over = approaches.is_standing(car) and not ends_stay
-        shut = said.WARNING_GONE if is_gone else said.WARNING_STANDING if is_over else ""
+        shut = _why_no_pulse(car, is_gone=is_gone, ends_stay=ends_stay)
         if not (car.key or (new.is_entry and is_inside)):
             car = car._replace(key=plate)  # The next reading may precede the decision.
         noted = None if effect and before else self._put(car)
         self.screened[handle] = _Screened(
-            new, noted, before, view.camera, not plate, shut, car.closes_ms is not None
+            new=new,
+            car=noted,
+            before=before,
+            camera=view.camera,
+            is_unreadable=not plate,
+            shut=shut,
+            has_opened=car.closes_ms is not None,
         )
         return replace(command, earlier=earlier)
 
@@ -150,7 +156,7 @@ class CameraLanes:
         old = self._gates[new.gate].get(text)
         if old is not None and new.seen_ms < old.seen_ms + LOOP_MS:
             return replace(command, request=old.id)
-        self._share(new._replace(text=text), now, (view.camera, False, False))
+        self._share(new._replace(text=text), now, camera=view.camera)
         return replace(command, request=new.id)
 
     def is_shut(self, handle: int) -> bool:
@@ -173,14 +179,24 @@ class CameraLanes:
         """The key of the plate, which is empty if it is unreadable, and the reading."""
         shared, is_entry = self._shared, not isinstance(command, RecordExit)
         plate = readable_key(shared, command.plate) or ""
-        plate = plate and counted_key(shared, plate, None, is_entry=is_entry)
+        if plate:
+            plate = counted_key(shared, plate, None, is_entry=is_entry)
         text = plate or readable_key(shared, command.guess or "") or ""
         at_ms = now.mono_ms if command.asked_ms is None else command.asked_ms
         if not isinstance(command, AskToEnter) and command.time_ms is not None:
             at_ms = now.mono_ms - max(0, shared.event_time_ms(now) - command.time_ms)
-        id_, passage = command.request or shared.new_request_id(), command.passage
-        new = Approach(command.gate, text, is_entry, id_, at_ms, at_ms, at_ms)
-        return plate, new._replace(passage=passage and passage.id, is_assumed=view.is_assumed)
+        reading = Approach(
+            gate=command.gate,
+            text=text,
+            is_entry=is_entry,
+            id=command.request or shared.new_request_id(),
+            began_ms=at_ms,
+            read_ms=at_ms,
+            seen_ms=at_ms,
+            passage=None if command.passage is None else command.passage.id,
+            is_assumed=view.is_assumed,
+        )
+        return plate, reading
 
     def _join(self, old: Approach | None, new: Approach, now: Now) -> Approach:
         """The car of a reading. One that the record shows on the other side has come anew."""
@@ -200,16 +216,19 @@ class CameraLanes:
         return approaches.continued(old, new, reread_ms, is_strict=is_strict)
 
     def _ignore(self, handle: int, command: _Reading, plate: str, warning: str, now: Now) -> None:
-        shared, car, why = self._shared, (plate or command.plate, command.gate), (warning,)
+        shared, gate = self._shared, command.gate
+        plate = plate or command.plate
+        no_event = (shared.replica_id, 0)
+        warnings = (warning,)
         outcome: Outcome
         if isinstance(command, AskToEnter):
             free, reason = shared.replica.state.free, Denial.PASSAGE_ENDED
-            outcome = Decision("denied", reason, *car, None, None, free, None, why)
+            outcome = Decision("denied", reason, plate, gate, None, None, free, None, warnings)
         elif isinstance(command, Track):
-            outcome = Entry(*car, (shared.replica_id, 0), shared.event_time_ms(now), why)
+            outcome = Entry(plate, gate, no_event, shared.event_time_ms(now), warnings)
         else:
-            barrier = SKIPPED if shared.replica.state.metadata.devices.barrier(car[1]) else None
-            outcome = Exit(*car, "none", None, (shared.replica_id, 0), why, barrier)
+            barrier = SKIPPED if shared.replica.state.metadata.devices.barrier(gate) else None
+            outcome = Exit(plate, gate, "none", None, no_event, warnings, barrier)
         shared.outbox.reply(handle, outcome)
 
     # --- responses -----------------------------------------------------------------------
@@ -217,19 +236,26 @@ class CameraLanes:
     def note_decisions(self, now: Now) -> None:
         """Learn from the replies in the outbox, before they wait for their barrier."""
         for handle, outcome, _ in self._shared.outbox.replies:
-            it = self.screened.get(handle)
-            if it is None or it.car is None or it.is_decided:
+            reading = self.screened.get(handle)
+            if reading is None or reading.car is None or reading.is_decided:
                 continue
-            it.is_decided, known = True, self._gates[it.car.gate]
-            if (car := self._current(it)) is None:
+            reading.is_decided, known = True, self._gates[reading.car.gate]
+            if (car := self._current(reading)) is None:
                 continue
             if isinstance(outcome, Decision | Entry | Exit) and _is_about_a_car(outcome):
-                it.car = self._decided(car, it.new, outcome)
+                reading.car = self._decided(car, reading.new, outcome)
                 is_unmatched = isinstance(outcome, Exit) and outcome.matched == "none"
-                self._share(it.car, now, (it.camera, it.is_unreadable, is_unmatched))
-            elif car is it.car:
+                self._share(
+                    reading.car,
+                    now,
+                    camera=reading.camera,
+                    is_unreadable=reading.is_unreadable,
+                    is_unmatched=is_unmatched,
+                )
+            elif car is reading.car:
                 del known[car.text]
-                known.update({car.text: it.before} if it.before else {})
+                if reading.before is not None:
+                    known[car.text] = reading.before
 
     def _decided(self, car: Approach, new: Approach, outcome: Decision | Entry | Exit) -> Approach:
         if isinstance(outcome, Decision) and outcome.decision != "admitted":
@@ -248,27 +274,37 @@ class CameraLanes:
         """Learn from the final replies, and tell each why it has got no pulse."""
         replies = self._shared.outbox.replies
         for place, (handle, outcome, _) in enumerate(replies):
-            it = self.screened.pop(handle, None)
-            if it is None or not isinstance(outcome, Decision | Exit):
+            reading = self.screened.pop(handle, None)
+            if reading is None or not isinstance(outcome, Decision | Exit):
                 continue
-            if it.shut and outcome.barrier == SKIPPED:
-                explained = replace(outcome, warnings=(*outcome.warnings, it.shut))
+            if reading.shut and outcome.barrier == SKIPPED:
+                explained = replace(outcome, warnings=(*outcome.warnings, reading.shut))
                 replies[place] = replies[place]._replace(outcome=explained)
-            elif outcome.barrier == OPENED and (car := self._current(it)) and car.closes_ms is None:
-                open_ms = min(self._shared.replica.state.metadata.reread_ms, OPEN_MS_MAX)
-                self._share(car._replace(closes_ms=now.mono_ms + open_ms), now)
+            elif outcome.barrier == OPENED:
+                car = self._current(reading)
+                if car is not None and car.closes_ms is None:
+                    open_ms = min(self._shared.replica.state.metadata.reread_ms, OPEN_MS_MAX)
+                    self._share(car._replace(closes_ms=now.mono_ms + open_ms), now)
 
-    def _current(self, it: _Screened) -> Approach | None:
+    def _current(self, reading: _Screened) -> Approach | None:
         """The car of this reading as it is now, unless the gate has since dropped it."""
-        car = self._gates[it.new.gate].get(it.new.text)
-        return car if car is not None and car.is_entry == it.new.is_entry else None
+        car = self._gates[reading.new.gate].get(reading.new.text)
+        return car if car is not None and car.is_entry == reading.new.is_entry else None
 
     # --- memory --------------------------------------------------------------------------
 
     def _share(
-        self, car: Approach, now: Now, reading: tuple[str, bool, bool] = ("", False, False)
+        self,
+        car: Approach,
+        now: Now,
+        *,
+        camera: str = "",
+        is_unreadable: bool = False,
+        is_unmatched: bool = False,
     ) -> None:
-        message = ApproachSeen(self._put(car), now.mono_ms, now.wall_ms, *reading)
+        message = ApproachSeen(
+            self._put(car), now.mono_ms, now.wall_ms, camera, is_unreadable, is_unmatched
+        )
         self._quality.count(message, now)
         for member in self._shared.peers_in_lot():
             self._shared.outbox.send(member.link, message)
@@ -298,13 +334,26 @@ class CameraLanes:
 
     def expire(self, now: Now) -> None:
         """Call this once a second."""
-        if (stamp := self._shared.replica.state.stays.erasure_stamp) is not self._erasure_stamp:
+        stamp = self._shared.replica.state.stays.erasure_stamp
+        if stamp is not self._erasure_stamp:
             self._erasure_stamp = stamp
             self._gates.clear()
         since_ms = now.mono_ms - approaches.PARKED_MS
         for known in self._gates.values():
-            while (oldest := next(iter(known.values()), None)) and oldest.seen_ms < since_ms:
+            while known:
+                oldest = next(iter(known.values()))
+                if oldest.seen_ms >= since_ms:
+                    break
                 del known[oldest.text]
+
+
+def _why_no_pulse(car: Approach, *, is_gone: bool, ends_stay: bool) -> str:
+    """The warning for a reading that must not open the barrier; empty for any other reading."""
+    if is_gone:
+        return said.WARNING_GONE
+    if approaches.is_standing(car) and not ends_stay:
+        return said.WARNING_STANDING
+    return ""
 
 
 def _is_about_a_car(outcome: Decision | Entry | Exit) -> bool:

@@ -84,5 +84,6 @@ class Lanes:
         """The time of the next tick, in monotonic milliseconds."""
         due_ms = [deadline_ms for _, _, deadline_ms in self.requests.held]
         due_ms += [each.until_ms for each in self.checks.waiting]
-        due_ms += [] if self.pulses.due_ms is None else [self.pulses.due_ms]
+        if self.pulses.due_ms is not None:
+            due_ms.append(self.pulses.due_ms)
         return min(due_ms, default=None)

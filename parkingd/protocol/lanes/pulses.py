@@ -262,13 +262,16 @@ class Pulses:
                     barrier.retry_ms = 0  # The login has been corrected.
             return
         barrier = self._barriers[pulse.gate]
-        served, barrier.serving, barrier.fault = barrier.serving or [], None, answer.fault
+        served = barrier.serving or []
+        barrier.serving = None
+        barrier.fault = answer.fault
         self.due_ms = now.mono_ms
         if answer.fault is None:
             barrier.retry_ms, is_holding = 0, barrier.is_holding
             # The confirmation may have waited for a paused node.
             age_ms = max(0, now.mono_ms - pulse.not_after_ms)
-            if is_again := bool(served) and all(duty.is_again for duty in served):
+            is_again = bool(served) and all(duty.is_again for duty in served)
+            if is_again:
                 self._note_reopening(served, now)
             self._confirm(pulse.gate, served, now.mono_ms - age_ms, is_holding=is_holding)
             requests = tuple(duty.request for duty in served[-OPENED_REQUESTS_MAX:])
@@ -301,11 +304,13 @@ class Pulses:
     def follow_modes(self, now: Now) -> None:
         """Start and end the holds. A node that has not caught up may have an outdated mode."""
         mode = self._shared.replica.state.metadata.mode
-        held = [gate for gate in self._relays.own_gates if mode(gate) == OPEN and self._is_ready()]
+        open_gates = [
+            gate for gate in self._relays.own_gates if mode(gate) == OPEN and self._is_ready()
+        ]
         for gate, barrier in self._barriers.items():
-            if gate not in held:
+            if gate not in open_gates:
                 barrier.renew_ms = None
-        for gate in held:
+        for gate in open_gates:
             barrier = self._barriers.setdefault(gate, _Barrier())
             if barrier.renew_ms is None:
                 barrier.renew_ms = self.due_ms = now.mono_ms
@@ -346,15 +351,14 @@ class Pulses:
 
     def _pulse(self, gate: int, barrier: _Barrier, now: Now) -> list[int]:
         """Order a pulse if it is this node's turn. Returns when to look again."""
-        now_ms, extra_ms = now.mono_ms, self._relays.handshake_ms(gate)
+        now_ms, handshake_ms = now.mono_ms, self._relays.handshake_ms(gate)
         live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
         starts_ms = [duty.known_ms for duty in live]
         if barrier.renew_ms is not None and not self._relays.is_refused(gate):
             starts_ms.append(barrier.renew_ms)
         if barrier.serving is None and starts_ms and self._relays.is_own(gate):
-            wait_ms = min(
-                self._relays.rank(gate) * (HANDSHAKE_TURN_MS if extra_ms else TURN_MS), LAST_TURN_MS
-            )
+            turn_length_ms = HANDSHAKE_TURN_MS if handshake_ms else TURN_MS
+            wait_ms = min(self._relays.rank(gate) * turn_length_ms, LAST_TURN_MS)
             if not wait_ms and self._relays.is_any_peer_unsynced():
                 wait_ms = TURN_MS // 2
             turn_ms = max(min(starts_ms) + wait_ms, barrier.retry_ms, self._awake_ms)
@@ -365,7 +369,9 @@ class Pulses:
             barrier.retry_ms = now_ms + (TURN_MS if live else RENEW_MS)
             length_ms = HOLD_MS if barrier.is_holding else None
             ends_ms = [duty.read_ms + LIVE_MS for duty in barrier.serving]
-            self._relays.pulse(gate, length_ms, min([now_ms + TURN_MS + extra_ms, *ends_ms]), now)
+            self._relays.pulse(
+                gate, length_ms, min([now_ms + TURN_MS + handshake_ms, *ends_ms]), now
+            )
         return [now_ms + TURN_MS]
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:

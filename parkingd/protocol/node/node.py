@@ -538,17 +538,16 @@ class Node:
         if until_ms is None:
             self._shared.outbox.reply(handle, TOO_LATE)
             return
-        if isinstance(command, AtGate) and (
-            refusal := refusal_of_click(self._shared, command, now)
-        ):
-            self._shared.outbox.reply(handle, refusal)
-            return
+        if isinstance(command, AtGate):
+            refusal = refusal_of_click(self._shared, command, now)
+            if refusal is not None:
+                self._shared.outbox.reply(handle, refusal)
+                return
+        is_from_member = self._delegation.is_accepted(handle)
         cameras = self._lanes.cameras
         if isinstance(command, LetIn):
             cameras.on_let_in(command, now)
-        elif isinstance(command, AskToEnter | RecordExit) and not self._delegation.is_accepted(
-            handle
-        ):
+        elif isinstance(command, AskToEnter | RecordExit) and not is_from_member:
             if (screened := cameras.screen(handle, command, now)) is None:
                 return
             command = screened
@@ -613,11 +612,11 @@ class Node:
         """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
         self._begin(now)
         screen, watch = self._lanes.cameras.screen, self._delegation.watch
-        tracks = [
-            watch((handle, track, deadline_ms))
-            for handle, it, deadline_ms in requests
-            if (track := it if it.view is None else screen(handle, it, now))
-        ]
+        tracks = []
+        for handle, command, deadline_ms in requests:
+            track = command if command.view is None else screen(handle, command, now)
+            if track is not None:
+                tracks.append(watch((handle, track, deadline_ms)))
         if tracks:
             self._intake.on_tracks(tracks, now)
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:

@@ -141,11 +141,11 @@ class Delegation:
         outbox, opened = self._shared.outbox, self._open
         is_active = self.delegated or self._answered or self._accepted or self._given_up
         # The replies decide, not the disk: it may have recovered since it failed a request.
-        if is_active or any(isinstance(reply[1], Failure) for reply in outbox.replies):
+        if is_active or any(isinstance(reply.outcome, Failure) for reply in outbox.replies):
             outbox.replies = [reply for reply in outbox.replies if self._passes(reply, now)]
         elif opened:
             for reply in outbox.replies:
-                opened.pop(reply[0], None)
+                opened.pop(reply.handle, None)
 
     def _passes(self, reply: Reply, now: Now) -> bool:
         handle, outcome, _ = reply
@@ -219,29 +219,32 @@ class Delegation:
         until_ms = deadline_ms if now.mono_ms < deadline_ms else late_deadline_ms(command, now)
         if until_ms is None or len(self.delegated) >= DELEGATED_MAX:
             return False
-        each = _Delegated(handle, command, until_ms)
-        if not self._send(each, now):
+        request = _Delegated(handle, command, until_ms)
+        if not self._send(request, now):
             return False
-        self.delegated[handle] = each
+        self.delegated[handle] = request
         self._shared.counters["requests_delegated"] += 1
         return True
 
-    def _send(self, each: _Delegated, now: Now) -> bool:
+    def _send(self, request: _Delegated, now: Now) -> bool:
         """Send the next attempt. Returns False if no member can take the request."""
         shared = self._shared
-        members = [m for m in self._members() if m.name not in each.refused_by]
+        members = [m for m in self._members() if m.name not in request.refused_by]
         if not members:
             return False
         # An `enter` may wait there for a new owner, and two members could decide differently.
-        last = [m for m in members if [m.name] == each.tried[-1:] and shared.is_linked(m)]
-        is_sticky = last and isinstance(each.command, AskToEnter)
-        member = last[0] if is_sticky else min(members, key=lambda m: each.tried.count(m.name))
+        last_name = request.tried[-1] if request.tried else None
+        last = [m for m in members if m.name == last_name and shared.is_linked(m)]
+        is_sticky = last and isinstance(request.command, AskToEnter)
+        member = last[0] if is_sticky else min(members, key=lambda m: request.tried.count(m.name))
         nonce = shared.next_nonce()
-        each.tried.append(member.name)
-        each.nonces.append(nonce)
-        each.resend_ms = now.mono_ms + shared.settings.forward_retry_ms
-        self._by_nonce[nonce] = each
-        shared.outbox.send(member.link, request_of(nonce, each.command, each.deadline_ms, now))
+        request.tried.append(member.name)
+        request.nonces.append(nonce)
+        request.resend_ms = now.mono_ms + shared.settings.forward_retry_ms
+        self._by_nonce[nonce] = request
+        shared.outbox.send(
+            member.link, request_of(nonce, request.command, request.deadline_ms, now)
+        )
         return True
 
     @property
@@ -258,43 +261,46 @@ class Delegation:
 
     def receive_answer(self, sender: Sender, answer: DelegatedAnswer, now: Now) -> None:
         """Pass a member's reply to the client, or try the next member."""
-        each = self._by_nonce.get(answer.nonce)
-        outcome = None if each is None else outcome_of(answer, each.command)
-        if each is None or outcome is None:
+        request = self._by_nonce.get(answer.nonce)
+        outcome = None if request is None else outcome_of(answer, request.command)
+        if request is None or outcome is None:
             self._shared.counters["answers_unasked"] += 1
         elif isinstance(outcome, Failure) and outcome.code in ELSEWHERE:
-            each.refused_by.add(sender.name)
-            if sender.name == each.tried[-1] and not self._send(each, now):
-                self._fail(each)
+            request.refused_by.add(sender.name)
+            if sender.name == request.tried[-1] and not self._send(request, now):
+                self._fail(request)
         elif (
-            isinstance(outcome, Decision) and not outcome.fence and self._is_recorded(each.command)
+            isinstance(outcome, Decision)
+            and not outcome.fence
+            and self._is_recorded(request.command)
         ):
             # The local admission may still reach the disk, so the denial is not final.
-            self._fail(each)
-        elif isinstance(outcome, Entry | Exit | Decision | Change) and len(each.nonces) > 1:
+            self._fail(request)
+        elif isinstance(outcome, Entry | Exit | Decision | Change) and len(request.nonces) > 1:
             warnings = tuple(it for it in outcome.warnings if it != WARNING_REPEATED)
-            self._finish(each, replace(outcome, warnings=warnings))  # This node retried.
+            self._finish(request, replace(outcome, warnings=warnings))  # This node retried.
         else:
-            self._finish(each, outcome)
+            self._finish(request, outcome)
 
-    def _fail(self, each: _Delegated) -> None:
+    def _fail(self, request: _Delegated) -> None:
         """Give up. A request that still waits for the local disk gets that disk's reply."""
-        if each.handle in self._open:
-            self._given_up.add(each.handle)
-            self._end(each.handle)
+        if request.handle in self._open:
+            self._given_up.add(request.handle)
+            self._end(request.handle)
         else:
-            self._finish(each, UNCONFIRMED)
+            self._finish(request, UNCONFIRMED)
 
-    def _finish(self, each: _Delegated, outcome: Outcome) -> None:
-        self._end(each.handle)
-        if self._open.pop(each.handle, None) is not None:
-            self._answered[each.handle] = outcome
-        self._shared.outbox.reply(each.handle, outcome)
+    def _finish(self, request: _Delegated, outcome: Outcome) -> None:
+        self._end(request.handle)
+        if self._open.pop(request.handle, None) is not None:
+            self._answered[request.handle] = outcome
+        self._shared.outbox.reply(request.handle, outcome)
 
     def _end(self, handle: int) -> None:
-        each = self.delegated.pop(handle, None)
-        for nonce in () if each is None else each.nonces:
-            del self._by_nonce[nonce]
+        request = self.delegated.pop(handle, None)
+        if request is not None:
+            for nonce in request.nonces:
+                del self._by_nonce[nonce]
 
     # --- performing a member's request -----------------------------------------------------
 
@@ -308,7 +314,8 @@ class Delegation:
         if transit_ms > shared.settings.forward_retry_ms:
             return None
         key, sent_ms = (sender.name, request.request), now.mono_ms - transit_ms
-        if is_new := key not in self._handles:
+        is_new = key not in self._handles
+        if is_new:
             if len(self._accepted) >= DELEGATED_MAX:
                 return None
             self._handles[key] = -shared.next_nonce()

@@ -261,10 +261,11 @@ class Intake:
     def _perform(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
         replies = self._shared.replies
         if isinstance(command, Write):
-            acting = self._shared.replica.acting
-            with (self._shared.attributed_to if isinstance(command, Reading) else acting)(
-                command.by
-            ):
+            if isinstance(command, Reading):
+                attribution = self._shared.attributed_to(command.by)
+            else:
+                attribution = self._shared.replica.acting(command.by)
+            with attribution:
                 outcome = self._refusal() or self._write(command, now)
             if isinstance(outcome, Revocation):
                 self._access.revocations.answer(handle, outcome, deadline_ms, now)

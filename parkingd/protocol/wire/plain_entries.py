@@ -75,11 +75,18 @@ def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
     return [
         (KIND_ENTER, time, plate, gate, cause)
         if extra is None
-        else (KIND_ENTER, time, plate, gate, cause, (), *extra)[
-            : _FIELDS if extra[EXTRA_FLAGS] else _FIELDS - 1 - (extra[EXTRA_SINCE] is None)
-        ]
+        else (KIND_ENTER, time, plate, gate, cause, (), *extra)[: _field_count(extra)]
         for _, _, time, plate, gate, cause, extra in entries.stays
     ]
+
+
+def _field_count(extra: StayExtra) -> int:
+    """The length of an entry's array, which ends with the fields raw, since and flags."""
+    if extra[EXTRA_FLAGS]:
+        return _FIELDS
+    if extra[EXTRA_SINCE] is not None:
+        return _FIELDS - 1
+    return _FIELDS - 2
 
 
 def plain_entries(
