@@ -38,6 +38,9 @@ CONDITION_VALUE_MAX: Final = 2**31 - 1
 CONDITION_KEYS: Final = (*COUNTED, *FLAGS)
 
 LINE_MAX: Final = 2**32 - 1
+_OPTIONAL_FIELD_COUNTS: Final = (0, 5, 6, 7)
+"""What may follow the reason in a row of `list_rows`: nothing, the terms without the holder, all
+terms, or all terms and ``keeps``."""
 _FIELD: Final = Choice(Ticket._fields)
 _LINE: Final = Number(1, LINE_MAX)
 
@@ -98,7 +101,16 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
         elif given.get("merge") and argument.name not in cleared:
             keeps.append(field)
     ticket = Ticket(**values)._replace(is_denied=given.get("access") == "deny")
-    return ListRow(line, plate, *ticket[:4], ticket.terms, tuple(keeps))
+    return ListRow(
+        line,
+        plate,
+        ticket.is_denied,
+        ticket.until_ms,
+        ticket.group,
+        ticket.reason,
+        ticket.terms,
+        tuple(keeps),
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,12 +138,12 @@ class ImportRow(NamedTuple):
 
 def _list_row(row: object) -> ListRow:
     match row:
-        case [line, plate, bool(is_denied), until_ms, group, str(reason), *terms] if len(
-            reason
-        ) <= TEXT_LENGTH_MAX and len(terms) in (0, 5, 6, 7):
-            keeps = (
-                check_list(terms[6], len(Ticket._fields), "list_rows: keeps") if terms[6:] else []
-            )
+        case [line, plate, bool(is_denied), until_ms, group, str(reason), *terms] if (
+            len(reason) <= TEXT_LENGTH_MAX and len(terms) in _OPTIONAL_FIELD_COUNTS
+        ):
+            keeps = []
+            if len(terms) > len(TERM_ARGUMENTS):
+                keeps = check_list(terms.pop(), len(Ticket._fields), "list_rows: keeps")
             return ListRow(
                 _LINE.check(line, "list_rows: line"),
                 check_text(plate, "list_rows: plate"),
@@ -178,7 +190,7 @@ def _import_row(row: object) -> ImportRow:
                 None if since_ms is None else WALL_MS.check(since_ms, "import_rows: since_ms"),
                 check_request_id(request, "import_rows: request"),
                 WALL_MS.check(left[0], "import_rows: left_ms") if left else None,
-                GATE.check(left[1], "import_rows: entry_gate") if left[1:] else None,
+                GATE.check(left[1], "import_rows: entry_gate") if len(left) == 2 else None,
             )
         case _:
             raise UsageError(

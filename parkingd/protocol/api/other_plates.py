@@ -55,7 +55,7 @@ def counted_as(reading: str, plate: str) -> str:
 def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
     """The arguments of the `counted_as` among these warnings, if there is one."""
     found = next(filter(None, map(_COUNTED_AS.fullmatch, warnings)), None)
-    return found and (found[1], found[2])
+    return None if found is None else (found[1], found[2])
 
 
 def is_like(reading: str, plates: Sequence[str], *, are_denied: bool) -> str:

@@ -69,7 +69,7 @@ def apply_devices(
             estimating.before_first_loop(shared, now)
         for name, sealed in content.passwords.items():
             write_text(shared, name, sealed, "", now)
-        for name in (it[0] for it in changes):
+        for name in (it.device for it in changes):
             what = _change(name, old.get(name), new.get(name), hides_commands=True).what
             reason = shortened(command.reason or what)
             write_text(shared, name, text_of(new[name]) if name in new else "", reason, now)
@@ -87,22 +87,23 @@ def _set_camera_defaults(
 ) -> tuple[str, ...]:
     """Write the `CAMERA_DEFAULTS` that nobody has set. Returns what the operator is told."""
     metadata = shared.replica.state.metadata
-    unset = [it for it in CAMERA_DEFAULTS.items() if metadata.setting_event(it[0]) is None]
+    unset = {key: it for key, it in CAMERA_DEFAULTS.items() if metadata.setting_event(key) is None}
     if shared.is_strong or not unset:
         return ()
-    names = " and ".join(f"`{key} {value}`" for key, value in unset)
-    for key, value in () if dry_run else unset:
-        estimating.before_setting(shared, key, value, now)
-        body = Setting(key, value, None, "the first camera", metadata.rule(key))
-        shared.replica.mint(body, shared.event_time_ms(now))
-    said = [
+    names = " and ".join(f"`{key} {value}`" for key, value in unset.items())
+    if not dry_run:
+        for key, value in unset.items():
+            estimating.before_setting(shared, key, value, now)
+            body = Setting(key, value, None, "the first camera", metadata.rule(key))
+            shared.replica.mint(body, shared.event_time_ms(now))
+    warnings = [
         Coded(
             f"the first camera sets {names}, so that misread and missed cars do no lasting harm",
             "camera_defaults",
         )
     ]
-    if not devices.sees_exits and COUNT in dict(unset):
-        said.append(
+    if not devices.sees_exits and COUNT in unset:
+        warnings.append(
             Coded(
                 "without a camera at the exit, "
                 f"each car counts for {metadata.rule(STAY_HOURS)} hours: "
@@ -111,7 +112,7 @@ def _set_camera_defaults(
                 hours=metadata.rule(STAY_HOURS),
             )
         )
-    return tuple(said)
+    return tuple(warnings)
 
 
 def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
@@ -136,9 +137,11 @@ def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
 
 def erase_unused_passwords(shared: NodeContext, now: Now) -> None:
     """Erase the passwords that no text names, if all nodes are heard."""
+    if shared.absent_nodes():
+        return
     metadata = shared.replica.state.metadata
     texts = metadata.texts.whole()
-    for name in () if shared.absent_nodes() else texts:
+    for name in texts:
         if name.startswith(PASSWORDS) and not any(name in table for table in texts.values()):
             pieces = metadata.texts.erasures(name)
             write_text(shared, name, "", "", now)
@@ -164,7 +167,8 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
     for device in devices.endpoints():
         login = login_table(table)
         secret = login.pop(PASSWORD) if PASSWORD in login else _kept_secret(device, old)
-        login |= {PASSWORD: secret} if secret else {}
+        if secret:
+            login[PASSWORD] = secret
         if isinstance(device, Relay) and device.uses(PASSWORD) and not secret:
             raise UsageError(
                 Coded(f"{device.name}: password is missing", "missing_value", field=PASSWORD),

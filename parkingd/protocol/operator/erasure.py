@@ -43,7 +43,8 @@ WARNING_AWAY: Final = Coded("members_away", "members_away")
 def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
     """Erase the plate, and report what was found and what is retained. A car that is inside must
     leave first. A plate that this node lacks is erased too, because a member may have it."""
-    plate = normalise_plate(text := command.plate)
+    text = command.plate
+    plate = normalise_plate(text)
     if plate is None:
         return invalid_plate(text)
     state = shared.replica.state
@@ -111,21 +112,21 @@ class SpellingErasure:
     def tick(self, now: Now) -> None:
         """Search the state after each new erasure, and take the findings of the log scan."""
         replica = self._shared.replica
-        state, found = replica.state, replica.log_erasure.spellings
+        state, spellings = replica.state, replica.log_erasure.spellings
         is_due = bool(state.stays.erased) and self._searched is not state.stays.erasure_stamp
-        if not (is_due or found) or not self._may_mint(now):
+        if not (is_due or spellings) or not self._may_mint(now):
             return
         if is_due:
             for bare in erased_among(state.stays.bare_keys(), state.stays.erased):
-                found.update(state.stays.spellings(bare))
-            found.update(entry[PLATE] for entry in state.plate_list.entries.values())
+                spellings.update(state.stays.spellings(bare))
+            spellings.update(entry[PLATE] for entry in state.plate_list.entries.values())
             plates = (effect[EFFECT_PLATE] for effect in state.stays.requests.values())
             # The plate of a car that has a stay or a mark is among the spellings.
-            found.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
-        for plate in sorted(it for it in found if lacks_register(state, it)):
+            spellings.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
+        for plate in sorted(it for it in spellings if lacks_register(state, it)):
             body = Setting(erasure_register(erased_key(plate)), ONE_REGION, None)
             replica.mint_at(body, covered_until(state, plate))
-        found.clear()
+        spellings.clear()
         self._searched = state.stays.erasure_stamp
 
 

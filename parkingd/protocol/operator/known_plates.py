@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.cars.plate_list import is_denied, is_over, terms_of, ticket_of
-from parkingd.core.cars.tickets import governing, joined
+from parkingd.core.cars.tickets import Ticket, governing, joined
 from parkingd.core.events.records import GROUP, PLATE, Listed
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import is_same_group
@@ -85,47 +85,45 @@ class KnownPlates:
         if key and is_edit and not self._shared.replica.state.plate_list.of(key):
             return _not_listed(key)
         write.put([row], command.period_ms, replaces_all=command.replaces_all)
-        for _, reason in write.failed:
+        if write.failed:
+            _, reason = write.failed[0]
+            if code_of(reason) == NOT_A_PLATE.code:
+                return invalid_plate(row.plate)
             code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
-            return (
-                invalid_plate(row.plate)
-                if code_of(reason) == NOT_A_PLATE.code
-                else Failure(code, reason, hint)
-            )
+            return Failure(code, reason, hint)
         periods = joined(write.periods)
         new = periods[governing(periods, row.ticket.start or command.period_ms or now_ms)]
-        warnings = [Coded("the entry has already expired and has no effect", "entry_expired")] * (
-            new.end <= now_ms
-        )
-        what = f"{key} " + ("is denied" if new.is_denied else "is known")
-        what += f", of the group {new.group}" if new.group else ""
-        what += f", {new.terms.schedule}" if new.terms.is_weekly else ""
-        what += f", with the permit {new.permit} (one car at a time)" if new.permit else ""
+        warnings = []
+        if new.end <= now_ms:
+            warnings.append(
+                Coded("the entry has already expired and has no effect", "entry_expired")
+            )
+        what = f"{key} {_describe_period(new)}"
         if periods[0].start > now_ms:
             what += "; the entry has not begun yet"
         elif row.ticket.start > now_ms:
             what += "; the present period stays in effect"
-            what += " until the new end" if new is periods[0] else ""
-        what += f"; the plate has {len(periods)} periods" if len(periods) > 1 else ""
+            if new is periods[0]:
+                what += " until the new end"
+        if len(periods) > 1:
+            what += f"; the plate has {len(periods)} periods"
         return Change((), tuple(write.created), (*warnings, *write.warnings()), what)
 
     def _put_all(self, write: ListWrite, rows: tuple[ListRow, ...]) -> ImportResult:
         write.put(rows)
-        unchanged, failed = (
-            sorted(write.unchanged),
-            [RowFailure(*it) for it in sorted(write.failed)],
-        )
+        unchanged = sorted(write.unchanged)
+        failed = [RowFailure(line, reason) for line, reason in sorted(write.failed)]
         accepted = len(rows) - len(unchanged) - len(failed)
         zones = sorted({zone_name(row.terms.zone) for row in rows if row.terms.is_weekly})
-        warnings: list[str] = (
-            [Coded(f"days and hours are in the time zone {', '.join(zones)}", "schedule_zone")]
-            if zones
-            else []
-        )
+        warnings: list[str] = []
+        if zones:
+            text = f"days and hours are in the time zone {', '.join(zones)}"
+            warnings.append(Coded(text, "schedule_zone"))
         warnings += write.warnings()
         if expired := ", ".join(write.expired):
             warnings.append(naming(EXPIRED, expired))
-        permits = Counter(filter(None, {row.plate: row.terms.permit for row in rows}.values()))
+        permit_by_plate = {row.plate: row.terms.permit for row in rows}
+        permits = Counter(permit for permit in permit_by_plate.values() if permit)
         for permit, count in permits.most_common(1):
             if count > PERMIT_PLATES_USUAL_MAX:
                 warnings.append(
@@ -147,7 +145,8 @@ class KnownPlates:
         keys = [it[PLATE] for it in state.plate_list.candidates(typed, now_ms)]
         if not keys:
             return _not_listed(typed)
-        if (old := keys[0]) != typed and len(keys) > 1:
+        old = keys[0]
+        if old != typed and len(keys) > 1:
             return Failure(ErrorCode.USAGE, f"{typed} is listed with several regions", "name one")
         others = (it for it in state.plate_list.candidates(new, now_ms) if it[PLATE] != old)
         if new == old or not all(is_over(it, now_ms) for it in others):
@@ -204,11 +203,17 @@ class KnownPlates:
         plates = self._shared.replica.state.plate_list
         terms, holders, later = [], [], []
         for index, entry in enumerate(entries):
-            if (own := terms_of(entry)) != NO_TERMS:
-                terms.append((index, *own._replace(zone=zone_name(own.zone))[:5]))
-                holders += [(index, own.holder)] if own.holder else []
-            if rest := list(map(ticket_of, plates.periods(entry[PLATE], now_ms)[1:])):
-                later.append((index, *[it._replace(zone=zone_name(it.zone))[:] for it in rest]))
+            own = terms_of(entry)
+            if own != NO_TERMS:
+                zone = zone_name(own.zone)
+                terms.append((index, own.from_ms, own.days, own.hours, zone, own.permit))
+                if own.holder:
+                    holders.append((index, own.holder))
+            later_entries = plates.periods(entry[PLATE], now_ms)[1:]
+            if later_entries:
+                tickets = map(ticket_of, later_entries)
+                rows = [tuple(it._replace(zone=zone_name(it.zone))) for it in tickets]
+                later.append((index, *rows))
         return PlateList(tuple(map(self._row, entries)), tuple(terms), tuple(holders), tuple(later))
 
     def _row(self, entry: Listed) -> ListedRow:
@@ -216,6 +221,18 @@ class KnownPlates:
         name = self._shared.replica.state.metadata.name_of(origin)
         access = "deny" if is_denied(entry) else "allow"
         return (plate, access, until, group, reason, name, physical_ms(time))
+
+
+def _describe_period(period: Ticket) -> str:
+    """What the period means for its plate, as the rest of a sentence that begins with the plate."""
+    parts = ["is denied" if period.is_denied else "is known"]
+    if period.group:
+        parts.append(f"of the group {period.group}")
+    if period.terms.is_weekly:
+        parts.append(period.terms.schedule)
+    if period.permit:
+        parts.append(f"with the permit {period.permit} (one car at a time)")
+    return ", ".join(parts)
 
 
 def _not_listed(what: str) -> Failure:

@@ -77,7 +77,9 @@ class ListWrite:
             self._put_plate(key, period_ms, replaces_all=replaces_all)
 
     def _put_plate(self, key: str, period_ms: int | None, *, replaces_all: bool) -> None:
-        now_ms, lines, repeats = self._now_ms, list[int](), list[int]()
+        now_ms = self._now_ms
+        lines: list[int] = []
+        repeats: list[int] = []
         before = after = list(map(ticket_of, self._plates.periods(key, now_ms)))
         last: Ticket | None = None
         for row in self._rows[key]:
@@ -91,7 +93,10 @@ class ListWrite:
                 continue
             if last and new != last and tickets.replaces(new, last, now_ms):
                 self._named[LISTED_TWICE][key] = None
-            (repeats if new == last else lines).append(row.line)
+            if new == last:
+                repeats.append(row.line)
+            else:
+                lines.append(row.line)
             last = new
         if not lines:
             return
@@ -99,7 +104,10 @@ class ListWrite:
             self.failed += [(line, refusal) for line in lines + repeats]
             return
         self.periods = after
-        self.unchanged += repeats if self.store(key, after) else lines + repeats
+        has_changed = self.store(key, after)
+        if not has_changed:
+            self.unchanged += lines
+        self.unchanged += repeats
         if after[-1].end <= now_ms:
             self.expired.append(key)
         rows = self._rows[key] if period_ms is None else []  # An edit adds no period.
@@ -135,7 +143,8 @@ class ListWrite:
     def _make_room(self, before: int, after: int) -> str | None:
         """Make room for a plate to go from one number of entries to another, or say why not."""
         is_crowded = len(self._plates.entries) >= 2 * LISTED_MAX
-        if after > (max(1, before) if is_crowded else PERIODS_MAX):
+        entries_max = max(1, before) if is_crowded else PERIODS_MAX
+        if after > entries_max:
             return PERIODS_FULL
         if not before:
             self._room -= 1

@@ -112,9 +112,9 @@ class LotSettings:
                 return self._set(command, pair, current, now)
             case SetRule():
                 return self._set_rule(command, now)
-            case SetMode(gate=gate, mode=mode, current=held):
+            case SetMode(gate=gate, mode=mode, current=current_mode):
                 refusal = self._unknown_gate(gate)
-                return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
+                return refusal or self._set(command, ((gate_key(gate), mode),), current_mode, now)
             case PulseGate(gate=gate):
                 return self._unknown_gate(gate) or self._pulse(command, now)
             case DismissDriver(gate=gate):
@@ -131,7 +131,9 @@ class LotSettings:
         new = zone_name(str(value)) if key == TIME_ZONE else value
         change = SettingChange(shown(key), self._value(key), new)
         outcome = self._set(command, ((key, value),), command.current, now, (change,))
-        if isinstance(outcome, Change) and (warning := self._effect_on_list(key, str(value), now)):
+        if not isinstance(outcome, Change):
+            return outcome
+        if warning := self._effect_on_list(key, str(value), now):
             return replace(outcome, warnings=(*outcome.warnings, warning))
         return outcome
 
@@ -139,7 +141,8 @@ class LotSettings:
         state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
         if key == TIME_ZONE and value != NO_ZONE:
             entries = (it for it in state.plate_list.entries.values() if not is_over(it, now_ms))
-            if count := len({it[PLATE] for it in entries if _differs(it, value)}):
+            count = len({it[PLATE] for it in entries if _differs(it, value)})
+            if count:
                 return Coded(
                     f"known plates that keep the hours or dates of another time zone: {count}",
                     "other_zone_kept",
@@ -149,11 +152,11 @@ class LotSettings:
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group
-        held = record.spaces_of(group)
-        if command.spaces and not held and len(record.groups) >= GROUPS_MAX:
+        old_spaces = record.spaces_of(group)
+        if command.spaces and not old_spaces and len(record.groups) >= GROUPS_MAX:
             reason = f"{GROUPS_MAX:,} groups have spaces, which is the limit: nothing was changed"
             return Failure(ErrorCode.USAGE, reason, "set the spaces of an unused group to 0")
-        others = sum(most for _, most in record.groups.values()) - held
+        others = sum(most for _, most in record.groups.values()) - old_spaces
         if others + command.spaces > record.spaces:
             wanted = f"{others + command.spaces} spaces would be kept for groups"
             return Failure(
@@ -164,7 +167,7 @@ class LotSettings:
                 ),
                 "`parkingd-ctl lot` shows the spaces of all groups",
             )
-        change = SettingChange(shown_group(group), held, command.spaces)
+        change = SettingChange(shown_group(group), old_spaces, command.spaces)
         value = group_value(group, command.spaces)
         return self._set(
             command, ((group_register(group), value),), command.current, now, (change,)
@@ -233,7 +236,8 @@ class LotSettings:
             [SettingChange(shown(key), self._value(key), new) for key, new in values]
         )
         first = changes[0]
-        effect = repeated(shared.replica.state, command.request, VERB_SET, values[0][0].upper())
+        first_key, _ = values[0]
+        effect = repeated(shared.replica.state, command.request, VERB_SET, first_key.upper())
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
@@ -258,19 +262,19 @@ class LotSettings:
 
     def _pair(self, command: SetThreshold) -> tuple[tuple[str, int], ...] | Failure:
         """Both registers of a threshold. Without ``clear``, the hysteresis keeps its width."""
-        now = self._record.thresholds
+        old = self._record.thresholds
         clear = command.clear
         if command.key == ALMOST_FULL:
-            at, key = now.almost_full, "almostfullclear"
-            clear = clear or max(1, command.percent - (at - now.almost_full_clear))
-            wanted = now._replace(almost_full=command.percent, almost_full_clear=clear)
+            at, key = old.almost_full, "almostfullclear"
+            clear = clear or max(1, command.percent - (at - old.almost_full_clear))
+            wanted = old._replace(almost_full=command.percent, almost_full_clear=clear)
         else:
-            at, key = now.full, "fullclear"
-            clear = clear or max(1, command.percent - (at - now.full_clear))
-            wanted = now._replace(full=command.percent, full_clear=clear)
-        wrong = wanted.validation_error()
-        if wrong:
-            return Failure(ErrorCode.USAGE, wrong, "--clear must not exceed the threshold")
+            at, key = old.full, "fullclear"
+            clear = clear or max(1, command.percent - (at - old.full_clear))
+            wanted = old._replace(full=command.percent, full_clear=clear)
+        error = wanted.validation_error()
+        if error:
+            return Failure(ErrorCode.USAGE, error, "--clear must not exceed the threshold")
         return (command.key, command.percent), (key, clear)
 
     def with_warnings(self, outcome: Outcome) -> Outcome:
@@ -283,27 +287,21 @@ class LotSettings:
     def _warnings(self) -> tuple[str, ...]:
         free = self._shared.replica.state.free
         kept = sum(most for _, most in self._record.group_spaces)
-        found: tuple[str, ...] = ()
+        warnings: list[str] = []
         if free < 0:
-            found = (Coded(WarningKind.OVERBOOKED.of(cars=-free).text, "overbooked", cars=-free),)
+            text = WarningKind.OVERBOOKED.of(cars=-free).text
+            warnings.append(Coded(text, "overbooked", cars=-free))
         if kept > self._record.spaces:
-            found = (
-                *found,
-                Coded(
-                    f"{kept} spaces are kept for groups, and the lot has fewer",
-                    "groups_exceed_spaces",
-                ),
-            )
+            text = f"{kept} spaces are kept for groups, and the lot has fewer"
+            warnings.append(Coded(text, "groups_exceed_spaces"))
         if self._record.admits_only_known and not self._shared.replica.state.plate_list.entries:
-            found = (
-                *found,
-                Coded("the list of known plates is empty, so every car is denied", "list_empty"),
-            )
+            text = "the list of known plates is empty, so every car is denied"
+            warnings.append(Coded(text, "list_empty"))
         if self._record.is_closed():
             has_open_exit = len(self._record.gates_in(CLOSED)) < self._record.gates
             where = "entrance" if has_open_exit else "gate"
-            found = (*found, Coded(f"the lot is closed at every {where}", "all_gates_closed"))
-        return found
+            warnings.append(Coded(f"the lot is closed at every {where}", "all_gates_closed"))
+        return tuple(warnings)
 
     # --- reading -------------------------------------------------------------------
 
@@ -359,10 +357,17 @@ class LotSettings:
 def _differs(entry: Listed, zone: str) -> bool:
     """Whether the entry has hours of another zone, or a bound that is midnight only elsewhere."""
     terms = terms_of(entry)
-    return (terms.is_weekly and zone_rule(terms.zone) != zone_rule(zone)) or any(
-        ms and ms % QUARTER_MS == 0 and (ms + offset_at(zone, ms).ms) % DAY_MS
-        for ms in (terms.from_ms, entry[UNTIL])
-    )
+    if terms.is_weekly and zone_rule(terms.zone) != zone_rule(zone):
+        return True
+    return any(_is_foreign_midnight(ms, zone) for ms in (terms.from_ms, entry[UNTIL]) if ms)
+
+
+def _is_foreign_midnight(time_ms: int, zone: str) -> bool:
+    """Whether this time may be midnight in some time zone, but is not midnight in this one."""
+    if time_ms % QUARTER_MS != 0:
+        return False
+    local_ms = time_ms + offset_at(zone, time_ms).ms
+    return local_ms % DAY_MS != 0
 
 
 def shown(key: str) -> str:

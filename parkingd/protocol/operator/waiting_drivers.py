@@ -30,8 +30,10 @@ def refusal_of_click(shared: NodeContext, command: AtGate, now: Now) -> Failure 
 
 def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Change:
     """Record that the driver has left, and who says so."""
-    gate, warnings = f"gate {command.gate}", tuple[str, ...]()
-    if not (created := end_wait(shared, command, command.request, now)):
+    gate = f"gate {command.gate}"
+    warnings: tuple[str, ...] = ()
+    created = end_wait(shared, command, command.request, now)
+    if not created:
         # The office may show a denial from before this node's start.
         until_now = replace(command, denied_ms=shared.clock.cluster_time_ms(now))
         created = end_wait(shared, until_now, command.request, now)

@@ -29,7 +29,7 @@ class CountWarnings:
     """Caches the warnings."""
 
     def __init__(self) -> None:
-        self._found: list[NodeWarning] = []
+        self._warnings: list[NodeWarning] = []
         self._key = (0, 0)
         self._silences: dict[int, tuple[tuple[HybridTime, ...], bool]] = {}
         """Gate -> the minute and its last exit when it was checked, and whether it was silent."""
@@ -41,11 +41,11 @@ class CountWarnings:
             history = state.count.history()
             if not state.count.is_behind:
                 is_likely = state.metadata.is_likely
-                found = _no_exit_at_all(state) if is_likely else _drift(state, has_cameras)
+                warnings = _no_exit_at_all(state) if is_likely else _drift(state, has_cameras)
                 silent = () if history is None else self._silent_exits(state, history)
-                self._found = [*found, *silent]
+                self._warnings = [*warnings, *silent]
             self._key = key
-        return self._found
+        return self._warnings
 
     def _silent_exits(self, state: LotState, history: History) -> Iterator[NodeWarning]:
         metadata, now = state.metadata, state.count.now
@@ -76,7 +76,8 @@ def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
     has_unmatched = state.stays.unmatched_count >= cars
     if has_unmatched or has_cameras:
         age = state.count.now - from_ms(stay_since_ms(state.stays.oldest(cars)[-1]))
-        if (has_unmatched and has_cameras) or age > (DAY if has_unmatched else 3 * DAY):
+        age_max = DAY if has_unmatched else 3 * DAY
+        if (has_unmatched and has_cameras) or age > age_max:
             yield WarningKind.COUNT_DRIFTING.of()
 
 

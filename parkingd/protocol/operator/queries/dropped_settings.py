@@ -40,17 +40,17 @@ class DroppedSettings:
         metadata = self._shared.replica.state.metadata
         before, self._seen = self._seen, {}
         yesterday_ms = self._shared.event_time_ms(now) - DAY_MS
-        for keys, it in self._with_dropped_values(metadata):
-            if it.dot is None or not _exists(metadata, keys):
+        for keys, register in self._with_dropped_values(metadata):
+            if register.dot is None or not _exists(metadata, keys):
                 continue
-            since_ms = self._seen[it.dot] = before.get(it.dot, now.mono_ms)
-            if now.mono_ms - since_ms >= DAY_MS or physical_ms(it.time) <= yesterday_ms:
+            since_ms = self._seen[register.dot] = before.get(register.dot, now.mono_ms)
+            if now.mono_ms - since_ms >= DAY_MS or physical_ms(register.time) <= yesterday_ms:
                 continue
-            for by, values in it.note.dropped:
+            for by, values in register.note.dropped:
                 if _is_valid(keys, values):
                     yield WarningKind.SETTING_DROPPED.of(
                         key=_display_name(keys),
-                        value=_format_values(it.values),
+                        value=_format_values(register.values),
                         name=by,
                         old=_format_values(values),
                         command=_command(keys, values),

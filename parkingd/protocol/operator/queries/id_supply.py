@@ -16,8 +16,11 @@ RATE_DAYS: Final = 90
 def supply_warnings(ids: Collection[ReplicaId], time_ms: int) -> Iterator[NodeWarning]:
     """A warning if the ids are used up, or will be within a year. An id begins with its time."""
     left = ORIGINS_MAX - len(ids)
-    recent = sum(0 <= time_ms // 1000 - (it >> 32) < RATE_DAYS * 86_400 for it in ids)
+    ages_s = (time_ms // 1000 - (replica >> 32) for replica in ids)
+    recent = sum(1 for age_s in ages_s if 0 <= age_s < RATE_DAYS * 86_400)
     if left <= 0:
         yield WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX)
-    elif recent and (days := left * RATE_DAYS // recent) <= 365:
-        yield WarningKind.REPLICA_IDS_LOW.of(count=ORIGINS_MAX, days=days)
+    elif recent:
+        days = left * RATE_DAYS // recent
+        if days <= 365:
+            yield WarningKind.REPLICA_IDS_LOW.of(count=ORIGINS_MAX, days=days)

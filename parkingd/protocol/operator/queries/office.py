@@ -135,17 +135,17 @@ class OfficeQueries:
 
     def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
         """The listed plates whose holder and note have all words of ``text``, and how."""
-        match, found = TextSearch(text).match, dict[str, str]()
-        for count, entry in enumerate(
-            list(self._shared.replica.state.plate_list.entries.values()), 1
-        ):
+        match = TextSearch(text).match
+        matches: dict[str, str] = {}
+        entries = list(self._shared.replica.state.plate_list.entries.values())
+        for count, entry in enumerate(entries, 1):
             if how := match(terms_of(entry).holder, entry[DETAILS][REASON]):
-                found[entry[PLATE]] = how
-            if len(found) == FOUND_MAX:
+                matches[entry[PLATE]] = how
+            if len(matches) == FOUND_MAX:
                 break
             if count % STEP_ENTRIES == 0:
                 yield
-        return found
+        return matches
 
     def search(
         self, text: str, seen_ms: Mapping[str, int], named: Mapping[str, str]
@@ -155,16 +155,18 @@ class OfficeQueries:
         if not text:
             return [(key, named[key]) for key in ranked(named, {})]
         state, search = self._shared.replica.state, PlateSearch(text)
-        found = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
-        times_ms = {it: stay_since_ms(stay) for it in found for stay in state.stays.seen(it)}
+        matches = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
+        times_ms = {it: stay_since_ms(stay) for it in matches for stay in state.stays.seen(it)}
         times_ms |= seen_ms
-        found = {it: how for it, how in found.items() if it in times_ms and not is_unreadable(it)}
+        matches = {
+            it: how for it, how in matches.items() if it in times_ms and not is_unreadable(it)
+        }
         listed = _matches(search, state.plate_list.texts)
-        for key in found:
+        for key in matches:
             listed.pop(without_region(key), None)
-        found |= listed
-        found |= {key: how for key, how in named.items() if found.get(key, SIMILAR) == SIMILAR}
-        return [(key, found[key]) for key in ranked(found, times_ms)]
+        matches |= listed
+        matches |= {key: how for key, how in named.items() if matches.get(key, SIMILAR) == SIMILAR}
+        return [(key, matches[key]) for key in ranked(matches, times_ms)]
 
     def plate(self, key: str) -> PlateFacts:
         """What the record has about this plate key."""
@@ -192,8 +194,8 @@ class OfficeQueries:
         """A few listed plates that this one resembles: blocked ones, then the most similar."""
         state, now_ms = self._shared.replica.state, self._shared.clock.cluster_time_ms(now)
         similar = state.plate_list.similar_plates(key)
-        found = sorted(similar, key=lambda it: not state.rights_of(it, now_ms).is_blocked)
-        return found[:ALIKE_MAX]
+        blocked_first = sorted(similar, key=lambda it: not state.rights_of(it, now_ms).is_blocked)
+        return blocked_first[:ALIKE_MAX]
 
 
 def _matches(search: PlateSearch, keys: Iterable[str]) -> dict[str, str]:

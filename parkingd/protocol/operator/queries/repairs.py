@@ -66,32 +66,34 @@ class Repairs:
         if len(exits) > UNMATCHED_MAX:
             warnings = (f"only the latest {UNMATCHED_MAX} of {len(exits)} are shown",)
             del exits[UNMATCHED_MAX:]
-        alike: dict[str, list[tuple[int, str]]] = {plate: [] for _, _, plate, *_ in exits}
-        index = index_of(alike)
+        similar_plates: dict[str, list[tuple[int, str]]] = {plate: [] for _, _, plate, *_ in exits}
+        index = index_of(similar_plates)
         plates = state.stays.entry_plates() if exits else []
         for start in range(0, len(plates), SLICE_PLATES):
             for wanted, cost, plate in search(index, plates[start : start + SLICE_PLATES]):
-                alike[wanted].append((cost, plate))
+                similar_plates[wanted].append((cost, plate))
             for plate in filter(is_unreadable, plates[start : start + SLICE_PLATES]):
-                for candidates in alike.values():  # An unreadable plate may match any exit.
+                for (
+                    candidates
+                ) in similar_plates.values():  # An unreadable plate may match any exit.
                     candidates.append((UNREAD_COST, plate))
             yield UnmatchedList(())
-        for found in alike.values():
+        for found in similar_plates.values():
             found.sort()
         for start in range(0, max(1, len(exits)), UNMATCHED_PAGE):
             page = exits[start : start + UNMATCHED_PAGE]
-            rows = tuple(self._row(effect, alike) for effect in page)
+            rows = tuple(self._row(effect, similar_plates) for effect in page)
             yield UnmatchedList(rows, warnings)
 
     def _row(
-        self, effect: RequestEffect, alike: Mapping[str, Sequence[tuple[int, str]]]
+        self, effect: RequestEffect, similar_plates: Mapping[str, Sequence[tuple[int, str]]]
     ) -> UnmatchedRow:
         """One exit, with the most similar plates that entered before it and are still inside."""
         time, _, plate, origin, seq, gate, _, _ = effect
         state = self._shared.replica.state
         suggested: dict[str, None] = {}
         dots: set[Dot] = set()
-        for _, candidate in alike[plate]:
+        for _, candidate in similar_plates[plate]:
             if len(suggested) == ALIKE_MAX:
                 break
             for stay in state.stays.visible(candidate):

@@ -275,11 +275,11 @@ class Reports:
 
     def _gone(self, rows: Sequence[VehicleRow]) -> GoneRows:
         state = self._shared.replica.state
+        if not state.metadata.is_likely:
+            return ()
         return tuple(
             (place,)
-            for place, (plate, *_, origin, seq, _) in enumerate(
-                rows if state.metadata.is_likely else ()
-            )
+            for place, (plate, *_, origin, seq, _) in enumerate(rows)
             if (origin, seq) not in map(dot_of, state.count.counted(plate))
         )
 
@@ -415,10 +415,10 @@ class Reports:
             yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)
         for gate in record.gates_in(OPEN):
             reason = record.mode_reason(gate)
-            yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=reason and f": {reason}")
+            yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=f": {reason}" if reason else "")
         for gate in record.gates_in(CLOSED):
             reason = record.mode_reason(gate)
-            yield WarningKind.GATE_CLOSED.of(gate=gate, note=reason and f": {reason}")
+            yield WarningKind.GATE_CLOSED.of(gate=gate, note=f": {reason}" if reason else "")
         if not shared.knows_admission:
             version = shared.settings.version
             yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)

@@ -75,9 +75,9 @@ class Waits:
             value = 1 + len(self._shared.members.alive())
         elif condition.key == "gates":
             rows = self._gates.rows(now)
-            served = sum(row.state == SERVED for row in rows)
+            served = sum(1 for row in rows if row.state == SERVED)
             is_whole = served == len(rows)
-            is_enough = served >= condition.value if condition.at_least else False
+            is_enough = condition.at_least and served >= condition.value
             met = is_whole and (is_enough or served == condition.value)
             shown = str(served) if is_whole else f"{served} of {len(rows)}"
             sign = ">=" if condition.at_least else "="
