@@ -143,8 +143,9 @@ class CurrentStore:
             raise nothing_to_copy()
         with self._copying:
             require_space(data_dir.path, data_dir.database.stat().st_size + CHECKPOINT_BYTES)
+            path = data_dir.path / _OUTGOING
             try:
-                self.copy_to(path := data_dir.path / _OUTGOING)
+                self.copy_to(path)
                 return path.open("rb")
             finally:
                 remove_staged(path)

@@ -518,25 +518,26 @@ class SqliteStore:
             return
         database, now_s, began_cpu_s = self._database, time.monotonic(), time.thread_time()
         until_s = now_s if job.is_background and self._pace.is_burst(now_s) else now_s + WORK_S_MAX
-        found: list[_T | StorageError] = []
+        results: list[_T | StorageError] = []
         try:
             if job.begun is None or job.begun[0] is not database.history:
                 job.begun = database.history, job.start(database.history)
+            _, steps = job.begun
             database.begin_work()
             try:
-                next(job.begun[1])
+                next(steps)
                 while self._queue.empty() and time.monotonic() < until_s:
-                    next(job.begun[1])
+                    next(steps)
             except StopIteration as end:
-                found.append(end.value)
+                results.append(end.value)
                 database.end_work()
             else:
                 database.commit()  # The next step relies on these.
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._on_error(error)
-            found = [_failed_query(job.what, error)]
-        if found:
-            job.on_done(found[0])
+            results = [_failed_query(job.what, error)]
+        if results:
+            job.on_done(results[0])
         elif is_long(job.cpu_s):  # Long jobs that took turns would each count the same lines.
             self._jobs.appendleft(job)
         else:
@@ -580,4 +581,6 @@ def _failed_query(what: str, error: Exception) -> StorageError:
 
 def _latency_class(commit_ms: int) -> int:
     """0: quick, 1: slow, 2: a reader should not wait for it."""
-    return 0 if commit_ms == 0 else 1 if commit_ms < STALL_MS else 2
+    if commit_ms == 0:
+        return 0
+    return 1 if commit_ms < STALL_MS else 2

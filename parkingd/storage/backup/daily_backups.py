@@ -130,7 +130,7 @@ class DailyBackups:
 
     def _read(self, index: Path) -> list[str]:
         """The names of the backups that exist. Removes what an interrupted attempt has left."""
-        found: dict[str, int] = {}
+        times_s: dict[str, int] = {}
         lines = []
         with contextlib.suppress(FileNotFoundError):
             lines = index.read_text("ascii", "replace").split()
@@ -140,9 +140,9 @@ class DailyBackups:
                 if os.path.lexists(partial := _partial(self.folder / name)):
                     partial.unlink()
                 if (self.folder / name).is_file():
-                    found[name] = at_s
-        self.times_s = tuple(found.values())
-        return list(found)
+                    times_s[name] = at_s
+        self.times_s = tuple(times_s.values())
+        return list(times_s)
 
     def _back_up(self, now: Now, index: Path, names: list[str]) -> None:
         stamp = time.strftime(_STAMP, time.gmtime(now.wall_ms // 1000))

@@ -83,7 +83,8 @@ def rebuild_at_start(path: Path, damage: str) -> None:
             database.apply(batch)
         database.commit()
         own = {STORE_DAMAGE: damage, STORE_ASIDE: aside.name}
-        if (journal := dict[str, str](rows["store"]).get(STORE_JOURNAL, "")).isalnum():
+        journal = dict[str, str](rows["store"]).get(STORE_JOURNAL, "")
+        if journal.isalnum():
             own[STORE_JOURNAL] = journal
         database.replace_own(own)
     replace_damaged(path, aside)

@@ -35,7 +35,8 @@ def insert_rows(
 ) -> None:
     """Insert rows, all of the width of the table. Raises sqlite3.Error."""
     width, room = len(rows[0]), row_capacity(len(rows))
-    values = [*chain.from_iterable(rows), *[0] * (width * (room - len(rows))), len(rows)]
+    padding = [0] * (width * (room - len(rows)))
+    values = [*chain.from_iterable(rows), *padding, len(rows)]
     connection.execute(_insert_sql(table, width, room, on_conflict, upsert), values)
 
 

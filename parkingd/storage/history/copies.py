@@ -111,8 +111,8 @@ class Copies:
         """Count a closed quarter from its lines again, if it has as many as its counts include. A
         fast clock, here or at a member, closes quarters that have not expired."""
         connection, old = self._connection, self._quarters.get(quarter)
-        held = shared_lines.count_in_quarter(connection, quarter, counted_seq(connection))
-        if held >= old.counts.lines:
+        stored_lines = shared_lines.count_in_quarter(connection, quarter, counted_seq(connection))
+        if stored_lines >= old.counts.lines:
             counts = old.counts._replace(is_closed=False)
             self._quarters.put(quarter, old, old._replace(counts=counts))
             self._quarters.mark_dirty([quarter])
@@ -149,7 +149,8 @@ class Copies:
         counter = self._counter
         loses_plate = own.plate is not None and other.plate is None
         loses_old_plate = other.is_old_plate_erased and not own.is_old_plate_erased
-        if is_lost := loses_plate or loses_old_plate:
+        is_lost = loses_plate or loses_old_plate
+        if is_lost:
             counter.judge_finally([own])
             (own,) = shared_lines.select(self._connection, "seq = ?", own.seq)
         merged = merging.merged_line(own, other, counter.is_gone, counter.oldest_ms)

@@ -140,8 +140,8 @@ class Counter:
         for period, spans in sorted(periods.items()):
             changes: list[tuple[Line, LineVerdict | None]] = []
             neighbours = shared_lines.neighbours(self._connection, period, spans, upto)
-            for plate, found in neighbours.items():
-                changes += verdicts.judge(plate, found, spans[plate][0], self.is_gone)
+            for plate, plate_lines in neighbours.items():
+                changes += verdicts.judge(plate, plate_lines, spans[plate][0], self.is_gone)
             self._put(changes)
         self._put_twins(shared_lines.denials_of_requests(self._connection, lines))
         self.touch(it.at_ms for it in lines)
@@ -189,7 +189,8 @@ class Counter:
         until_ms = begins_ms if known else begins_ms + QUARTER_MS
         while True:
             lines = shared_lines.select_after(self._connection, after, until_ms, count)
-            if is_last := len(lines) < count:
+            is_last = len(lines) < count
+            if is_last:
                 lines += known
             repeats = [it for it in twins.among(lines) if it.at_ms >= begins_ms]
             self._put([(it, Twins.VERDICT) for it in repeats])
@@ -243,7 +244,9 @@ class Counter:
         excess = () if peak is None else (peak - inside - (counts.rise - counts.more),)
         self._put_anchor(quarter, at_ms, drifts, excess, is_baseline=is_baseline)
         # An anchor that a fast clock has put into the future would undo the correction.
-        for last, _ in self._quarters.anchors(quarter + 1, anchors.horizon(quarter))[-1:]:
+        later_anchors = self._quarters.anchors(quarter + 1, anchors.horizon(quarter))
+        if later_anchors:
+            last, _ = later_anchors[-1]
             if last > quarter:
                 drifts = drifts[anchors.epochs_between(quarter, last) :]
                 self._put_anchor(last, at_ms, drifts, (), is_baseline=is_baseline)
@@ -260,13 +263,17 @@ class Counter:
         """Store these drifts, unless the latest anchor of the epoch up to this quarter has them.
         ``excess``: the last number of the anchor, if it has one."""
         for latest, anchor in self._quarters.anchors(quarter + 1, quarter):
-            held = anchors.drifts_in(anchor)[: len(drifts)]
+            stored_drifts = anchors.drifts_in(anchor)[: len(drifts)]
             has_excess = not excess or latest < quarter or anchor[-1:] == excess
-            if held == drifts and has_excess and not anchors.epochs_between(latest, quarter):
+            if (
+                stored_drifts == drifts
+                and has_excess
+                and not anchors.epochs_between(latest, quarter)
+            ):
                 return
             at_ms = max(at_ms, anchor[0] + 1)
         old = self._quarters.get(quarter)
-        found = (at_ms, drifts[0], int(is_baseline), *drifts[1:], *excess)
-        counts = old.counts._replace(anchor=merged_anchor(old.counts.anchor, found))
+        new_anchor = (at_ms, drifts[0], int(is_baseline), *drifts[1:], *excess)
+        counts = old.counts._replace(anchor=merged_anchor(old.counts.anchor, new_anchor))
         self._quarters.put(quarter, old, old._replace(counts=counts))
         self.must_commit = True

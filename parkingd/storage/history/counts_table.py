@@ -153,15 +153,17 @@ class Quarters:
             connection.execute("DELETE FROM gate_count WHERE quarter = ?", (quarter,))
             for gate in counts.gates:
                 insert_rows(connection, "gate_count", [(quarter, *gate)])
-        if counts[1:3] != old.counts[1:3]:
+        if (counts.more, counts.rise) != (old.counts.more, old.counts.rise):
             insert_rows(connection, "lot_count", [(quarter, counts.more, counts.rise)])
         if counts.anchor != old.counts.anchor:
             insert_rows(connection, "anchor", [(quarter, json.dumps(counts.anchor))])
         groups = json.dumps(new.groups, separators=(",", ":"))
-        digest, changed = digest_of(f"{groups} {counts[:4]} {counts.anchor}"), old.changed
+        totals = (counts.lines, counts.more, counts.rise, counts.gates)
+        digest = digest_of(f"{groups} {totals} {counts.anchor}")
+        changed = old.changed
         if (digest, counts.is_closed) != (old.digest, old.counts.is_closed):
             changed = self._changed = self._next_number()
-        if (changed, new.dirty) != old[:2]:
+        if (changed, new.dirty) != (old.changed, old.dirty):
             row = quarter, changed, new.dirty, counts.lines, counts.is_closed, digest, groups
             insert_rows(connection, "quarter", [row])
 
@@ -220,9 +222,12 @@ class Quarters:
             " (SELECT * FROM quarter WHERE changed > ? ORDER BY changed LIMIT ?)"
         )
         rows = sorted(json.loads(self._connection.execute(sql, (after, count)).fetchone()[0]))
-        if rows and len(rows) < count:
-            self._changed = rows[-1][0]
-        return rows[-1][0] if rows else after, tuple([(it[1], it[2]) for it in rows])
+        if not rows:
+            return after, ()
+        last_number, _, _ = rows[-1]
+        if len(rows) < count:
+            self._changed = last_number
+        return last_number, tuple([(quarter, digest) for _, quarter, digest in rows])
 
     def differing(self, summaries: Sequence[Summary]) -> list[int]:
         """Those of these quarters that have another digest here."""
@@ -292,10 +297,10 @@ class Quarters:
         ends = begins + READ_MS_MAX // QUARTER_MS
         gates, lot = (json.loads(execute(sql, (begins, ends)).fetchone()[0]) for sql in _READ)
         changes = {quarter: (more, rise) for quarter, more, rise in lot if more or rise}
-        found = dict(self.anchors(begins, ends - 1))
-        for quarter, correction in anchors.corrections(found.items()).items():
+        anchor_of = dict(self.anchors(begins, ends - 1))
+        for quarter, correction in anchors.corrections(anchor_of.items()).items():
             more, rise = changes.get(quarter, (0, 0))
-            rise += anchors.before_peak(found[quarter], correction)
+            rise += anchors.before_peak(anchor_of[quarter], correction)
             changes[quarter] = more + correction, max(0, rise, more + correction)
         lot = [[quarter, *change] for quarter, change in sorted(changes.items())]
         return Counts(self._known_ms(), ends * QUARTER_MS if ends <= newest else None, gates, lot)

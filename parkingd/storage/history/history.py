@@ -62,6 +62,15 @@ def run_steps(steps: Steps[_T]) -> _T:
         return result
 
 
+def _run_one_step(steps: Steps[None]) -> bool:
+    """Run the next step. Returns whether the work has ended."""
+    try:
+        next(steps)
+    except StopIteration:
+        return True
+    return False
+
+
 class MemoryDatabase(sqlite3.Connection):
     """A database without a file. It has nothing to save, so its owner need not close it."""
 
@@ -189,7 +198,7 @@ class History:
         `overdue_ms` is set if another step is needed."""
         self.overdue_ms = before_ms
         self._before_expiry = self._before_expiry or self._counter.catch_up()
-        if next(self._before_expiry, True) is None:
+        if not _run_one_step(self._before_expiry):
             return
         self._before_expiry = None
         if self._counter.has_backlog:
@@ -249,8 +258,9 @@ class History:
 
     def _read_latest(self, query: values.ReadLatest) -> Steps[values.Latest]:
         for _ in range(LATEST_STEPS):
-            steps, self._before_latest = self._before_latest or self._counter.catch_up(), None
-            if next(steps, True) is not None:
+            steps = self._before_latest or self._counter.catch_up()
+            self._before_latest = None
+            if _run_one_step(steps):
                 break
             self._before_latest = steps
             yield
@@ -270,8 +280,11 @@ class History:
         wants = []
         for quarter in self._quarters.differing(query.quarters):
             if (quarter + 1) * QUARTER_MS > query.oldest_ms:
-                groups = self._quarters.get(quarter).groups
-                wants.append(Want(quarter, tuple([(unsigned(a), b, c) for a, b, c in groups])))
+                groups = [
+                    (unsigned(origin), is_denials, digest)
+                    for origin, is_denials, digest in self._quarters.get(quarter).groups
+                ]
+                wants.append(Want(quarter, tuple(groups)))
                 yield from self._counter.yield_if_due(1)
             elif quarter >= first_kept(query.oldest_ms):
                 wants.append(Want(quarter, None))

@@ -86,7 +86,8 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
     for first, last in chain.from_iterable(starmap(_blocks, _seq_ranges(connection))):
         with decoding("a line of the journal"):
             newest_ms, plates = connection.execute(_PLATES, (first, last)).fetchone()
-        blocks += [(newest_ms, first, last, plates)] if plates else []
+        if plates:
+            blocks.append((newest_ms, first, last, plates))
         yield
     search, count = PlateSearch(query.text), query.limit + 1
     blocks.sort(reverse=True)
@@ -110,12 +111,12 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
 
 def _seq_ranges(connection: sqlite3.Connection) -> list[tuple[int, int]]:
     """The first and last seq of this node's own lines, and of the copies."""
-    found = []
+    ranges = []
     for where, before in (("seq > 0", 0), ("seq < 0", FIRST_COPY)):
         ends = (f"(SELECT {end}(seq) FROM journal WHERE {where})" for end in ("min", "max"))
         first, last = connection.execute(f"SELECT {', '.join(ends)}").fetchone()
-        found.append((first or before + 1, last or before))
-    return found
+        ranges.append((first or before + 1, last or before))
+    return ranges
 
 
 def _blocks(first: int, last: int) -> Iterator[tuple[int, int]]:

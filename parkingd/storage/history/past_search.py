@@ -41,7 +41,9 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     is_back = query.is_newest_first
     beyond, direction = ("<", "DESC") if is_back else (">", "ASC")
     conditions, parameters = journal_table.filter_conditions(connection, query.filter)
-    conditions += [f"NOT {IS_REPEAT}", *["+seq < 0"] * query.only_copies]
+    conditions.append(f"NOT {IS_REPEAT}")
+    if query.only_copies:
+        conditions.append("+seq < 0")
     if query.gate is not None:
         conditions.append(f"{_MANUAL_GATE} = ?" if query.manual else "gate = ?")
         parameters.append(query.gate)
@@ -67,7 +69,8 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
         rest = f"ORDER BY {order} LIMIT {count}"
         lines = select(connection, where, *parameters, *after, *span, rest=rest)
         found += sorted(lines, key=_key, reverse=is_back)
-        after = _key(found[-1]) if found else after
+        if found:
+            after = _key(found[-1])
         if len(found) > query.limit:
             at_ms, origin, number = _key(found[query.limit - 1])
             return PastSlice(tuple(map(shown, found[:-1])), (at_ms, unsigned(origin), number))

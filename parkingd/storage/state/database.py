@@ -161,7 +161,8 @@ class Database:
         self._path = os.fspath(path)
         self._inode = _inode(os.fstat(descriptor))
         variables = connection.getlimit(sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER)
-        self._rows_max = 1 << (min(4 * ROWS_WAITING_MAX, variables - 1) // 4).bit_length() - 1
+        rows_that_fit = min(ROWS_WAITING_MAX, (variables - 1) // 4)
+        self._rows_max = 1 << (rows_that_fit.bit_length() - 1)  # Rounded down to a power of two.
         self._lines_max = min(LINES_WAITING_MAX, self._rows_max // 4)
         # The net effect of what has been applied and is not yet in the open transaction.
         self._runs: dict[tuple[int, int], tuple[int, bytes]] = {}
@@ -227,7 +228,8 @@ class Database:
     def load(self) -> Contents:
         """Check the file and read every row."""
         check_structure(self.connection)
-        own, rows, checksums = read_own(self.connection), self.connection.execute, self._checksums
+        own = read_own(self.connection)
+        checksums = self._checksums
         meta, checksums.meta, packed = read_meta(self.connection)
         with decoding("a row"):
             records = LoadedRows(self._read_records())
@@ -237,7 +239,7 @@ class Database:
             if STORE_CHECKSUM in own:
                 stored_checksums(packed).require(checksums.stored)
             elif own:  # An older version wrote last. It may have left deleted rows in free pages.
-                rows("PRAGMA application_id = 0")
+                self.connection.execute("PRAGMA application_id = 0")
             checksums.commit()
             return Contents(
                 runs, records, requests, meta, pending, greatest_seq(self.connection), own

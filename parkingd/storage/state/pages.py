@@ -95,7 +95,7 @@ def _page_size(file: BinaryIO) -> int:
         return named
 
     def count_pages(size: int) -> int:
-        return sum(bool(_cell_offsets(read_at(file, at, size))) for at in range(0, end, size))
+        return sum(1 for at in range(0, end, size) if _cell_offsets(read_at(file, at, size)))
 
     return max(PAGE_SIZES, key=count_pages)
 
@@ -241,7 +241,9 @@ def _size_of(type_: int) -> int:
 
 def _values(payload: bytes, offset: int, types: list[int]) -> Iterator[object]:
     for type_ in types:
-        value = payload[offset : (offset := offset + _size_of(type_))]
+        end = offset + _size_of(type_)
+        value = payload[offset:end]
+        offset = end
         if type_ >= 12:
             yield value.decode() if type_ & 1 else value
         elif type_ >= 8:
