@@ -37,8 +37,10 @@ class BackupParts:
 
     def serve(self, handle: int, verb: Backup) -> None:
         """Reply with the requested part. Does not block."""
-        if (copy := verb.copy) is None:
-            self._requests[copy := secrets.token_hex(8)] = SimpleQueue()
+        copy = verb.copy
+        if copy is None:
+            copy = secrets.token_hex(8)
+            self._requests[copy] = SimpleQueue()
             threading.Thread(target=self._send, args=(copy,), name="backup", daemon=True).start()
         if requests := self._requests.get(copy):
             requests.put((handle, verb.offset))

@@ -114,9 +114,13 @@ class NodeCalls:
             self.server.loop.call_soon_threadsafe(call.start, verb, args, timeout_s)
         while not self.server.is_closed:
             with suppress(Empty):
-                if isinstance(page := pages.get(timeout=WATCH_S), Trouble):
+                page = pages.get(timeout=WATCH_S)
+                if isinstance(page, Trouble):
                     return page
-                (take_items or items.extend)(items_of(page))
+                if take_items is None:
+                    items += items_of(page)
+                else:
+                    take_items(items_of(page))
                 if page.last:
                     return document_of(page, items)
         return daemon_stopped(self.node)
@@ -124,10 +128,10 @@ class NodeCalls:
     async def query(self, command: Command | Direct, deadline_ms: int) -> Outcome | Document:
         """The typed outcome of a one-page read that the daemon needs itself; the body for a verb
         without an outcome. It is neither counted nor limited, and the caller bounds the wait."""
-        found: asyncio.Queue[Outcome | Document] = asyncio.Queue()
-        caller = Caller(lambda page: found.put_nowait(page.body), take_outcome=found.put_nowait)
+        results: asyncio.Queue[Outcome | Document] = asyncio.Queue()
+        caller = Caller(lambda page: results.put_nowait(page.body), take_outcome=results.put_nowait)
         self.server.submit_own(caller, command, boot_ms() + deadline_ms)
-        return await found.get()
+        return await results.get()
 
     def _completed(self, verb: str, args: dict[str, Any]) -> dict[str, Any]:
         if "request" not in args and VERBS[verb].takes_key:
@@ -157,10 +161,16 @@ class _Call:
         timeout_s = timeout_s or LONGER_TIMEOUTS_S.get(verb, ANSWER_S)
         if isinstance(wait_s := args.get("wait"), int):
             timeout_s += max(0, min(wait_s, JOURNAL_WAIT_S_MAX))
-        timeout_s += GRACE_S if verb == "wait" else 0
+        if verb == "wait":
+            timeout_s += GRACE_S
         now_ms, deadline_ms = boot_ms(), int(daemon_s(timeout_s) * 1_000)
         first_ms, has_left = arrival or Arrival(now_ms)
-        until_ms = now_ms + deadline_ms if arrival is None else now_ms if has_left() else None
+        if arrival is None:
+            until_ms = now_ms + deadline_ms
+        elif has_left():
+            until_ms = now_ms
+        else:
+            until_ms = None
         try:
             frame = checked_frame(Request(0, verb, args, deadline_ms, until_ms, first_ms))
         except UsageError as error:

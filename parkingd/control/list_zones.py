@@ -26,7 +26,8 @@ def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | Li
     if isinstance(command, SetRule):
         if command.key != TIME_ZONE or command.value == NO_ZONE:
             return command
-        if (zone := command.value and stored(str(command.value))) not in NamedZones():
+        zone = stored(str(command.value)) if command.value else ""
+        if zone not in NamedZones():
             hint = f"give a name such as Europe/Berlin, or {NO_ZONE}"
             raise UsageError(
                 Coded(f"{command.value!r} is not the name of a time zone", "not_a_zone"), hint

@@ -59,15 +59,15 @@ class OfficeVerbs:
     def overview(self, handle: int) -> None:
         """Serve the verb ``office``."""
 
-        def on_found(found: values.PastAnswer | StorageError) -> None:
-            self._reply(handle, "Office", partial(self._office_body, found))
+        def on_answer(answer: values.PastAnswer | StorageError) -> None:
+            self._reply(handle, "Office", partial(self._office_body, answer))
 
-        self._query(values.ReadLatest(midnight_ms(wall_ms())), on_found)
+        self._query(values.ReadLatest(midnight_ms(wall_ms())), on_answer)
 
-    def _office_body(self, found: values.PastAnswer | StorageError) -> Document:
+    def _office_body(self, answer: values.PastAnswer | StorageError) -> Document:
         past, now, has_pictures = None, read_now(), self._pictures.is_on()
-        if isinstance(found, values.Latest):
-            past = office.office_past(found, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
+        if isinstance(answer, values.Latest):
+            past = office.office_past(answer, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
             past = office.with_record(past, self._queries, self._pictures.id_for, now)
         body = office.office_body(self._site(), self._queries.view(now), past)
         return body | {"has_pictures": has_pictures}
@@ -77,25 +77,25 @@ class OfficeVerbs:
         key = without_region(normalise_plate(asked.text) or "")
         query = values.FindPlates(key, asked.limit, self._oldest_ms())
 
-        def on_found(found: values.PastAnswer | StorageError) -> None:
-            body_of = partial(self._search_body, query, found)
+        def on_answer(answer: values.PastAnswer | StorageError) -> None:
+            body_of = partial(self._search_body, query, answer)
             run_in_steps(
                 self._queries.search_texts(asked.text),
                 lambda named: self._reply(handle, "SearchResult", partial(body_of, named or {})),
             )
 
         if key:
-            self._query(query, on_found)
+            self._query(query, on_answer)
         else:
-            on_found(values.PastSlice((), None))
+            on_answer(values.PastSlice((), None))
 
     def _search_body(
         self,
         query: values.FindPlates,
-        found: values.PastAnswer | StorageError,
+        answer: values.PastAnswer | StorageError,
         named: dict[str, str],
     ) -> Document:
-        lines = found.lines if isinstance(found, values.PastSlice) else ()
+        lines = answer.lines if isinstance(answer, values.PastSlice) else ()
         last = {it.plate: past_item(it) for it in lines}
         seen_ms = {it.plate: it.at_ms for it in lines if it.plate}
         plates = self._queries.search(query.text, seen_ms, named)
@@ -103,7 +103,7 @@ class OfficeVerbs:
             office.search_item(self._queries, plate, match, last.get(plate), read_now())
             for plate, match in plates[: query.limit]
         ]
-        has_journal = not isinstance(found, StorageError)
+        has_journal = not isinstance(answer, StorageError)
         return {"items": items, "more": len(plates) > query.limit, "has_journal": has_journal}
 
     def _query(
@@ -123,15 +123,15 @@ class OfficeVerbs:
             else:
                 timer = self._loop.call_later(PATIENCE_MS / 1_000, check)
 
-        def finish(found: values.PastAnswer | StorageError) -> None:
-            self._is_overdue = found is _STALLED
+        def finish(answer: values.PastAnswer | StorageError) -> None:
+            self._is_overdue = answer is _STALLED
             if not timer.cancelled():
                 timer.cancel()
-                then(found)
+                then(answer)
 
-        def on_done(found: values.PastAnswer | StorageError) -> None:
+        def on_done(answer: values.PastAnswer | StorageError) -> None:
             with contextlib.suppress(RuntimeError):  # The event loop has closed.
-                self._loop.call_soon_threadsafe(finish, found)
+                self._loop.call_soon_threadsafe(finish, answer)
 
         timer = self._loop.call_later(PATIENCE_MS / 1_000, check)
         self._store.store.query_past(query, on_done)

@@ -61,9 +61,9 @@ class Pictures:
     def is_on(self) -> bool:
         """Whether pictures are kept. Drops those that may no longer be."""
         granted, self._granted = self._granted, self.permission()
-        for it in list(self._held):
-            if granted != self._granted or boot_ms() - it.began_ms >= KEPT_MS:
-                del self._held[it]
+        for picture in list(self._held):
+            if granted != self._granted or boot_ms() - picture.began_ms >= KEPT_MS:
+                del self._held[picture]
         return self._granted is not None
 
     def _watch(self) -> None:
@@ -87,8 +87,15 @@ class Pictures:
     def _drop_one(self, among: list[Picture]) -> None:
         """Repeats go first, then earlier cars, and a driver who waits goes last."""
         latest = {it.gate: it for it in among if not it.is_repeat}.values()
-        worst = min(among, key=lambda it: (not it.is_repeat, (it in latest) * (1 + it.is_denial)))
-        del self._held[worst]
+
+        def importance(picture: Picture) -> int:
+            if picture.is_repeat:
+                return 0
+            if picture not in latest:
+                return 1
+            return 3 if picture.is_denial else 2
+
+        del self._held[min(among, key=importance)]
 
     def keep(
         self,
@@ -99,17 +106,24 @@ class Pictures:
     ) -> None:
         """End a message, with the node's reply to each reading. Its picture is kept only if all
         are of one car."""
-        cars = zip(readings, replies, strict=False)
-        known = [(it.args, to) for it, to in cars if isinstance(it, Car) and isinstance(to, dict)]
-        plates = [to["plate"] for it, to in known if "plate" in to and not it.get("is_beside")]
-        is_one_car = 0 < len(readings) == sum(may_be_misreadings(it, plates[0]) for it in plates)
+        cars = [
+            (reading.args, reply)
+            for reading, reply in zip(readings, replies, strict=False)
+            if isinstance(reading, Car) and isinstance(reply, dict)
+        ]
+        plates = [
+            reply["plate"] for args, reply in cars if "plate" in reply and not args.get("is_beside")
+        ]
+        has_all_plates = bool(plates) and len(plates) == len(readings)
+        is_one_car = has_all_plates and all(may_be_misreadings(it, plates[0]) for it in plates)
         if not (is_one_car and picture in self._held):
             self._held.pop(picture, None)
             return
-        ids = [it.get(name) for it, _ in known for name in ("request", "passage")]
-        picture.lines = frozenset((p, it.hex()) for p in plates for it in ids if type(it) is bytes)
+        ids = [args.get(name) for args, _ in cars for name in ("request", "passage")]
+        hex_ids = [it.hex() for it in ids if type(it) is bytes]
+        picture.lines = frozenset((plate, id_) for plate in plates for id_ in hex_ids)
         picture.plate = "" if is_unreadable(plates[0]) else plates[0]
-        reply = known[0][1]
+        _, reply = cars[0]
 
         def finish(media_type: str | None) -> None:
             if media_type is None:
@@ -136,10 +150,11 @@ class Pictures:
 
     def file(self, id_: str) -> tuple[str, mmap.mmap] | None:
         """The media type and the bytes of a picture."""
-        held = self._held.items() if self.is_on() else ()
-        return next(
-            ((it.media_type, to) for it, to in held if it.id == id_ and it.media_type), None
-        )
+        if self.is_on():
+            for picture, content in self._held.items():
+                if picture.id == id_ and picture.media_type:
+                    return picture.media_type, content
+        return None
 
 
 def identified(car: Car) -> dict[str, object]:

@@ -205,13 +205,15 @@ class ControlServer:
         batch: dict[Client | Caller, list[_Page]] = {}
         for handle, outcome, last in answers:
             if (request := self._request_of(handle, last)) is not None:
-                if isinstance(client := request[0], Caller) and client.take_outcome:
+                client, _, _ = request
+                if isinstance(client, Caller) and client.take_outcome:
                     client.take_outcome(outcome)
                     continue
                 try:
                     kind, body = to_wire(outcome)
                 except Exception as error:  # noqa: BLE001 - see `request_errors`
-                    (kind, body), last = to_wire(fail_request(ENTRANCE, error)), True
+                    kind, body = to_wire(fail_request(ENTRANCE, error))
+                    last = True
                     self._in_flight.pop(handle, None)
                 page = (request, kind, body, last)
                 if type(outcome) is ImportResult and (wait_s := self._imports.delay_s()):
@@ -226,14 +228,16 @@ class ControlServer:
         """Send the oldest held reply, unless `close` has done that."""
         if self._held:
             page = self._held.popleft()
-            self._answer(page[0][0], [page])
+            (client, _, _), _, _, _ = page
+            self._answer(client, [page])
 
     def reply_document(
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
     ) -> None:
         """Reply with a body that already consists of strings, numbers, lists and maps."""
         if (request := self._request_of(handle, last)) is not None:
-            self._answer(request[0], [(request, kind, dict(body), last)])
+            client, _, _ = request
+            self._answer(client, [(request, kind, dict(body), last)])
 
     def _request_of(self, handle: int, last: bool) -> _InFlight | None:
         """The request with this handle; None if its client is no longer waiting."""
@@ -315,7 +319,8 @@ class ControlServer:
 
     def _take_requests(self) -> bool:
         """Dispatch one turn's worth of requests. True if more may be waiting."""
-        until_ms = (now_ms := boot_ms()) + TURN_MS
+        now_ms = boot_ms()
+        until_ms = now_ms + TURN_MS
         for _ in range(FRAMES_PER_TURN):
             asked = self._listener.take()
             if asked is None:

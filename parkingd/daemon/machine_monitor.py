@@ -106,8 +106,10 @@ class MachineMonitor:
 
     def _check_cameras(self, node: Node, tokens: Tokens | None) -> None:
         """Warn of the cameras that cannot work with the present gates, tokens and broker."""
-        size, cameras = node.size, self._cameras.cameras
-        faults = [] if size is None else camera_faults(self._config, cameras, tokens, size[1])
+        faults = []
+        if node.size is not None:
+            _, gates = node.size
+            faults = camera_faults(self._config, self._cameras.cameras, tokens, gates)
         if node.state.metadata.devices.mqtt is None:
             faults += brokerless_faults(self._config)
         kind = WarningKind.CAMERA_MISCONFIGURED
@@ -118,11 +120,12 @@ class MachineMonitor:
         lacks_token = tokens is not None and not tokens.may_cameras_post
         address = str(node.state.metadata.rule(ADDRESS))
         with contextlib.suppress(OSError):  # No descriptor is left.
-            found = (
-                (False, False) if address == NO_ADDRESS else (holds(address), has_link_to(address))
-            )
+            holds_address = address != NO_ADDRESS and holds(address)
+            has_link = address != NO_ADDRESS and has_link_to(address)
             hosts = advertised_addresses(None)
-            self._observe(MachineChecked(hosts, node.is_ready(), *found, port, lacks_token))
+            self._observe(
+                MachineChecked(hosts, node.is_ready(), holds_address, has_link, port, lacks_token)
+            )
 
     def _check_descriptors(self) -> None:
         kind = WarningKind.FEW_DESCRIPTORS

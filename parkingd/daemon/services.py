@@ -134,7 +134,8 @@ class Services:
 
     def open_etcd(self) -> Etcd | None:
         """Create the etcd client of the admission mode `strong`."""
-        if self._credentials is None or (credentials := self._credentials.etcd) is None:
+        credentials = None if self._credentials is None else self._credentials.etcd
+        if credentials is None:
             return None
         from parkingd.peers.etcd.client import Etcd
 

@@ -52,8 +52,9 @@ async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candida
     is_upgrade = data_dir is not None and (data_dir / DATABASE_FILE).exists()
     cluster = wire_cluster_name(config.cluster, config.admission)
     with contextlib.closing(VersionProbe(keys, cluster, config.name)) as probe:
-        for address in () if data_dir is None else stored_addresses(data_dir):
-            probe.ask(address)
+        if data_dir is not None:
+            for address in stored_addresses(data_dir):
+                probe.ask(address)
         async with _searching(replace(config, mdns=False), keys, probe) as first_round:
             await asyncio.wait({first_round}, timeout=LOOK_UP_S)
         needs_mdns = config.mdns and not probe.hellos  # One member names all the others.
@@ -63,7 +64,9 @@ async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candida
                     wait_s = MDNS_UPGRADE_S if is_upgrade else MDNS_S
                     await asyncio.wait_for(probe.is_answered.wait(), wait_s)
     _refuse_outdated(config, probe.hellos)
-    return [Candidate(at, "mdns", name) for at, (name, _) in probe.hellos.items() if needs_mdns]
+    if not needs_mdns:
+        return []
+    return [Candidate(address, "mdns", name) for address, (name, _) in probe.hellos.items()]
 
 
 @contextlib.asynccontextmanager

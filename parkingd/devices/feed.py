@@ -103,15 +103,15 @@ class DeviceFeed:
     def _unseal(
         self, device: Endpoint, texts: Mapping[str, str], faults: list[ConfigError]
     ) -> str | None:
-        found = self.sealer.unseal(texts.get(device.secret, ""), device)
-        if found is None:
+        unsealed = self.sealer.unseal(texts.get(device.secret, ""), device)
+        if unsealed is None:
             what = f"the password of {device.name} is not sealed under this node's cookie"
             command = "notify add" if isinstance(device, Recipient) else "devices apply"
             faults.append(ConfigError(what, f"give it again with `parkingd-ctl {command}`"))
             return None
-        if not found.is_current:
-            self._resealed[device.secret] = self.sealer.seal(found.password, device)
-        return found.password
+        if not unsealed.is_current:
+            self._resealed[device.secret] = self.sealer.seal(unsealed.password, device)
+        return unsealed.password
 
     def _reseal(self) -> None:
         self._reseal_timer = None

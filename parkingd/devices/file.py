@@ -51,15 +51,15 @@ Seal: TypeAlias = Callable[[str, Endpoint], tuple[str, str]]
 def read_file(text: str, seal: Seal) -> DeviceTables:
     """Raises UsageError or ConfigError, which never show a password."""
     tables = dict(_tables(text))
-    found = {name: devices_of(name, table) for name, table in tables.items()}
+    by_table = {name: devices_of(name, table) for name, table in tables.items()}
     devices = NO_DEVICES
-    for each in found.values():
-        devices |= each
+    for table_devices in by_table.values():
+        devices |= table_devices
     _check_authorities(devices)
     warnings = (*_check_cameras(devices), *_check_topics(devices), *_check_outputs(devices))
     passwords: dict[str, str] = {}
-    for name, each in found.items():
-        for device in each.endpoints():
+    for name, table_devices in by_table.items():
+        for device in table_devices.endpoints():
             login = login_table(tables[name])
             if password := str(login.get(PASSWORD, "")):
                 if len(password) > PASSWORD_LENGTH_MAX or not password.isprintable():
@@ -69,7 +69,8 @@ def read_file(text: str, seal: Seal) -> DeviceTables:
                 new = replace(device, secret=f"{PASSWORDS}.{secrets.token_hex(8)}")
                 secret, sealed = seal(password, new)
                 login[PASSWORD] = secret
-                passwords |= {secret: sealed} if sealed else {}
+                if sealed:
+                    passwords[secret] = sealed
     texts = {name: text_of(table) for name, table in tables.items()}
     return DeviceTables(texts, passwords, warnings)
 
@@ -121,17 +122,19 @@ def _check_cameras(devices: Devices) -> Iterator[str]:
 
 
 def _check_authorities(devices: Devices) -> None:
-    for it in (it for it in devices.endpoints() if it.ca):
-        if isinstance(it, Relay) and "PRIVATE KEY" in it.ca:
+    for device in devices.endpoints():
+        if not device.ca:
+            continue
+        if isinstance(device, Relay) and "PRIVATE KEY" in device.ca:
             raise UsageError(
-                about_field("ca", f"{it.name}: ca contains a private key"),
+                about_field("ca", f"{device.name}: ca contains a private key"),
                 "give only the certificate",
             )
         try:
-            ssl.create_default_context(cadata=it.ca)
+            ssl.create_default_context(cadata=device.ca)
         except (ssl.SSLError, TypeError, ValueError):
             hint = "give the whole PEM certificate"
-            raise UsageError(about_field("ca", f"{it.name}: ca is not valid"), hint) from None
+            raise UsageError(about_field("ca", f"{device.name}: ca is not valid"), hint) from None
 
 
 def _check_topics(devices: Devices) -> Iterator[str]:
@@ -148,7 +151,8 @@ def _check_topics(devices: Devices) -> Iterator[str]:
             )
         else:
             taken = repr([table.get(it) for it in _SELECTING_KEYS])
-            if (first := takers.setdefault(taken, where)) != where:
+            first = takers.setdefault(taken, where)
+            if first != where:
                 yield Coded(
                     f"{where} takes the same messages as {first}: give each its camera or only",
                     "same_messages",
@@ -158,16 +162,24 @@ def _check_topics(devices: Devices) -> Iterator[str]:
 def _check_outputs(devices: Devices) -> Iterator[str]:
     """Refuses a lamp on the relay of a barrier, which it would hold open."""
     users: dict[object, str] = {}
-    for it in devices.endpoints():
-        if isinstance(it, Display) and it.register in MANUAL_REGISTERS:
-            address = it.register - MANUAL_REGISTERS.start
-            yield f"{it.name}: register counts from 0, so a manual's {it.register} is {address}"
-        if not isinstance(it, Relay):
+    for device in devices.endpoints():
+        if isinstance(device, Display) and device.register in MANUAL_REGISTERS:
+            address = device.register - MANUAL_REGISTERS.start
+            advice = f"register counts from 0, so a manual's {device.register} is {address}"
+            yield f"{device.name}: {advice}"
+        if not isinstance(device, Relay):
             continue
-        yield from check_command(it, devices)
-        output = (it.address, it.relay, it.topic, it.texts, it.http and it.secret)
-        if (first := users.setdefault(output, it.name)) != it.name:
-            what = Coded(f"{it.name} has the same relay as {first}", "same_relay")
-            if it.name.startswith(SIGNS):
+        yield from check_command(device, devices)
+        output = (
+            device.address,
+            device.relay,
+            device.topic,
+            device.texts,
+            device.http and device.secret,
+        )
+        first = users.setdefault(output, device.name)
+        if first != device.name:
+            what = Coded(f"{device.name} has the same relay as {first}", "same_relay")
+            if device.name.startswith(SIGNS):
                 raise UsageError(what, "give the lamp a relay of its own")
             yield what

@@ -266,8 +266,9 @@ class ControlLock:
         Raises OSError or ConfigError when that is not possible now.
         """
         with contextlib.suppress(FileNotFoundError):
-            if os.path.samestat(held := os.fstat(self._fd), self.path.lstat()):
-                if abs(time.time() - held.st_mtime) >= TOUCH_S:
+            status = os.fstat(self._fd)
+            if os.path.samestat(status, self.path.lstat()):
+                if abs(time.time() - status.st_mtime) >= TOUCH_S:
                     os.utime(self._fd)
                 return
         name = self.path.name.removesuffix(LOCK_SUFFIX) + SOCKET_SUFFIX

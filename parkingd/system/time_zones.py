@@ -47,7 +47,8 @@ def use_zone(zone: str) -> None:
     global _used
     if zone != _used:
         _used = zone
-        if (value := zone_rule(zone) or os.environ.get("TZ")) is None:
+        value = zone_rule(zone) or os.environ.get("TZ")
+        if value is None:
             os.unsetenv("TZ")
         else:
             os.putenv("TZ", value)
@@ -91,7 +92,8 @@ def unknown_zone(environ: Mapping[str, str]) -> str | None:
 def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
     """The zone as a lot stores it: see `core.time.zones`. ``zone`` is a name, a POSIX rule, or a
     stored zone; empty means local time. Raises UsageError."""
-    if not (zone := zone or _used):
+    zone = zone or _used
+    if not zone:
         zone, path = _local_zone(environ)
     else:
         is_name = re.fullmatch(ZONE_NAME, zone, re.ASCII)

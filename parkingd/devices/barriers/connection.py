@@ -63,7 +63,7 @@ class Connector:
 
     def __init__(self, device: Endpoint) -> None:
         self.device = device
-        self._found: list[tuple[socket.AddressFamily, tuple[object, ...]]] = []
+        self._addresses: list[tuple[socket.AddressFamily, tuple[object, ...]]] = []
         self._lookup: threading.Thread | None = None
         self._lookup_due_ms = 0
         self._lock = threading.Lock()
@@ -118,12 +118,12 @@ class Connector:
     def _candidates(self, until_ms: int) -> list[tuple[socket.AddressFamily, tuple[object, ...]]]:
         """The last known addresses of the host. Waits only if the name has never resolved."""
         if self._is_numeric:
-            return self._found
-        if not self._found:
+            return self._addresses
+        if not self._addresses:
             self._look_up().join(_seconds_until(until_ms))
         elif boot_ms() >= self._lookup_due_ms:
             self._look_up()
-        return self._found
+        return self._addresses
 
     def _look_up(self) -> threading.Thread:
         """Start a lookup, unless one is running. Returns its thread."""
@@ -142,7 +142,7 @@ class Connector:
             found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=flags)
         except (OSError, ValueError):
             return False
-        self._found = [(family, target) for family, _, _, _, target in found]
+        self._addresses = [(family, target) for family, _, _, _, target in found]
         return True
 
 

@@ -109,7 +109,8 @@ class _HttpRelay:
     def _filled(self, request: HttpRequest, length_ms: int) -> HttpRequest:
         relay = self._relay
         values = {"user": relay.user, "password": relay.password or "", **lengths(length_ms)}
-        values |= {} if relay.http else {"relay": str(relay.relay)}
+        if relay.http is None:
+            values["relay"] = str(relay.relay)
         target = request.target + (self._command.login if relay.password else "")
         return filled_request(request._replace(target=target), values)
 

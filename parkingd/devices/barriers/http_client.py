@@ -27,7 +27,7 @@ from parkingd.protocol.api.device_refusals import CERTIFICATE_OFFER, BarrierFaul
 BODY_BYTES_MAX: Final = 16 * 1024
 """The part of a response that is read. Devices confirm a command in less than 1 KiB."""
 
-_TO_HTTPS: Final = re.compile(r"https://[^/?]*?(?::([0-9]{1,5}))?(?:[/?]|$)", re.IGNORECASE)
+_TO_HTTPS: Final = re.compile(r"https://[^/?]*?(?::(?P<port>[0-9]{1,5}))?(?:[/?]|$)", re.IGNORECASE)
 
 
 class HttpClient:
@@ -48,13 +48,16 @@ class HttpClient:
         if status == HTTPStatus.UNAUTHORIZED:
             detail = f"HTTP status {status}" if relay.password else "no password is set"
             raise DeviceError(BarrierFault.UNAUTHORIZED, detail)
-        secure = _TO_HTTPS.match(response.headers.get("Location", ""))
-        if secure and status // 100 == 3 and not relay.tls:
-            self._https_port = int(secure[1] or HTTPS_PORT)
+        is_success = 200 <= status < 300
+        is_redirect = 300 <= status < 400
+        https_url = _TO_HTTPS.match(response.headers.get("Location", ""))
+        if https_url and is_redirect and not relay.tls:
+            self._https_port = int(https_url["port"] or HTTPS_PORT)
             raise DeviceError(BarrierFault.NEEDS_TLS)
-        if not relay.tls and status // 100 == 2:
+        if is_success and not relay.tls:
             self._https_port = None
-        if not (status == wanted if wanted else status // 100 == 2):
+        is_confirmed = status == wanted if wanted else is_success
+        if not is_confirmed:
             raise DeviceError(BarrierFault.REJECTED, f"HTTP status {status}")
         return body
 
@@ -118,9 +121,8 @@ class HttpClient:
     def _encode(self, request: HttpRequest) -> bytes:
         relay, challenge = self._relay, self._challenge
         method, target, body = request.method, request.target, request.body.encode()
-        headers = [
-            ("Host", relay.address.removesuffix(f":{HTTPS_PORT if relay.tls else HTTP_PORT}"))
-        ]
+        default_port = HTTPS_PORT if relay.tls else HTTP_PORT
+        headers = [("Host", relay.address.removesuffix(f":{default_port}"))]
         if not relay.tls:
             headers.append(("Connection", "close"))
         if challenge is not None:

@@ -29,9 +29,20 @@ def lengths(length_ms: int) -> dict[str, str]:
 
 def filled(text: str, values: Mapping[str, str], escape: Callable[[str], str] = str) -> str:
     """All other braces stay, so JSON needs no quoting."""
-    return re.sub(
-        r"\{(\w+)\}", lambda it: escape(values[it[1]]) if it[1] in values else it[0], text
-    )
+
+    def replacement(placeholder: re.Match[str]) -> str:
+        name = placeholder["name"]
+        return escape(values[name]) if name in values else placeholder.group()
+
+    return re.sub(r"\{(?P<name>\w+)\}", replacement, text)
+
+
+def _guess_content_type(body: str) -> str:
+    if re.match(r'\s*(\[|\{\s*["}])', body):
+        return "application/json"
+    if re.match(r"\s*<", body):
+        return "application/xml"
+    return _FORM
 
 
 def filled_request(request: HttpRequest, values: Mapping[str, str]) -> HttpRequest:
@@ -39,8 +50,7 @@ def filled_request(request: HttpRequest, values: Mapping[str, str]) -> HttpReque
     method, target, body, headers = request
     type_ = next((value for name, value in headers if name.lower() == "content-type"), "")
     if body and not type_:
-        is_json, is_xml = re.match(r'\s*(\[|\{\s*["}])', body), re.match(r"\s*<", body)
-        type_ = "application/json" if is_json else "application/xml" if is_xml else _FORM
+        type_ = _guess_content_type(body)
         headers += (("Content-Type", type_),)
     escape = next((it for part, it in _ESCAPES.items() if part in type_.lower()), str)
     return HttpRequest(

@@ -109,7 +109,9 @@ class _Handler(socketserver.StreamRequestHandler):
     def _shelly_result(self, target: str) -> dict[str, object]:
         url = urlsplit(target)
         query = dict(parse_qsl(url.query))
-        relay = range(RELAYS).index(int(query["id"]))
+        relay = int(query["id"])
+        if not 0 <= relay < RELAYS:
+            raise LookupError(target)
         is_on = self.server.is_on(relay)
         if url.path == "/rpc/Switch.GetStatus":
             return {"id": relay, "output": is_on}

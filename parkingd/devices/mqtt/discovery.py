@@ -34,17 +34,17 @@ def discovery_message(
         "verdict": _sensor_with_attributes("Verdict", topics.verdict, "state"),
     }
     removed = {}
-    for n in gates:
-        components[f"gate_{n}"] = _sensor(f"Gate {n}", f"{topics.gates}{n}", "state")
-        components[f"decision_{n}"] = _sensor_with_attributes(
-            f"Gate {n} last decision", f"{topics.last_decision}{n}", "type"
+    for gate in gates:
+        components[f"gate_{gate}"] = _sensor(f"Gate {gate}", f"{topics.gates}{gate}", "state")
+        components[f"decision_{gate}"] = _sensor_with_attributes(
+            f"Gate {gate} last decision", f"{topics.last_decision}{gate}", "type"
         )
         if broker.plates:
-            components[f"plate_{n}"] = _sensor(
-                f"Gate {n} last plate", f"{topics.last_plate}{n}", "plate"
+            components[f"plate_{gate}"] = _sensor(
+                f"Gate {gate} last plate", f"{topics.last_plate}{gate}", "plate"
             )
         elif had_plates:  # Home Assistant keeps a sensor that is only left out.
-            removed[f"plate_{n}"] = {"platform": "sensor"}
+            removed[f"plate_{gate}"] = {"platform": "sensor"}
     return f"{broker.discovery}/device/{device}/config", {
         "device": {"identifiers": [device], "name": name},
         "origin": {"name": "parkingd", "sw_version": __version__},

@@ -50,7 +50,10 @@ class PendingEvents:
         """Take new events of the journal. Imported cars are left out: they passed no gate."""
         with self._lock:
             for event in events:
-                if event.get("by") != "import" and (id_ := _id(event)) not in self._published:
+                if event.get("by") == "import":
+                    continue
+                id_ = _id(event)
+                if id_ not in self._published:
                     self._pending.setdefault(id_, self._message(id_, event))
             _trim(self._pending)
 

@@ -117,11 +117,12 @@ class Publisher:
         if not (link.flush() and self.is_online):
             return
         able = self._online & living
+        is_first_able = self._node == min(able, default="")
         if self._publisher in able - {self._node}:
             self._published = {}
             since_ms = max(self._connected_ms, wall_ms() - TAKEOVER_MS)
             self._events.leave_to_publisher(rfc3339(since_ms))
-        elif self._publisher != self._node == min(able, default="") and self._is_ready():
+        elif self._publisher != self._node and is_first_able and self._is_ready():
             link.publish(self._topics.publisher, self._node, retain=True)
             link.flush()
         is_publisher = self._publisher == self._node

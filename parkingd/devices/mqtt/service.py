@@ -65,13 +65,15 @@ class MqttService:
 
     def update(self, broker: Broker | None, readers: Iterable[CameraReader]) -> None:
         """Reconnect if the broker or a camera with a topic has changed."""
-        wanted = (broker, [it for it in readers if it.camera.topic])
-        if self._session is None or wanted != (self._session.broker, self._session.readers):
-            old, new = self._session, None
-            if broker is not None:
-                had_plates = old is not None and old.broker.plates
-                new = _Session(broker, wanted[1], self._node, self._observe, had_plates=had_plates)
-            self._replace(new)
+        with_topic = [it for it in readers if it.camera.topic]
+        old = self._session
+        if old is not None and old.broker == broker and old.readers == with_topic:
+            return
+        new = None
+        if broker is not None:
+            had_plates = old is not None and old.broker.plates
+            new = _Session(broker, with_topic, self._node, self._observe, had_plates=had_plates)
+        self._replace(new)
 
     def retry(self) -> None:
         """Reconnect if the broker has refused the login, a subscription or a publication."""

@@ -74,13 +74,15 @@ class NotificationService:
 
     def submit(self, order: Notify) -> None:
         """Deliver in the background, and report `Notified`."""
-        to = next((it for it in self._feed.devices.recipients if it.secret == order.secret), None)
+        recipient = next(
+            (it for it in self._feed.devices.recipients if it.secret == order.secret), None
+        )
         message = message_of(order, self._title(), self._node)
 
         async def deliver() -> None:
             result = Result(error="this node cannot unseal the URL")
-            if to is not None and to.password:
-                result = await self._run(to, message)
+            if recipient is not None and recipient.password:
+                result = await self._run(recipient, message)
             self._observe(
                 Notified(order.number, result.error, result.is_permanent, result.is_partial)
             )
@@ -114,13 +116,14 @@ class NotificationService:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def _start(self, work: Coroutine[None, None, None]) -> None:
-        self._tasks.add(task := asyncio.create_task(work))
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    async def _run(self, to: Recipient, message: dict[str, str] | None) -> Result:
+    async def _run(self, recipient: Recipient, message: dict[str, str] | None) -> Result:
         job = {
-            "url": to.password,
-            "is_heartbeat": to.kind == HEARTBEAT,
+            "url": recipient.password,
+            "is_heartbeat": recipient.kind == HEARTBEAT,
             "message": message,
             "timeout_s": TIMEOUT_S,
         }

@@ -42,9 +42,13 @@ def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], 
 def without_secrets(text: str, url: str) -> str:
     """Any part of a URL may be a secret, even its host."""
     rest = url.partition("://")[2] or url
-    parts = {form for it in re.split("[/:@?&=,;]", rest) for form in (it, unquote(it)) if form[2:]}
+    pieces = re.split("[/:@?&=,;]", rest)
+    parts = {form for piece in pieces for form in (piece, unquote(piece)) if len(form) > 2}
     for part in sorted(parts, key=len, reverse=True):
-        text = re.sub(re.escape(part) if part[5:] else rf"\b{re.escape(part)}\b", "***", text)
+        pattern = re.escape(part)
+        if len(part) <= 5:  # A short part may also occur inside an ordinary word.
+            pattern = rf"\b{pattern}\b"
+        text = re.sub(pattern, "***", text)
     return text
 
 
@@ -57,7 +61,8 @@ def main() -> None:
         output.write(json.dumps(result) + "\n")
         output.flush()
 
-    report(result := Result())
+    result = Result()
+    report(result)
     try:
         with redirect_stdout(sys.stderr):
             if job["is_heartbeat"]:
