@@ -163,7 +163,8 @@ class _Call:
             timeout_s += max(0, min(wait_s, JOURNAL_WAIT_S_MAX))
         if verb == "wait":
             timeout_s += GRACE_S
-        now_ms, deadline_ms = boot_ms(), int(daemon_s(timeout_s) * 1_000)
+        now_ms = boot_ms()
+        deadline_ms = int(daemon_s(timeout_s) * 1_000)
         first_ms, has_left = arrival or Arrival(now_ms)
         if arrival is None:
             until_ms = now_ms + deadline_ms

@@ -65,7 +65,9 @@ class OfficeVerbs:
         self._query(values.ReadLatest(midnight_ms(wall_ms())), on_answer)
 
     def _office_body(self, answer: values.PastAnswer | StorageError) -> Document:
-        past, now, has_pictures = None, read_now(), self._pictures.is_on()
+        past = None
+        now = read_now()
+        has_pictures = self._pictures.is_on()
         if isinstance(answer, values.Latest):
             past = office.office_past(answer, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
             past = office.with_record(past, self._queries, self._pictures.id_for, now)

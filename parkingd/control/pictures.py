@@ -130,9 +130,11 @@ class Pictures:
                 del self._held[picture]
                 return
             before = [it for it in self._held if it.gate == reply["gate"]]
-            picture.gate, picture.is_denial = reply["gate"], reply.get("decision") == "denied"
+            picture.gate = reply["gate"]
+            picture.is_denial = reply.get("decision") == "denied"
             picture.is_repeat = bool(before) and may_be_misreadings(before[-1].plate, picture.plate)
-            picture.media_type, picture.size = media_type, len(self._held[picture])
+            picture.media_type = media_type
+            picture.size = len(self._held[picture])
             if len(before) >= CARS_SHOWN:
                 self._drop_one(before)
 

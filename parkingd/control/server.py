@@ -255,7 +255,8 @@ class ControlServer:
             return
         batch: list[_Page] = []
         frames: list[bytes] = []
-        size, at_ms = 0, wall_ms()
+        size = 0
+        at_ms = wall_ms()
         for page in pages:
             (_, id_, _), kind, body, last = page
             if client in self._queues or not last:
@@ -268,7 +269,9 @@ class ControlServer:
             size += len(frame)
             if size >= BATCH_BYTES_MAX:
                 self._send_batch(client, batch, frames)
-                batch, frames, size = [], [], 0
+                batch = []
+                frames = []
+                size = 0
         self._send_batch(client, batch, frames)
 
     def _send_batch(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:

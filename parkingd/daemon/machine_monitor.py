@@ -90,7 +90,8 @@ class MachineMonitor:
 
     def describe(self, view: DaemonView, api: Address | None) -> Document:
         """The body of the answer `Machine`."""
-        config, times_s = self._config, self.backups.times_s if self.backups else ()
+        config = self._config
+        times_s = self.backups.times_s if self.backups else ()
         expiries_s = view.certificate_expiries_s
         changed_ms = view.node.state.metadata.devices_changed_ms
         return {
@@ -132,11 +133,13 @@ class MachineMonitor:
         self._report((kind,), (kind.of(),) if are_descriptors_scarce() else ())
 
     def _check_python(self) -> None:
-        kind, python = WarningKind.PYTHON_REPLACED, replaced_python()
+        kind = WarningKind.PYTHON_REPLACED
+        python = replaced_python()
         self._report((kind,), (kind.of(python=str(python)),) if python else ())
 
     def _check_disk(self) -> None:
-        kind, free = WarningKind.DISK_ALMOST_FULL, self._free_bytes()
+        kind = WarningKind.DISK_ALMOST_FULL
+        free = self._free_bytes()
         warning = kind.of(folder=str(self._config.data_dir), size_mb=SPARE_BYTES // 1_000_000)
         self._report((kind,), (warning,) if free is not None and free < SPARE_BYTES else ())
         lost = WarningKind.DATA_DIR_LOST

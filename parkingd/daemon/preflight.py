@@ -105,7 +105,8 @@ def check_config(config: Config) -> list[str]:
     lot = _stored_lot(config)
     gates = None if lot is None else lot.gates
     cameras = config.cameras if lot is None else _cameras_in(lot, config)
-    faults, tokens = list(checked.faults), None
+    faults = list(checked.faults)
+    tokens = None
     if checked.credentials is not None:
         tokens = checked.credentials.tokens
         faults += checked.credentials.faults()

@@ -88,7 +88,8 @@ async def run_with_retries(config: Config, run: Callable[[], Awaitable[int]]) ->
         except (LocalError, OSError, sqlite3.Error, zmq.ZMQError) as error:
             if not is_transient(error, transient):
                 raise
-            reason, hint = str(error), getattr(error, "hint", "")
+            reason = str(error)
+            hint = getattr(error, "hint", "")
         if reason != logged_reason:
             logged_reason = reason
             _log.warning("waiting", extra={"values": {"reason": reason, "hint": hint}})

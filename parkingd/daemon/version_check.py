@@ -80,7 +80,8 @@ async def _searching(
         if isinstance(fact, Candidate) and fact.mismatch is None and not fact.gone:
             probe.ask(fact.address)
 
-    network, search = own_network(config.host), Search(on_fact)
+    network = own_network(config.host)
+    search = Search(on_fact)
     sources = make_sources(
         config,
         Endpoint(network.addresses, port=0, pub_port=0, replica=0, incarnation=0, keys=keys),

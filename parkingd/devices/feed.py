@@ -59,8 +59,10 @@ class DeviceFeed:
         """Call this before the node's effects are executed, because they may need a new device."""
         if metadata.devices is self._replicated:
             return
-        self._replicated, self._resealed = metadata.devices, {}
-        faults, texts = self._cameras.update(self._replicated), metadata.texts.whole()
+        self._replicated = metadata.devices
+        self._resealed = {}
+        faults = self._cameras.update(self._replicated)
+        texts = metadata.texts.whole()
         self.devices = self._replicated.with_passwords(lambda it: self._unseal(it, texts, faults))
         kind = WarningKind.DEVICE_UNUSABLE
         hints = {str(it): it.hint for it in faults}

@@ -98,7 +98,8 @@ def _tables(text: str) -> Iterator[tuple[str, Any]]:
 def _check_cameras(devices: Devices) -> Iterator[str]:
     """Raises an error for a camera that cannot work, and yields warnings."""
     for name, table in devices.cameras.items():
-        camera, where = read_replicated_camera(name, table), place_of_camera(name)
+        camera = read_replicated_camera(name, table)
+        where = place_of_camera(name)
         for what, hint in table_faults(camera):
             raise UsageError(f"{where}: {what}", hint)
         yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))

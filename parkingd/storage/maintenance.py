@@ -92,7 +92,8 @@ class Maintenance:
         now_s = time.monotonic()
         try:
             if self._scrub is None and self._scrub_due_s is not None and self._scrub_due_s <= now_s:
-                self._scrub, self._scrub_due_s = self._scrub_files(database), None
+                self._scrub = self._scrub_files(database)
+                self._scrub_due_s = None
             if self._scrub is not None:
                 if next(self._scrub, True):
                     self._scrub = None
@@ -155,7 +156,8 @@ class Maintenance:
 
     def _step_check(self, database: Database) -> None:
         if self._check is None:
-            self._check, self._check_cpu_s = database.check_in_steps(), 0.0
+            self._check = database.check_in_steps()
+            self._check_cpu_s = 0.0
         began_s = time.thread_time()
         is_done = next(self._check, True)
         self._check_cpu_s += time.thread_time() - began_s

@@ -516,7 +516,9 @@ class SqliteStore:
         if self._taken and job.adds_copies:  # A copy must not overtake the own line of its event.
             job.on_done(StorageError(f"cannot {job.what}: the disk of this node is failing"))
             return
-        database, now_s, began_cpu_s = self._database, time.monotonic(), time.thread_time()
+        database = self._database
+        now_s = time.monotonic()
+        began_cpu_s = time.thread_time()
         until_s = now_s if job.is_background and self._pace.is_burst(now_s) else now_s + WORK_S_MAX
         results: list[_T | StorageError] = []
         try:

@@ -151,7 +151,8 @@ def _rule_in(path: str, name: str) -> str:
     file lists changes in the next year that the rule lacks."""
     with open(path, "rb") as file:
         data = file.read()
-    listed, rule = ZoneInfo.from_file(BytesIO(data)), data.split(b"\n")[-2].decode()
+    listed = ZoneInfo.from_file(BytesIO(data))
+    rule = data.split(b"\n")[-2].decode()
     now_ms = time_ns() // 1_000_000
     for at_ms in range(now_ms, now_ms + 366 * DAY_MS, 7 * DAY_MS):
         offset = timedelta(milliseconds=offset_at(rule, at_ms).ms)

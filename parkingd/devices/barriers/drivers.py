@@ -127,7 +127,8 @@ class _Waveshare:
     relay: int
 
     def write(self, length_ms: int, not_after_ms: int) -> None:
-        coil, steps = WAVESHARE_PULSE_COIL + self.relay, max(1, length_ms // WAVESHARE_STEP_MS)
+        coil = WAVESHARE_PULSE_COIL + self.relay
+        steps = max(1, length_ms // WAVESHARE_STEP_MS)
         request = modbus.Request(WAVESHARE_UNIT, modbus.WRITE_COIL, coil, steps)
         modbus.call(self.connector, request, not_after_ms)
 

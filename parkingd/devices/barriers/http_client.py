@@ -120,7 +120,9 @@ class HttpClient:
 
     def _encode(self, request: HttpRequest) -> bytes:
         relay, challenge = self._relay, self._challenge
-        method, target, body = request.method, request.target, request.body.encode()
+        method = request.method
+        target = request.target
+        body = request.body.encode()
         default_port = HTTPS_PORT if relay.tls else HTTP_PORT
         headers = [("Host", relay.address.removesuffix(f":{default_port}"))]
         if not relay.tls:

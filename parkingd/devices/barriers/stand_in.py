@@ -99,9 +99,11 @@ class _Handler(socketserver.StreamRequestHandler):
         while self.rfile.readline(LINE_BYTES_MAX).strip():
             pass
         try:
-            status, result = "200 OK", self._shelly_result(line.split()[1])
+            status = "200 OK"
+            result = self._shelly_result(line.split()[1])
         except (LookupError, ValueError, OverflowError):
-            status, result = "404 Not Found", {"message": "the stand-in has no such request"}
+            status = "404 Not Found"
+            result = {"message": "the stand-in has no such request"}
         body = json.dumps(result)
         head = f"HTTP/1.1 {status}\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n"
         self.wfile.write((head + body).encode())
@@ -129,7 +131,8 @@ class _Handler(socketserver.StreamRequestHandler):
             self.wfile.write(header.pack(header.unpack_from(frame)[0], 0, len(response)) + response)
 
     def _modbus_response(self, request: bytes) -> bytes:
-        server, sender = self.server, self.client_address[0]
+        server = self.server
+        sender = self.client_address[0]
         unit, function, address, value = modbus.REQUEST.unpack(request)
         relay = address - WAVESHARE_PULSE_COIL
         match function:

@@ -29,7 +29,9 @@ class LastDecisions:
             self._take(json.loads(payload))
 
     def _take(self, event: Document) -> None:
-        kind, time, gate = event["type"], event["time"], event.get("gate", 0)
+        kind = event["type"]
+        time = event["time"]
+        gate = event.get("gate", 0)
         last = self.by_gate.get(gate, {})
         is_overtaken = time < last.get("time", "") <= rfc3339(wall_ms())
         plate = {"plate": event.get("plate") if time > self._forgotten else None}

@@ -96,7 +96,8 @@ class CameraIntake:
         else:
             body = BodyReducer("")  # It drops the pictures.
             body.feed(message.payload)
-            picture, start = Picture(message.at_ms), message.payload[:VALUE_BYTES_MAX]
+            picture = Picture(message.at_ms)
+            start = message.payload[:VALUE_BYTES_MAX]
             self._tell_pictures(Pictures.feed, picture, message.payload)
             self._waiting.put((message._replace(payload=start), body, picture))
 

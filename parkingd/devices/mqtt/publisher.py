@@ -156,7 +156,9 @@ class Publisher:
 
     def _state(self, nodes: list[str]) -> dict[str, str]:
         """The text of each topic that has a state."""
-        topics, lot, gates = self._topics, self._ask("lot"), self._ask("gates")["items"]
+        topics = self._topics
+        lot = self._ask("lot")
+        gates = self._ask("gates")["items"]
         state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
         shown = free_on_signs(lot["state"], lot["free"], lot.get("free_for_all"))
         state[topics.free_on_signs] = str(shown)

@@ -192,7 +192,8 @@ class _Session(threading.Thread):
                 if self.is_refused:
                     delay_s: float = next(delays_s, REFUSED_RETRIES_S[-1])
                 else:
-                    delay_s, delays_s = RETRY_S, iter(REFUSED_RETRIES_S)
+                    delay_s = RETRY_S
+                    delays_s = iter(REFUSED_RETRIES_S)
                 if not self._interrupted.is_set():
                     self._is_needed.wait(delay_s)
                 self._interrupted.clear()

@@ -34,7 +34,8 @@ class Topics:
 
 def matches(topic_filter: str, topic: str) -> bool:
     """Whether a valid filter matches a topic (MQTT 3.1.1, section 4.7)."""
-    wanted, levels = topic_filter.split("/"), topic.split("/")
+    wanted = topic_filter.split("/")
+    levels = topic.split("/")
     if wanted[-1] == "#":
         wanted, levels = wanted[:-1], levels[: len(wanted) - 1]
     return len(wanted) == len(levels) and all(

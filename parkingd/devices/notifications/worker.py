@@ -54,7 +54,8 @@ def without_secrets(text: str, url: str) -> str:
 
 def main() -> None:
     """A job without a message only checks its URL."""
-    job, output = json.load(sys.stdin), sys.stdout
+    job = json.load(sys.stdin)
+    output = sys.stdout
 
     def report(result: Result) -> None:
         signal.alarm(job["timeout_s"])  # This also ends the process of a daemon that was killed.

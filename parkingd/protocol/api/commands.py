@@ -803,7 +803,8 @@ def _threshold(name: str, key: str, about: str) -> Verb:
 
 
 def _rule(rule: registers.Rule) -> Verb:
-    name, values = rule.name.replace("-", "_"), rule.values
+    name = rule.name.replace("-", "_")
+    values = rule.values
     type_: types.ValueType = types.DISPLAY_NAME
     if isinstance(values, range):
         type_ = Number(values[0], values[-1])
@@ -822,7 +823,8 @@ def _prepare_reading(fields: Fields) -> Fields:
     camera, *flags = (fields.pop(it, None) for it in CameraView._fields)
     if camera is not None:
         fields["view"] = CameraView(str(camera), *map(bool, flags))
-    id_, revision = fields["passage"], cast("int | None", fields.pop("revision"))
+    id_ = fields["passage"]
+    revision = cast("int | None", fields.pop("revision"))
     if isinstance(id_, str):
         text = f"{fields['gate']} {id_}".encode(errors="replace")
         id_ = blake2b(text, digest_size=REQUEST_ID_BYTES, person=b"passage").digest()

@@ -94,7 +94,8 @@ ENTRY_ARGUMENTS: Final = (
 def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
     """The row for checked `ENTRY_ARGUMENTS`."""
     cleared = [f"{it}_ms" for it in str(given.get("clear")).split(",")]
-    values, keeps = Ticket()._asdict(), []
+    values = Ticket()._asdict()
+    keeps = []
     for field, argument in zip(Ticket._fields, ENTRY_ARGUMENTS, strict=False):
         if (value := given.get(argument.name)) is not None:
             values[field] = value

@@ -482,7 +482,8 @@ class WarningKind(Enum):
         """``topic``: the check of `doctor` that shows the row. ``template`` and ``remedy`` have
         placeholders. ``end``: when the warning ends. ``all_clear``: the sentence that tells a
         recipient of the end; a warning that can also end without a repair has none."""
-        self.code, self.topic = self.name.lower(), topic
+        self.code = self.name.lower()
+        self.topic = topic
         self.severity, self.notifies = level
         self.template, self.remedy, self.end = template, remedy, end
         self.all_clear = all_clear

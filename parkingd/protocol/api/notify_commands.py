@@ -40,7 +40,8 @@ class ReadRecipients:
 
 def prepare_add(given: dict[str, object]) -> dict[str, object]:
     """The fields of `AddRecipient`. Raises UsageError."""
-    blocked, marked = bool(given["blocked"]), str(given["marked"] or "").strip()
+    blocked = bool(given["blocked"])
+    marked = str(given["marked"] or "").strip()
     url = str(given["url"]).strip()
     if given["heartbeat"] and (blocked or marked):
         raise UsageError("a heartbeat reports no plates", "add a second recipient for them")

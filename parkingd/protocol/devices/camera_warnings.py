@@ -55,7 +55,8 @@ class CameraWarnings:
             known_name = name if state.is_configured or state.has_token else ""
             warning = _refused(known_name, CAUSES[state.cause], report.node, state.refused_sender)
             yield warning._replace(witnesses=NOBODY, is_minor=_is_stray(state, reports))
-        quality, subject = self.quality(reports), f"quality {name}"
+        quality = self.quality(reports)
+        subject = f"quality {name}"
         if quality.worse == UNREADABLE:
             self._faults.open(subject, UNREADABLE)
         elif quality.reads_well:
@@ -92,9 +93,11 @@ class CameraWarnings:
     def _refused_everywhere(
         self, name: str, reports: list[Report[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
-        faults, subject = self._faults, f"refused {name}"
+        faults = self._faults
+        subject = f"refused {name}"
         for report in self.refusals(reports):
-            state, cause = report.state, CAUSES[report.state.cause]
+            state = report.state
+            cause = CAUSES[report.state.cause]
             others = [it for it in reports if it is not report]
             seen_ms = state.refused_ms - SAME_MESSAGE_MS
             if _accepted_ms(others, cause) < seen_ms and not _is_stray(state, reports):
@@ -110,7 +113,8 @@ class CameraWarnings:
     def _silent(
         self, name: str, reports: list[Report[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
-        subject, interval_ms = f"silent {name}", self.interval_ms(reports)
+        subject = f"silent {name}"
+        interval_ms = self.interval_ms(reports)
         quiet_ms = now.mono_ms - max(it.heard_mono_ms for it in reports)
         if interval_ms and quiet_ms > _silence_ms(interval_ms) and self._would_hear(reports, now):
             seen_ms = self._shared.clock.cluster_time_ms(now) - _silence_ms(interval_ms) // 2

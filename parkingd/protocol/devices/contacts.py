@@ -140,7 +140,8 @@ class Contacts:
                 self._exchange.put(device.slot, state, now)
 
     def _stranger(self, contact: DeviceContact, now: Now) -> _Device:
-        strangers, name = self._strangers, contact.name[:NAME_LENGTH_MAX]
+        strangers = self._strangers
+        name = contact.name[:NAME_LENGTH_MAX]
         key = (contact.kind, name, contact.sender)
         if key not in strangers:
             slot = len(strangers)

@@ -78,7 +78,8 @@ class Endpoints:
 
     def note_pulse(self, gate: int, fault: BarrierFault | None, now: Now) -> None:
         """After `note`: the contact was a pulse. Another node may just have served the same car."""
-        time_ms, slot = self._shared.clock.cluster_time_ms(now), self._slots.get(barrier_name(gate))
+        time_ms = self._shared.clock.cluster_time_ms(now)
+        slot = self._slots.get(barrier_name(gate))
         if fault is BarrierFault.REJECTED:
             self._faults.open(self._pulse_subject(gate), fault.code, time_ms - GRACE_MS)
         elif fault is None and slot is not None:
@@ -140,7 +141,8 @@ class Endpoints:
         for name, by_node in sorted(by_device(reports).items()):
             states = {node: by_node[node].state for node in sorted(by_node)}
             failed = {node: it for node, it in states.items() if it.fault in BARRIER_FAULTS}
-            is_total, gate = len(failed) == len(states), gate_of_barrier(name)
+            is_total = len(failed) == len(states)
+            gate = gate_of_barrier(name)
             if (
                 gate is not None
                 and self._rejects_pulses(gate, states.values(), now)

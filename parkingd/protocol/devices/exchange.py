@@ -192,7 +192,8 @@ class ReportExchange:
         """Keep the report of the member's known process, and the best other one. While the member
         is silent, a relayed report may be of a later process, or of an earlier one with a fast
         clock. The member does not repeat a report that this node has acknowledged."""
-        slot, member = self._slots[node, number], self._shared.members.get(node)
+        slot = self._slots[node, number]
+        member = self._shared.members.get(node)
         others = [
             stored for key, stored in slot.items() if member is None or key != member.incarnation
         ]
@@ -203,7 +204,8 @@ class ReportExchange:
         """Send the members what they lack."""
         if not self._slots:
             return
-        shared, all_reports = self._shared, self.current_reports()
+        shared = self._shared
+        all_reports = self.current_reports()
         peers = shared.peers_in_lot()
         alive = {member.name for member in peers}
         own_or_of_absent_nodes = [

@@ -125,7 +125,8 @@ class Machines:
         match fact:
             case KeepalivedAsked():
                 if fact.address == self.address or asked.address != self.address:  # Two may run.
-                    self._asked, self._asked_until_ms = fact, now.mono_ms + ASKED_MS
+                    self._asked = fact
+                    self._asked_until_ms = now.mono_ms + ASKED_MS
             case PortsProbed(answers=answers):
                 self._rounds.append(answers)
                 self._failures = {
@@ -192,7 +193,8 @@ class Machines:
 
     def probe_targets(self) -> dict[str, ApiPort]:
         """The ports that this node has to probe. One outside the cameras' network probes none."""
-        own, ports = self.checked, self.camera_ports()
+        own = self.checked
+        ports = self.camera_ports()
         if own is None or not (own.has_link or self._shared.settings.name in ports):
             return {}
         targets = {node: it for node, it in ports.items() if it.host not in own.hosts}

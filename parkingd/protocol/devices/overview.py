@@ -103,7 +103,8 @@ class Overview:
             state = "unreachable"
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
-        offset_ms, day = clock_offset_ms(reports), self._cameras.quality(reports)
+        offset_ms = clock_offset_ms(reports)
+        day = self._cameras.quality(reports)
         return CameraRow(
             name=latest.state.name,
             state=state,

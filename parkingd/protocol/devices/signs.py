@@ -88,7 +88,8 @@ class Signs:
         self._ordered = {it: self._ordered.get(it, _Ordered(None, 0)) for it in signs.values()}
         for name, sign in signs.items():
             free = self._free(now) if self._is_writer(sign) else None
-            last, value = self._ordered[sign], free
+            last = self._ordered[sign]
+            value = free
             if last.refused_at is not None and last.refused_at == self._free(now):
                 continue
             if isinstance(sign, Relay) and free is not None:

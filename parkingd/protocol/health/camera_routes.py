@@ -108,7 +108,9 @@ class CameraRoutes:
         are_all_ready: bool,
     ) -> Iterator[Risk]:
         """A node that restarts forgets its cameras, so only a later message shows a mistake."""
-        faults, subject, address = self._faults, f"route {name}", self._machines.address
+        faults = self._faults
+        subject = f"route {name}"
+        address = self._machines.address
         states = {node: it.state for node, it in by_node.items()}
         node, last = max(states.items(), key=lambda it: it[1].accepted_ms)
         direct = [

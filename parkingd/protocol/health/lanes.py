@@ -102,14 +102,16 @@ class LaneCheck:
         """The same warnings, but the silence of a camera is minor while its way is broken."""
         places = {name: it for cameras in self._places.values() for name, it in cameras.items()}
         for warning in warnings:
-            obstacle, name = None, str(warning.values.get("name"))
+            obstacle = None
+            name = str(warning.values.get("name"))
             if warning.kind is WarningKind.CAMERA_SILENT and name in places:
                 obstacle = self._camera_obstacle(name, places[name], warnings)
             is_consequence = obstacle is not None and obstacle.cause != "camera"
             yield warning._replace(is_minor=True) if is_consequence else warning
 
     def _obstacles(self, gate: int, warnings: Sequence[NodeWarning]) -> Iterator[_Obstacle]:
-        name, relay = barrier_name(gate), self._devices.barrier(gate)
+        name = barrier_name(gate)
+        relay = self._devices.barrier(gate)
         attached_to = tuple(sorted(self._attached.get(name, ())))
         if relay is not None and relay.kind == MQTT and {name, MQTT} <= self._outages.keys():
             yield _Obstacle("broker", self._outages[MQTT])
@@ -132,7 +134,8 @@ class LaneCheck:
 
     def _is_stopped_by(self, unowned: NodeWarning, gate: int) -> bool:
         """An exit needs no owner, but it needs a disk."""
-        gates, lane = unowned.values["gates"], self._devices.gates.get(gate)
+        gates = unowned.values["gates"]
+        lane = self._devices.gates.get(gate)
         if lane is not None and lane.direction == OUT:
             peers = self._shared.peers_in_lot()
             return self._shared.replica.failing and all(it.is_disk_failing for it in peers)

@@ -61,10 +61,12 @@ class SiteHealth:
 
     def assess(self, warnings: Sequence[NodeWarning], now: Now) -> Assessment:
         """``warnings``: those of all other parts of the node."""
-        running, risks = self._machines.running(), self._risks(now)
+        running = self._machines.running()
+        risks = self._risks(now)
         mistakes = [it.warning for it in risks if it.warning]
         settled = self._settled(mistakes, now)
-        exchange, outages = self._devices.exchange, self._devices.outages(now)
+        exchange = self._devices.exchange
+        outages = self._devices.outages(now)
         lanes = LaneCheck(self._shared, exchange, self._routes, running, outages)
         down = list(lanes.down([*warnings, *settled]))
         is_checking = lanes.is_incomplete
@@ -87,7 +89,9 @@ class SiteHealth:
         ]
 
     def _risks(self, now: Now) -> list[Risk]:
-        shared, attendance, running = self._shared, self._attendance, self._machines.running()
+        shared = self._shared
+        attendance = self._attendance
+        running = self._machines.running()
         states = attendance.states(now)
         alive = {shared.settings.name, *(name for name in states if states[name] is ALIVE)}
         starting = sorted(it for it in alive if it not in running or not running[it].is_ready)

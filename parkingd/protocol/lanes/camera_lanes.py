@@ -95,11 +95,14 @@ class CameraLanes:
         if effect and shared.event_time_ms(now) - physical_ms(effect[EFFECT_TIME]) >= LIVE_MS:
             return command  # An old retry says nothing about the gate now.
         plate, new = self._read(command, view, now)
-        known, reread_ms = self._gates[new.gate], state.metadata.reread_ms
-        before, is_inside = known.get(new.text), bool(state.stays.visible(new.text))
+        known = self._gates[new.gate]
+        reread_ms = state.metadata.reread_ms
+        before = known.get(new.text)
+        is_inside = bool(state.stays.visible(new.text))
         if before is not None and new.seen_ms < before.began_ms - reread_ms:
             return command  # A buffered reading of an earlier visit.
-        stops, is_gone = not isinstance(command, Track), view.is_gone
+        stops = not isinstance(command, Track)
+        is_gone = view.is_gone
         old = approaches.predecessor(known, new, reread_ms, is_gone=is_gone, stops=stops)
         if not reread_ms or (view.is_beside and not (new.text and old is before)):
             old = None
@@ -138,10 +141,12 @@ class CameraLanes:
         who was dismissed, and comes back, is shown anew."""
         if old is None or not car.denial:
             return False
-        cars, now_ms = self._shared.journal.gate_cars(), self._shared.clock.cluster_time_ms(now)
+        cars = self._shared.journal.gate_cars()
+        now_ms = self._shared.clock.cluster_time_ms(now)
         if (line := cars.last(car.gate, now_ms)) is None:
             return True
-        known, plate = self._gates[car.gate], line.plate or ""
+        known = self._gates[car.gate]
+        plate = line.plate or ""
         shown = next(reversed(known.values())) if is_unreadable(plate) else known.get(plate)
         if line.reason != car.denial or shown is None or shown.id != car.id:
             return False
@@ -177,7 +182,8 @@ class CameraLanes:
 
     def _read(self, command: _Reading, view: CameraView, now: Now) -> tuple[str, Approach]:
         """The key of the plate, which is empty if it is unreadable, and the reading."""
-        shared, is_entry = self._shared, not isinstance(command, RecordExit)
+        shared = self._shared
+        is_entry = not isinstance(command, RecordExit)
         plate = readable_key(shared, command.plate) or ""
         if plate:
             plate = counted_key(shared, plate, None, is_entry=is_entry)
@@ -239,7 +245,8 @@ class CameraLanes:
             reading = self.screened.get(handle)
             if reading is None or reading.car is None or reading.is_decided:
                 continue
-            reading.is_decided, known = True, self._gates[reading.car.gate]
+            reading.is_decided = True
+            known = self._gates[reading.car.gate]
             if (car := self._current(reading)) is None:
                 continue
             if isinstance(outcome, Decision | Entry | Exit) and _is_about_a_car(outcome):
@@ -260,7 +267,8 @@ class CameraLanes:
     def _decided(self, car: Approach, new: Approach, outcome: Decision | Entry | Exit) -> Approach:
         if isinstance(outcome, Decision) and outcome.decision != "admitted":
             return car._replace(denial=outcome.reason, key=car.key if car.is_recorded else "")
-        key, warnings = outcome.plate, set(outcome.warnings)
+        key = outcome.plate
+        warnings = set(outcome.warnings)
         if warnings.isdisjoint((said.WARNING_READ_AGAIN, said.WARNING_CORRECTED, WARNING_REPEATED)):
             is_other = car.is_recorded and car.key != key
             car = new if is_other else car._replace(began_ms=new.began_ms)

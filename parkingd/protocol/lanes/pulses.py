@@ -144,7 +144,8 @@ class Pulses:
     def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
         """Whether some node's clock or a member's cluster time, right or wrong, has just shown this
         time. A member may keep a cluster time that no clock shows any more."""
-        members, resumed_ms = self._shared.members.all(), self._shared.resumed_ms
+        members = self._shared.members.all()
+        resumed_ms = self._shared.resumed_ms
         offsets_ms = (
             ms + correction_ms
             for it in members
@@ -224,7 +225,8 @@ class Pulses:
         """Whether the id is old by the clocks of both nodes, and new by no known clock, which may
         have stamped it. So a wrong clock stops no car. A sender that has made the record itself has
         already judged its age."""
-        shared, duty = self._shared, self.known(opening.gate, opening.request)
+        shared = self._shared
+        duty = self.known(opening.gate, opening.request)
         effect = shared.replica.state.stays.request_effect(opening.request)
         if effect is None or (duty is not None and duty.result is None):
             return False
@@ -267,7 +269,8 @@ class Pulses:
         barrier.fault = answer.fault
         self.due_ms = now.mono_ms
         if answer.fault is None:
-            barrier.retry_ms, is_holding = 0, barrier.is_holding
+            barrier.retry_ms = 0
+            is_holding = barrier.is_holding
             # The confirmation may have waited for a paused node.
             age_ms = max(0, now.mono_ms - pulse.not_after_ms)
             is_again = bool(served) and all(duty.is_again for duty in served)
@@ -284,7 +287,9 @@ class Pulses:
     def _note_reopening(self, served: list[Duty], now: Now) -> None:
         """A pulse for second readings alone has no line of an entry or exit that explains it."""
         if any(it.result != OPENED for it in served):
-            shared, gate, request = self._shared, served[0].gate, served[0].request
+            shared = self._shared
+            gate = served[0].gate
+            request = served[0].request
             effect = shared.replica.state.stays.request_effect(request)
             plate = effect[EFFECT_PLATE] if effect and not is_erased(effect[EFFECT_PLATE]) else None
             shared.journal.note("barrier_reopened", now, plate=plate, gate=gate, request=request)
@@ -351,7 +356,8 @@ class Pulses:
 
     def _pulse(self, gate: int, barrier: _Barrier, now: Now) -> list[int]:
         """Order a pulse if it is this node's turn. Returns when to look again."""
-        now_ms, handshake_ms = now.mono_ms, self._relays.handshake_ms(gate)
+        now_ms = now.mono_ms
+        handshake_ms = self._relays.handshake_ms(gate)
         live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
         starts_ms = [duty.known_ms for duty in live]
         if barrier.renew_ms is not None and not self._relays.is_refused(gate):
@@ -376,7 +382,8 @@ class Pulses:
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:
         """Announce the openings, and fail those that are over. Returns when to look again."""
-        now_ms, due_ms = now.mono_ms, []
+        now_ms = now.mono_ms
+        due_ms = []
         for duty in barrier.duties:
             failed_ms = max(duty.read_ms + FAILED_MS, self._awake_ms)
             if now_ms >= failed_ms:
@@ -392,7 +399,8 @@ class Pulses:
 
     def _announce(self, duty: Duty, now: Now) -> None:
         """Half a turn, so that a lost confirmation is repeated before the next node pulses."""
-        age_ms, is_repeated = now.mono_ms - duty.read_ms, now.mono_ms > duty.known_ms
+        age_ms = now.mono_ms - duty.read_ms
+        is_repeated = now.mono_ms > duty.known_ms
         duty.announce_ms = now.mono_ms + TURN_MS // 2
         self._relays.send_to_peers(
             Opening(duty.gate, duty.request, now.wall_ms, age_ms, duty.is_again, is_repeated)

@@ -156,7 +156,8 @@ class LaneRequests:
         effect = self._record_of(reading, is_known=is_known)
         if effect is None:
             return None
-        shared, at_ms = self._shared, physical_ms(effect[EFFECT_TIME])
+        shared = self._shared
+        at_ms = physical_ms(effect[EFFECT_TIME])
         age_ms = abs(shared.clock.cluster_time_ms(now) - at_ms)
         was_loaded = self._loaded.contains(*effect_dot(effect))
         is_from_last_boot = was_loaded and at_ms <= shared.clock_offsets.recorded_ms
@@ -178,7 +179,8 @@ class LaneRequests:
 
     def screen_replies(self, now: Now) -> None:
         """Hold the replies whose barrier has not confirmed yet."""
-        outbox, passed = self._shared.outbox, []
+        outbox = self._shared.outbox
+        passed = []
         for reply in outbox.replies:
             client = self._clients.get(reply.handle)
             if not (client and _granted(reply.outcome) and self.has_barrier(client.reading.gate)):

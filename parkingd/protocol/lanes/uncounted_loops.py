@@ -27,12 +27,15 @@ def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) 
 
 def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now: Now) -> Outcome:
     """The response to such a report."""
-    gate, no_event, warnings = command.gate, (shared.replica_id, 0), (WARNING_BESIDE_CAMERA,)
+    gate = command.gate
+    no_event = (shared.replica_id, 0)
+    warnings = (WARNING_BESIDE_CAMERA,)
     if isinstance(command, RecordExit):
         return Exit(UNREADABLE, gate, "none", None, no_event, warnings)
     if isinstance(command, Track):
         return Entry(UNREADABLE, gate, no_event, shared.event_time_ms(now), warnings)
-    denial, free = _denial(shared, gate, now), shared.replica.state.free
+    denial = _denial(shared, gate, now)
+    free = shared.replica.state.free
     decision = "admitted" if denial is None else "denied"
     return Decision(decision, denial or "ok", UNREADABLE, gate, None, None, free, None, warnings)
 

@@ -180,36 +180,52 @@ class Node:
         for warning in stored.warnings:
             shared.warn(warning)
         parts, self._reactions, self._readiness = wire(shared, now)
-        self._founding, self._failure_detector = parts.founding, parts.failure_detector
-        self._claims, self._gates = parts.claims, parts.gates
-        self._peering, self._replication = parts.peering, parts.replication
-        self._snapshots, self._roots = parts.snapshots, parts.roots
-        self._own_id, self._decommissioning = parts.own_id, parts.decommissioning
-        self._exit_marks, self._restamping = parts.exit_marks, parts.restamping
-        self._own_level, self._own_goodbye = parts.own_level, parts.own_goodbye
+        self._founding = parts.founding
+        self._failure_detector = parts.failure_detector
+        self._claims = parts.claims
+        self._gates = parts.gates
+        self._peering = parts.peering
+        self._replication = parts.replication
+        self._snapshots = parts.snapshots
+        self._roots = parts.roots
+        self._own_id = parts.own_id
+        self._decommissioning = parts.decommissioning
+        self._exit_marks = parts.exit_marks
+        self._restamping = parts.restamping
+        self._own_level = parts.own_level
+        self._own_goodbye = parts.own_goodbye
         self._derived_events = parts.derived_events
-        self._pausing, self._leaving, self._heartbeat_sender = (
-            parts.pausing,
-            parts.leaving,
-            parts.heartbeat_sender,
-        )
-        self._entering, self._fair_shares = parts.entering, parts.fair_shares
+        self._pausing = parts.pausing
+        self._leaving = parts.leaving
+        self._heartbeat_sender = parts.heartbeat_sender
+        self._entering = parts.entering
+        self._fair_shares = parts.fair_shares
         self._consensus = parts.consensus
-        self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
-        self._intake, self._waits = parts.intake, parts.waits
-        self._handovers, self._lot_announcement = parts.handovers, parts.lot_announcement
+        self._reports = parts.reports
+        self._warning_monitor = parts.warning_monitor
+        self._intake = parts.intake
+        self._waits = parts.waits
+        self._handovers = parts.handovers
+        self._lot_announcement = parts.lot_announcement
         self._disputed_passages = parts.disputed_passages
         self._disputed_rereads = parts.disputed_rereads
         self._late_readings = parts.late_readings
         self._delegation = parts.delegation
-        self._damage_repair, self._spelling_erasure = parts.damage_repair, parts.spelling_erasure
+        self._damage_repair = parts.damage_repair
+        self._spelling_erasure = parts.spelling_erasure
         self._lot_merge = parts.lot_merge
-        self._device_exchange, self._device_contacts = parts.device_exchange, parts.device_contacts
-        self._device_overview, self._signs = parts.device_overview, parts.signs
-        self._endpoints, self._lanes = parts.endpoints, parts.lanes
-        self._past, self._notifier = parts.past, parts.notifier
-        self._access, self._replica_queries = parts.access, parts.replica_queries
-        self.machines, self._open_faults = parts.machines, parts.open_faults
+        self._device_exchange = parts.device_exchange
+        self._device_contacts = parts.device_contacts
+        self._device_overview = parts.device_overview
+        self._signs = parts.signs
+        self._endpoints = parts.endpoints
+        self._lanes = parts.lanes
+        self._past = parts.past
+        self._notifier = parts.notifier
+        self._access = parts.access
+        self._replica_queries = parts.replica_queries
+        self.machines = parts.machines
+        self._open_faults = parts.open_faults
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
         self._late_requests = LateRequests()

@@ -117,7 +117,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts = self._parts
         repeats = parts.shared.journal.events((events,), now)
         parts.past.repeats.store(events, repeats, now)
-        has_just_read, has_setting = parts.rereads.has_just_read(now), False
+        has_just_read = parts.rereads.has_just_read(now)
+        has_setting = False
         parts.rereads.last_cars.note_remote(events, now)
         parts.disputed_passages.on_events(events)
         if isinstance(events, PlainEntries) and not has_just_read:

@@ -76,7 +76,8 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     """Returns the parts, their mediator and the readiness checks."""
     parts = Parts()
     parts.shared = shared
-    reactions, readiness = Reactions(parts), Readiness(parts)
+    reactions = Reactions(parts)
+    readiness = Readiness(parts)
     _wire_membership(parts, reactions, readiness, now)
     _wire_replication(parts, reactions, readiness, now)
     _wire_lifecycle(parts, readiness, now)

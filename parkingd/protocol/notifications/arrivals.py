@@ -80,7 +80,8 @@ class Arrivals:
             return
         now_ms = self._shared.clock.cluster_time_ms(now)
         for line in lines:
-            plate, result = line.plate, _RESULTS.get(line.type)
+            plate = line.plate
+            result = _RESULTS.get(line.type)
             if (
                 plate
                 and result
@@ -122,7 +123,8 @@ class Arrivals:
         rights = self._shared.replica.state.rights_of(plate, now_ms)
         if rights.entry is None:
             return None
-        period, word = ticket_of(rights.entry), re.escape(recipient.marked)
+        period = ticket_of(rights.entry)
+        word = re.escape(recipient.marked)
         about = "; ".join(filter(None, (period.holder, period.group, period.reason)))
         if recipient.blocked and rights.is_blocked:
             return "blocked", about

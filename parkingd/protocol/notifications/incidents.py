@@ -133,7 +133,8 @@ class Incidents:
     def _time(self, key: str, age_ms: int, now_ms: int) -> None:
         """To a node that is cut off, every device seems dead. So a warning that began while this
         node was alone has to last again when a member is back."""
-        is_alone, incident = not self._shared.peers_in_lot(), self._known.get(key)
+        is_alone = not self._shared.peers_in_lot()
+        incident = self._known.get(key)
         if incident is None or now_ms - incident.seen_ms >= QUIET_MS:
             episodes = incident.episodes if incident else 0
             incident = _Incident(now_ms, now_ms, now_ms, is_alone, episodes=episodes)
@@ -155,13 +156,16 @@ class Incidents:
     ) -> News:
         """``omitted``: the key of a warning that this recipient does not get. ``settled``: the
         nodes that have finished their checks."""
-        news, time_ms = News(), self._shared.clock.cluster_time_ms(now)
+        news = News()
+        time_ms = self._shared.clock.cluster_time_ms(now)
         is_any_due = False
         for key, report in self.active.items():
-            incident, before = self._known[key], ledger.get(key)
+            incident = self._known[key]
+            before = ledger.get(key)
             began_ms = max(0, time_ms - (now.mono_ms - incident.began_ms))
             entry = LedgerEntry(report.code, report.witnesses, began_ms, time_ms, report.all_clear)
-            lasted_ms, keeps_returning = now.mono_ms - incident.since_ms, incident.episodes >= FLAPS
+            lasted_ms = now.mono_ms - incident.since_ms
+            keeps_returning = incident.episodes >= FLAPS
             if before is None:
                 is_due = self.has_lasted(key, now) and key != omitted
                 is_any_due |= is_due

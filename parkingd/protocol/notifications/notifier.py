@@ -111,7 +111,8 @@ class Notifier:
             self._serve(channel, site, now)
 
     def _exchange_reports(self, now: Now) -> None:
-        time_ms, old = self._shared.clock.cluster_time_ms(now), self._channels
+        time_ms = self._shared.clock.cluster_time_ms(now)
+        old = self._channels
         self._channels = {
             it: old.get(it)
             or Channel(it, Delivery(tag(it.secret, 13), time_ms), now.mono_ms + GRACE_MS)
@@ -161,7 +162,8 @@ class Notifier:
                 yield WarningKind.NOTIFICATION_PARTIAL.of(name=channel.recipient.name)
 
     def _serve(self, channel: Channel, site: Assessment, now: Now) -> None:
-        shared, news = self._shared, self._news(channel, site, now)
+        shared = self._shared
+        news = self._news(channel, site, now)
         has_news = not channel.refused.issuperset(news.entries)
         if has_news:
             if now.mono_ms - channel.news_ms > QUIET_MS:
@@ -221,7 +223,8 @@ class Notifier:
         return not channels or not all(map(self._is_failing, channels))
 
     def _arrivals_order(self, channel: Channel, now: Now) -> _Order | None:
-        own, until_ms = channel.report, self._shared.clock.cluster_time_ms(now) - REPORTED_MS
+        own = channel.report
+        until_ms = self._shared.clock.cluster_time_ms(now) - REPORTED_MS
         after_ms = max(own.arrivals_ms, own.known_ms - REPORTED_MS, until_ms - ARRIVAL_MS_MAX)
         cars = list(self.arrivals.between(channel.recipient, after_ms, until_ms))
         return _Order(channel, messages.about_cars(cars), arrivals_ms=until_ms) if cars else None
@@ -248,8 +251,10 @@ class Notifier:
 
     def on_result(self, result: Notified, now: Now) -> None:
         """Note a delivery, or plan its retry."""
-        shared, order = self._shared, self._orders.pop(result.number)
-        channel, time_ms = order.channel, shared.clock.cluster_time_ms(now)
+        shared = self._shared
+        order = self._orders.pop(result.number)
+        channel = order.channel
+        time_ms = shared.clock.cluster_time_ms(now)
         channel.in_flight -= 1
         is_delivered = result.is_partial or not result.error
         report = channel.report._replace(
@@ -272,7 +277,8 @@ class Notifier:
         self._exchange_reports(now)
         self._faults.registers.record(now)
         if order.message != messages.PING:
-            name, outcome = channel.recipient.name, result.error or "delivered"
+            name = channel.recipient.name
+            outcome = result.error or "delivered"
             shared.outbox.notice(Level.INFO, "notification", recipient=name, result=outcome)
         if result.number in self._tests:
             handle, _ = self._tests.pop(result.number)

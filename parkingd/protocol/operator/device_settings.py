@@ -206,7 +206,8 @@ def _change(
     before, after = dict(_flat(old or {})), dict(_flat(new))
     words = []
     for key in after | before:
-        was, becomes = before.get(key), after.get(key)
+        was = before.get(key)
+        becomes = after.get(key)
         if was == becomes:
             continue
         if becomes is None:

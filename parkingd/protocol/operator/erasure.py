@@ -61,7 +61,8 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
     found = _findings(state, keys, len(listed), command.lines)
-    dots, now_ms = [], shared.event_time_ms(now)
+    dots = []
+    now_ms = shared.event_time_ms(now)
     for key in keys:
         if key == without_region(plate) and not region_of(plate):
             value = max(state.clock.last, from_ms(now_ms))

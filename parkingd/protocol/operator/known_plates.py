@@ -160,7 +160,8 @@ class KnownPlates:
         return Change((), tuple(write.created), tuple(warnings), f"{new} has the entry of {old}")
 
     def _remove(self, write: ListWrite, command: UnlistPlate, now_ms: int) -> Change | Failure:
-        key, plates = normalise_plate(command.plate), self._shared.replica.state.plate_list
+        key = normalise_plate(command.plate)
+        plates = self._shared.replica.state.plate_list
         if key is None:
             return invalid_plate(command.plate)
         if not (known := plates.entries_matching(key)):
@@ -185,7 +186,8 @@ class KnownPlates:
     def pages(self, group: str, now: Now) -> Iterator[PlateList]:
         """The plates with a period of this group, or all plates, in pages. Expired entries are
         listed until an operator removes them, or until they give way."""
-        plates, now_ms = self._shared.replica.state.plate_list, self._shared.event_time_ms(now)
+        plates = self._shared.replica.state.plate_list
+        now_ms = self._shared.event_time_ms(now)
         entries = plates.counting(now_ms)
         if group:
             entries = [

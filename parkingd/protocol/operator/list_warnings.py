@@ -49,7 +49,8 @@ def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[st
 
 def _keeps_earlier(write: PlateWrite, now_ms: int) -> bool:
     """A merging write that extends the ticket from its very end has asked for the earlier part."""
-    start_ms, first = min((it.start for it in write.rows), default=0), write.after[0]
+    start_ms = min((it.start for it in write.rows), default=0)
+    first = write.after[0]
     if not write.before or start_ms <= max(now_ms, first.start):
         return False
     is_extension = any(it.end == start_ms for it in with_renewals(write.after)[:-1])

@@ -168,7 +168,8 @@ class ListWrite:
 
         Every period after a changed one is written again, because the later of two entries may
         hide the other. For that reason an entry from a fast clock is written again too."""
-        known, present = self._plates.of(key), self._plates.periods(key, self._now_ms)
+        known = self._plates.of(key)
+        present = self._plates.periods(key, self._now_ms)
         if len(known) == len(present) and list(map(ticket_of, present)) == periods:
             return False
         kept: list[Listed] = []

@@ -138,7 +138,8 @@ class LotSettings:
         return outcome
 
     def _effect_on_list(self, key: str, value: str, now: Now) -> str | None:
-        state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
+        state = self._shared.replica.state
+        now_ms = self._shared.event_time_ms(now)
         if key == TIME_ZONE and value != NO_ZONE:
             entries = (it for it in state.plate_list.entries.values() if not is_over(it, now_ms))
             count = len({it[PLATE] for it in entries if _differs(it, value)})
@@ -187,7 +188,8 @@ class LotSettings:
         """Record the pulse. `lanes` sends it."""
         if not self._has_barrier(command.gate):
             return no_barrier(command.gate)
-        key, what = pulse_key(command.gate), f"gate {command.gate}: the barrier has got its pulse"
+        key = pulse_key(command.gate)
+        what = f"gate {command.gate}: the barrier has got its pulse"
         outcome = self._set(command, ((key, 1),), None, now, (SettingChange(key, 0, 1),))
         if not isinstance(outcome, Change):
             return outcome
@@ -196,7 +198,8 @@ class LotSettings:
         return replace(outcome, what=what, settings=())
 
     def _dismiss(self, command: DismissDriver, now: Now) -> Outcome:
-        state, key = self._shared.replica.state, dismissal_key(command.gate)
+        state = self._shared.replica.state
+        key = dismissal_key(command.gate)
         effect = repeated(state, command.request, VERB_SET, key.upper())
         if effect is None:
             return dismiss_driver(self._shared, command, now)
@@ -265,11 +268,13 @@ class LotSettings:
         old = self._record.thresholds
         clear = command.clear
         if command.key == ALMOST_FULL:
-            at, key = old.almost_full, "almostfullclear"
+            at = old.almost_full
+            key = "almostfullclear"
             clear = clear or max(1, command.percent - (at - old.almost_full_clear))
             wanted = old._replace(almost_full=command.percent, almost_full_clear=clear)
         else:
-            at, key = old.full, "fullclear"
+            at = old.full
+            key = "fullclear"
             clear = clear or max(1, command.percent - (at - old.full_clear))
             wanted = old._replace(full=command.percent, full_clear=clear)
         error = wanted.validation_error()

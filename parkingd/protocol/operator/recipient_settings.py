@@ -16,11 +16,14 @@ def change_recipient(
     """Validate and mint."""
     names = {it.name for it in shared.replica.state.metadata.devices.recipients}
     if isinstance(command, RemoveRecipient):
-        name, text, what = command.name, "", "is removed"
+        name = command.name
+        text = ""
+        what = "is removed"
         if name not in names:
             return no_recipient(name)
     else:
-        name, text = command.recipient.name, stored_form(command.recipient)
+        name = command.recipient.name
+        text = stored_form(command.recipient)
         what = f"({command.recipient.kind}) is {'replaced' if name in names else 'added'}"
         if len(names | {name}) > RECIPIENTS_MAX:
             reason = f"a car park has at most {RECIPIENTS_MAX} recipients"

@@ -20,7 +20,8 @@ def refusal_of_click(shared: NodeContext, command: AtGate, now: Now) -> Failure 
         return None
     if command.request and shared.replica.state.stays.request_effect(command.request):
         return None  # A retry gets the response of the first attempt.
-    cars, now_ms = shared.journal.gate_cars(), shared.clock.cluster_time_ms(now)
+    cars = shared.journal.gate_cars()
+    now_ms = shared.clock.cluster_time_ms(now)
     if not cars.is_replaced(command.gate, command.waiting, command.denied_ms or 0, now_ms):
         return None
     reason = f"{command.waiting} no longer waits at gate {command.gate}: nothing was done"

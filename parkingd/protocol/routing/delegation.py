@@ -313,14 +313,17 @@ class Delegation:
         transit_ms = shared.transit_ms(sender, request.wall_ms, now)
         if transit_ms > shared.settings.forward_retry_ms:
             return None
-        key, sent_ms = (sender.name, request.request), now.mono_ms - transit_ms
+        key = (sender.name, request.request)
+        sent_ms = now.mono_ms - transit_ms
         is_new = key not in self._handles
         if is_new:
             if len(self._accepted) >= DELEGATED_MAX:
                 return None
             self._handles[key] = -shared.next_nonce()
-        handle, command = self._handles[key], command_of(request, sent_ms)
-        self._accepted[handle], self._keys[handle] = (sender.link, request.nonce), key
+        handle = self._handles[key]
+        command = command_of(request, sent_ms)
+        self._accepted[handle] = (sender.link, request.nonce)
+        self._keys[handle] = key
         if not isinstance(command, Reading):
             self._sent_ms[handle] = sent_ms
         return Accepted(handle, command, sent_ms + request.remaining_ms) if is_new else None

@@ -155,7 +155,8 @@ class ExitQueue:
         for event in events:
             body = event.body
             if isinstance(body, ExitEvent) and body.request is not None:
-                plate, left_ms = body.raw or body.plate, physical_ms(event.time)
+                plate = body.raw or body.plate
+                left_ms = physical_ms(event.time)
                 if self.enqueue(RecordExit(plate, body.gate, body.request, left_ms), now) is None:
                     return False
         return True

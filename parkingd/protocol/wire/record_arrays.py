@@ -207,7 +207,8 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
     columns = [checks.array(column, CHUNK_RECORDS_MAX, "column") for column in group[1 : count + 1]]
     if len(set(map(len, columns))) != 1 or not columns[0]:
         raise checks.malformed("columns of unequal length")
-    last, bound = len(table) - 1, checks.TIME_MAX
+    last = len(table) - 1
+    bound = checks.TIME_MAX
     columns[origin] = tuple(
         [table[checks.integer(it, 0, last, "origin")] for it in columns[origin]]
     )

@@ -378,7 +378,8 @@ def _refuse_foreign_directory(path: Path) -> None:
 
 
 def _unusable(path: Path, error: OSError) -> ConfigError:
-    file, user = Path(error.filename or path), os.geteuid()
+    file = Path(error.filename or path)
+    user = os.geteuid()
     is_denied = error.errno == errno.EACCES and file.parent == path and os.path.exists(file)
     if is_denied and file.stat().st_uid != user == path.stat().st_uid:
         hint = f"give it to the daemon's user: sudo chown {user} {shlex.quote(str(file))}"

@@ -34,7 +34,8 @@ def insert_rows(
     upsert: str = "",
 ) -> None:
     """Insert rows, all of the width of the table. Raises sqlite3.Error."""
-    width, room = len(rows[0]), row_capacity(len(rows))
+    width = len(rows[0])
+    room = row_capacity(len(rows))
     padding = [0] * (width * (room - len(rows)))
     values = [*chain.from_iterable(rows), *padding, len(rows)]
     connection.execute(_insert_sql(table, width, room, on_conflict, upsert), values)

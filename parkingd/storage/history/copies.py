@@ -75,7 +75,9 @@ class Copies:
 
     def take(self, page: TakePage) -> Steps[Taken]:
         """Store the lines of this page, and then merge the counts of its complete quarters."""
-        counter, quarters, taken = self._counter, self._quarters, 0
+        counter = self._counter
+        quarters = self._quarters
+        taken = 0
         counter.oldest_ms = page.oldest_ms
         counter.erased.add(page.erased)
         counter.new_copies.clear()
@@ -110,7 +112,8 @@ class Copies:
     def _reopen_if_complete(self, quarter: int) -> None:
         """Count a closed quarter from its lines again, if it has as many as its counts include. A
         fast clock, here or at a member, closes quarters that have not expired."""
-        connection, old = self._connection, self._quarters.get(quarter)
+        connection = self._connection
+        old = self._quarters.get(quarter)
         stored_lines = shared_lines.count_in_quarter(connection, quarter, counted_seq(connection))
         if stored_lines >= old.counts.lines:
             counts = old.counts._replace(is_closed=False)

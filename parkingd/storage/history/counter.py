@@ -181,10 +181,14 @@ class Counter:
 
     def _count(self, quarter: int) -> Steps[bool]:
         """Count a quarter. False: it has new repeats, and must be counted again."""
-        dirty, counted = self._quarters.get(quarter).dirty, counted_seq(self._connection)
-        begins_ms, count = quarter * QUARTER_MS, COUNT_FACTOR * STEP_LINES
+        dirty = self._quarters.get(quarter).dirty
+        counted = counted_seq(self._connection)
+        begins_ms = quarter * QUARTER_MS
+        count = COUNT_FACTOR * STEP_LINES
         after = begins_ms - TWIN_MS, shared_lines.FIRST_COPY
-        tally, twins, has_twins = Tally(QuarterCounts()), Twins(), False
+        tally = Tally(QuarterCounts())
+        twins = Twins()
+        has_twins = False
         known = self._known_lines(begins_ms)
         until_ms = begins_ms if known else begins_ms + QUARTER_MS
         while True:

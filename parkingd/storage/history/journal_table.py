@@ -93,7 +93,8 @@ def _row(line: Occurrence, suffix: str) -> LineRow:
     """The row of the table."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     replica = replica and signed(replica)
-    id_, text = request and bytearray(request), _detail_text(detail) + suffix
+    id_ = request and bytearray(request)
+    text = _detail_text(detail) + suffix
     return seq, at_ms, type_, plate, gate, member, replica, event, reason, id_, text
 
 
@@ -272,7 +273,8 @@ def _with_plates(
             f" (SELECT * FROM journal WHERE seq > ? ORDER BY seq LIMIT {LINES_READ_MAX})",
             (after,),
         ).fetchone()
-        stored, keys = set((text or "").split()), [key for key, _ in lines.until]
+        stored = set((text or "").split())
+        keys = [key for key, _ in lines.until]
         plates = set(erased_among(stored, keys))
         if not (text or "").isascii():
             bare = erased_among(set(map(without_region, stored)), keys)

@@ -55,7 +55,8 @@ class LatestLines:
 
     def read(self) -> Steps[tuple[tuple[Occurrence, ...], frozenset[str]]]:
         """The latest lines, newest first, and the request ids for which a barrier has failed."""
-        connection, ranges = self._connection, _seq_ranges(self._connection)
+        connection = self._connection
+        ranges = _seq_ranges(self._connection)
         for (first, last), scanned in zip(ranges, self._scanned, strict=True):
             for block in _blocks(max(first, scanned + 1), last):
                 self._scan(*block)
@@ -89,7 +90,8 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
         if plates:
             blocks.append((newest_ms, first, last, plates))
         yield
-    search, count = PlateSearch(query.text), query.limit + 1
+    search = PlateSearch(query.text)
+    count = query.limit + 1
     blocks.sort(reverse=True)
     seqs: list[int] = []
     for match in MATCHES:

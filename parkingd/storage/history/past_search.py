@@ -50,8 +50,10 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     elif query.manual:
         conditions.append(f"{_MANUAL_GATE} IS NOT NULL")
     conditions += [f"({', '.join(_KEY)}) {beyond} (?, ?, ?)", "at_ms BETWEEN ? AND ?"]
-    where, order = " AND ".join(conditions), ", ".join(f"{it} {direction}" for it in _KEY)
-    since_ms, until_ms = query.filter.since_ms or 0, query.filter.until_ms
+    where = " AND ".join(conditions)
+    order = ", ".join(f"{it} {direction}" for it in _KEY)
+    since_ms = query.filter.since_ms or 0
+    until_ms = query.filter.until_ms
     until_ms = journal_table.TIME_MS_MAX if until_ms is None else until_ms
     start_ms, end_ms = (until_ms, since_ms) if is_back else (since_ms - 1, until_ms)
     at_ms, origin, number = query.after or (start_ms, 0, 0)

@@ -318,7 +318,9 @@ def last_copy(connection: sqlite3.Connection) -> int:
 def line_of(line: Occurrence) -> Line:
     """The stored form of a line that has an origin."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
-    id_, origin, number = (request or b"").hex().upper(), signed(replica or 0), event or -seq
+    id_ = (request or b"").hex().upper()
+    origin = signed(replica or 0)
+    number = event or -seq
     details = cast("dict[str, str | int | None]", dict(detail))
     return Line(seq, at_ms, type_, plate, gate, member, origin, number, reason, id_, details)
 
@@ -331,7 +333,8 @@ def renumbered(lines: Sequence[_Row], first: int) -> list[_Row]:
 def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occurrence:
     """The inverse of `line_of`, with another seq and without some details."""
     _, at_ms, type_, plate, gate, member, replica, number, reason, request, detail = line
-    id_, origin = bytes.fromhex(request) or None, unsigned(replica)
+    id_ = bytes.fromhex(request) or None
+    origin = unsigned(replica)
     details = tuple(detail.items())
     if not detail.keys().isdisjoint(without):
         details = tuple([it for it in details if it[0] not in without])

@@ -271,7 +271,8 @@ class Database:
     def _load_runs(self) -> Iterator[Run]:
         """The runs of the log, sorted by origin (as an unsigned number) and seq. Small neighbouring
         runs are joined."""
-        origin, first = -1, 0
+        origin = -1
+        first = 0
         events: list[bytes] = []
         for condition, shift in (("origin >= 0", 0), ("origin < 0", 2 * SIGN)):
             for row_origin, row_first, row_last, packed in self.connection.execute(
@@ -283,7 +284,9 @@ class Database:
                 if not adjoins or len(events) + len(more) > LOADED_RUN_EVENTS_MAX:
                     if events:
                         yield Run(origin, first, tuple(events))
-                    origin, first, events = row_origin + shift, row_first, []
+                    origin = row_origin + shift
+                    first = row_first
+                    events = []
                 events += more
         if events:
             yield Run(origin, first, tuple(events))
@@ -505,7 +508,8 @@ class Database:
 
     def _write_records(self) -> None:
         for replica, records in self._records.items():
-            origin, items = signed(replica), records.items()
+            origin = signed(replica)
+            items = records.items()
             if None in records.values():
                 self._delete("record", [seq for seq, packed in items if packed is None], origin)
             self.put_rows(

@@ -89,7 +89,8 @@ def _open_pages(path: Path) -> Iterator[tuple[set[int], ReadPage]]:
 
 def _page_size(file: BinaryIO) -> int:
     """The size that the header names. If that is damaged, the size that finds more pages."""
-    header, end = read_at(file, 0, _FILE_HEADER_BYTES), file.seek(0, 2)
+    header = read_at(file, 0, _FILE_HEADER_BYTES)
+    end = file.seek(0, 2)
     named = int.from_bytes(header[16:18], "big")
     if header.startswith(_MAGIC) and named in PAGE_SIZES:
         return named
@@ -102,7 +103,8 @@ def _page_size(file: BinaryIO) -> int:
 
 def _rows_of_tree(root: bytes, read: ReadPage) -> Iterator[Row]:
     """The rows of the b-tree below this page, in no particular order."""
-    pages, seen = [root], set[int]()
+    pages = [root]
+    seen = set[int]()
     while pages:
         page = pages.pop()
         cells = _cell_offsets(page)
@@ -140,7 +142,8 @@ def _cell_offsets(page: bytes) -> tuple[int, ...] | None:
     """Where the cells of a b-tree page begin; None unless the page has a plausible header."""
     if page[0] not in _HEADER_BYTES:
         return None
-    header, (count, content) = _HEADER_BYTES[page[0]], struct.unpack_from(">HH", page, 3)
+    header = _HEADER_BYTES[page[0]]
+    (count, content) = struct.unpack_from(">HH", page, 3)
     if not header + 2 * count <= content <= len(page):
         return None
     cells = struct.unpack_from(f">{count}H", page, header)
@@ -175,7 +178,8 @@ def _rows_of_page(page: bytes, read: ReadPage) -> Iterator[Row]:
 
 def _search_cells(page: bytes, read: ReadPage) -> Iterator[Row]:
     """The cells of a page whose header is lost: try each offset."""
-    offset, end = 0, len(page.rstrip(b"\0"))
+    offset = 0
+    end = len(page.rstrip(b"\0"))
     while offset < end:
         found = _cell(page, offset, read, has_rowid=False) or _cell(
             page, offset, read, has_rowid=True
@@ -196,7 +200,8 @@ def _cell(page: bytes, offset: int, read: ReadPage, *, has_rowid: bool) -> tuple
         if size > _PAYLOAD_BYTES_MAX or start + sum(map(_size_of, types)) != size:
             return None
         local = _local_bytes(size, len(page), has_rowid=has_rowid)
-        payload, end = bytearray(page[offset : offset + local]), offset + local
+        payload = bytearray(page[offset : offset + local])
+        end = offset + local
         link = page[end : end + 4]
         while len(payload) < size and any(link):
             overflow = read(int.from_bytes(link, "big"))

@@ -68,7 +68,8 @@ def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None
 
 
 def _lot_in(meta_rows: Iterable[Row]) -> LotMetadata | None:
-    packed, state = {row[0]: row[1] for row in meta_rows}.get(META_LOT_METADATA), LotState()
+    packed = {row[0]: row[1] for row in meta_rows}.get(META_LOT_METADATA)
+    state = LotState()
     if not isinstance(packed, bytes):
         return None
     try:

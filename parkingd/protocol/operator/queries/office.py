@@ -114,7 +114,8 @@ class OfficeQueries:
 
     def view(self, now: Now) -> OfficeView:
         """The state now."""
-        reports, rows = self._reports, self._gates.rows(now)
+        reports = self._reports
+        rows = self._gates.rows(now)
         urls = {it.node: it.state.url for it in self._exchange.reports(OfficeAddress)}
         return OfficeView(
             reports.lot(now) if self._shared.has_lot else None,
@@ -127,10 +128,12 @@ class OfficeQueries:
 
     def _lane(self, gate: int) -> LaneFacts:
         record = self._shared.replica.state.metadata
-        lane, event = record.devices.gates.get(gate), record.setting_event(gate_key(gate))
+        lane = record.devices.gates.get(gate)
+        event = record.setting_event(gate_key(gate))
         by = since_ms = None
         if event is not None and isinstance(event.body, Setting):
-            by, since_ms = event.body.by or record.name_of(event.origin), physical_ms(event.time)
+            by = event.body.by or record.name_of(event.origin)
+            since_ms = physical_ms(event.time)
         return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
 
     def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
@@ -154,7 +157,8 @@ class OfficeQueries:
         the journal has found, and when each was last at a gate. ``named``: by `search_texts`."""
         if not text:
             return [(key, named[key]) for key in ranked(named, {})]
-        state, search = self._shared.replica.state, PlateSearch(text)
+        state = self._shared.replica.state
+        search = PlateSearch(text)
         matches = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
         times_ms = {it: stay_since_ms(stay) for it in matches for stay in state.stays.seen(it)}
         times_ms |= seen_ms
@@ -192,7 +196,8 @@ class OfficeQueries:
 
     def alike(self, key: str, now: Now) -> list[str]:
         """A few listed plates that this one resembles: blocked ones, then the most similar."""
-        state, now_ms = self._shared.replica.state, self._shared.clock.cluster_time_ms(now)
+        state = self._shared.replica.state
+        now_ms = self._shared.clock.cluster_time_ms(now)
         similar = state.plate_list.similar_plates(key)
         blocked_first = sorted(similar, key=lambda it: not state.rights_of(it, now_ms).is_blocked)
         return blocked_first[:ALIKE_MAX]

@@ -75,7 +75,8 @@ class ReplicaQueries:
     def ask(self, handle: int, deadline_ms: int, now: Now) -> None:
         """Query the live members, and respond when all have answered or time runs out."""
         shared = self._shared
-        nonce, peers = shared.next_nonce(), shared.peers_in_lot()
+        nonce = shared.next_nonce()
+        peers = shared.peers_in_lot()
         deadline_ms = min(deadline_ms, now.mono_ms + REFRESH_MS)
         waiting = {member.name for member in peers}
         self.refreshes[nonce] = Refresh(handle, deadline_ms, waiting, self._own(now))
@@ -125,13 +126,15 @@ class ReplicaQueries:
 
     def _own(self, now: Now) -> _Known:
         replica = self._shared.replica
-        context, checksum = replica.shown_context().copy(), replica.state.list_checksum()
+        context = replica.shown_context().copy()
+        checksum = replica.state.list_checksum()
         report = ContextReport(context, replica.shown_root(), checksum, now.mono_ms)
         return _Known(self._shared.settings.name, ALIVE, replica.id, context, report)
 
     def _members(self, own: _Known, now: Now) -> list[_Known]:
         """The other nodes, except those that have gone and that nobody waits for."""
-        state, states = self._shared.replica.state, self._attendance.states(now)
+        state = self._shared.replica.state
+        states = self._attendance.states(now)
         ids = {member.name: member.replica for member in self._attendance.reached()}
         ids |= {each.name: each.replica for each in self._attendance.unreached(now)}
         found = []
