@@ -19,7 +19,14 @@ from parkingd.devices.barriers.drivers import Driver, driver_of
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.mqtt_relay import MqttCommand, MqttRelay, without_broker
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.api.effects import DeviceOrder, Pulse, SignOrder
+from parkingd.protocol.api.effects import (
+    CheckSign,
+    DeviceOrder,
+    LightLamp,
+    Pulse,
+    ShowNumber,
+    SignOrder,
+)
 from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
@@ -80,8 +87,7 @@ class BarrierService:
                 self._workers.pop(gone).close()
         if isinstance(order, SignOrder):
             if (sign := devices.signs.get(order.name)) is not None:
-                result = partial(EndpointChecked, sign.name)
-                self._start(sign, order.value, order.not_after_ms, result)
+                self._start_sign(sign, order)
             return
         relay = self._commands.get(order.gate) or devices.barrier(order.gate)
         answer = partial(BarrierAnswered, order.number)
@@ -107,6 +113,16 @@ class BarrierService:
         if isinstance(device, Relay) and device.kind == MQTT:
             return MqttRelay(device, self._send_mqtt)
         return driver_of(device)
+
+    def _start_sign(self, sign: Relay | Display, order: SignOrder) -> None:
+        result = partial(EndpointChecked, sign.name)
+        match order:
+            case ShowNumber():
+                self._start(sign, order.number, order.not_after_ms, result)
+            case LightLamp():
+                self._start(sign, order.length_ms, order.not_after_ms, result)
+            case CheckSign():
+                self._start(sign, None, order.not_after_ms, result)
 
     def _start(self, device: Device, value: int | None, not_after_ms: int, result: Result) -> None:
         if device not in self._workers:

@@ -236,15 +236,32 @@ class CheckBarrier(NamedTuple):
     number: int
 
 
-class SignOrder(NamedTuple):
-    """Write or read a sign once. One `facts.EndpointChecked` follows."""
+class ShowNumber(NamedTuple):
+    """Write a number to a display, once."""
 
     name: str
-    """A key of `Devices.signs`."""
-    value: int | None
-    """The number of a display, or the milliseconds for which a lamp is lit. None: only read."""
+    number: int
     not_after_ms: int
-    """As in `Pulse`."""
+
+
+class LightLamp(NamedTuple):
+    """Light a lamp. Its relay switches it off after ``length_ms``."""
+
+    name: str
+    length_ms: int
+    not_after_ms: int
+
+
+class CheckSign(NamedTuple):
+    """Read a display or a lamp without changing it."""
+
+    name: str
+    not_after_ms: int
+
+
+SignOrder: TypeAlias = ShowNumber | LightLamp | CheckSign
+"""An order for the sign whose key in `Devices.signs` is ``name``. It must not be sent after the
+monotonic time ``not_after_ms``. One `facts.EndpointChecked` follows."""
 
 
 class Notify(NamedTuple):

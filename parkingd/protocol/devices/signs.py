@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.lot.devices import Display, Relay
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.effects import SignOrder
+from parkingd.protocol.api.effects import CheckSign, LightLamp, ShowNumber
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.api.outcomes import Lot
 from parkingd.protocol.context.node_context import NodeContext
@@ -98,7 +98,13 @@ class Signs:
                 interval_ms = READ_MS if value is None else RENEW_MS
                 self._ordered[sign] = _Ordered(value, now.mono_ms + interval_ms)
                 not_after_ms = now.mono_ms + START_MS + sign.handshake_ms
-                self._shared.outbox.barriers.append(SignOrder(name, value, not_after_ms))
+                orders = self._shared.outbox.barriers
+                if value is None:
+                    orders.append(CheckSign(name, not_after_ms))
+                elif isinstance(sign, Relay):
+                    orders.append(LightLamp(name, value, not_after_ms))
+                else:
+                    orders.append(ShowNumber(name, value, not_after_ms))
 
     def _free(self, now: Now) -> int:
         lot = self._read_lot(now)

@@ -6,6 +6,7 @@ import pytest
 
 from parkingd.protocol.api.commands import SetMode
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.api.effects import CheckSign, SignOrder
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
 from tests.support.scripted import Box, Stage
@@ -17,15 +18,24 @@ signs.lamp = { kind = "shelly", host = "lamp" }
 """
 
 
+def value_of(order: SignOrder) -> int | None:
+    """What the order writes; None for a read."""
+    if isinstance(order, CheckSign):
+        return None
+    return order.length_ms if order.name == "lamp" else order.number
+
+
 class Street:
     """Three nodes with two spaces, and the orders that their signs get."""
 
     def __init__(self) -> None:
         self.stage = Stage()
         self.boxes = self.stage.found("a", "b", "c", spaces=2)
-        self.orders: list[tuple[str, str, int | None, int]] = []
+        self.orders: list[tuple[str, str, int | None]] = []
         for box in self.boxes:
-            box.on_order = lambda box, order: self.orders.append((box.name, *order))
+            box.on_order = lambda box, order: self.orders.append(
+                (box.name, order.name, value_of(order))
+            )
         self.stage.pass_ms(10_000)
         apply(self.boxes[0], FILE)
 
@@ -100,7 +110,7 @@ def test_a_lamp_that_refuses_the_login_is_tried_again_only_for_a_car() -> None:
 
     def refuse(box, order):
         if order.name == "lamp":
-            values.append(order.value)
+            values.append(value_of(order))
             box.observe(EndpointChecked("signs.lamp", BarrierFault.UNAUTHORIZED))
 
     a.on_order = refuse

@@ -171,4 +171,4 @@ def test_a_node_that_defers_writes_the_signs(site: list[Box]) -> None:
     a.on_order = lambda _, order: orders.append(order)
     switch_on([a])
     assert not serves(a)
-    assert [order.value for order in orders] == [a.node.state.free]
+    assert [order.number for order in orders] == [a.node.state.free]
