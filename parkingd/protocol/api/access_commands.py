@@ -72,7 +72,8 @@ class AddUser(Attributed):
 
 @dataclass(frozen=True, slots=True)
 class LinkUser(AddUser):
-    """The same, in place of every account of this name. Without a role it keeps the old one."""
+    """Create an account that replaces every account of this name. If no role is given, the old role
+    stays."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,5 +116,5 @@ AccessChange: TypeAlias = (
     | SignOut
     | ConfirmAccess
 )
-"""Performed by `AccessChanges.perform`."""
+"""The commands that change tokens and accounts. `AccessChanges.perform` performs them."""
 AccessCommand: TypeAlias = AccessChange | AccessRead

@@ -44,7 +44,7 @@ NAME_RULE: Final = (
     f"a name has 1 to {access.NAME_LENGTH_MAX} letters, digits and ._@- and begins with a letter or"
     f" digit; {access.TERMINAL} is reserved"
 )
-"""For tokens and accounts."""
+"""The rule for the names of tokens and accounts, as an error shows it."""
 
 LONG_PLATE_SHOWN: Final = 32
 """The number of characters of an overlong plate that a response echoes."""
@@ -57,7 +57,7 @@ class Number(NamedTuple):
     high: int
 
     def check(self, value: object, where: str) -> int:
-        """Raises UsageError."""
+        """Return the value if it is valid. Raises UsageError."""
         if type(value) is not int or not self.low <= value <= self.high:
             raise UsageError(
                 Coded(
@@ -76,7 +76,7 @@ class Choice(NamedTuple):
     words: tuple[str, ...]
 
     def check(self, value: object, where: str) -> str:
-        """Raises UsageError."""
+        """Return the value if it is valid. Raises UsageError."""
         if not isinstance(value, str) or value not in self.words:
             raise UsageError(f"{where} is not one of {', '.join(self.words)}")
         return value
@@ -89,7 +89,7 @@ class Text(NamedTuple):
     length_max: int | None
     check: Callable[[object, str], str]
     example: str = ""
-    """For the schema of a text that has a syntax."""
+    """An example for the schema, if the text has a syntax."""
 
 
 Form: TypeAlias = Literal[
@@ -101,7 +101,7 @@ class Encoded(NamedTuple):
     """A value that the HTTP API encodes differently from the control socket."""
 
     form: Form | None
-    """None: the HTTP API has no encoding for it."""
+    """How the HTTP API encodes the value; None if the API does not have it."""
     check: Callable[[object, str], object]
 
 
@@ -127,7 +127,7 @@ def required(name: str, type_: ValueType, about: str = "", field: str = "") -> A
 
 
 def nonempty_text(length_max: int) -> Text:
-    """1 to ``length_max`` characters."""
+    """The type of a text of 1 to ``length_max`` characters."""
 
     def check(value: object, where: str) -> str:
         if not isinstance(value, str) or not 1 <= len(value) <= length_max:
@@ -138,7 +138,7 @@ def nonempty_text(length_max: int) -> Text:
 
 
 def check_text(value: object, where: str, length_max: int = RAW_LENGTH_MAX) -> str:
-    """At most ``length_max`` characters."""
+    """Check that the value is a text of at most ``length_max`` characters."""
     if not isinstance(value, str) or len(value) > length_max:
         raise UsageError(
             Coded(
@@ -151,7 +151,7 @@ def check_text(value: object, where: str, length_max: int = RAW_LENGTH_MAX) -> s
 
 
 def check_list(value: object, length_max: int, where: str) -> list[object]:
-    """At most ``length_max`` items, which are not checked yet."""
+    """Check that the value is a list of at most ``length_max`` items. The items are not checked."""
     if not isinstance(value, list) or len(value) > length_max:
         raise UsageError(f"{where} is not a list of at most {length_max} items")
     return value
@@ -165,7 +165,8 @@ def check_request_id(value: object, where: str) -> bytes:
 
 
 def _passage(value: object, where: str) -> str | bytes:
-    """Text from a client, or the hash that the camera endpoint has made."""
+    """Check the id of a passage: a text from a client, or the hash that the camera endpoint has
+    made."""
     if isinstance(value, bytes):
         return check_request_id(value, where)
     return nonempty_text(PASSAGE_LENGTH_MAX).check(value, where)
@@ -180,7 +181,7 @@ def _plate(value: object, where: str) -> str:
 
 
 def _search_text(value: object, where: str) -> str:
-    """No note is longer than the part that is kept."""
+    """Check a search text, and cut it to the greatest length that a note can have."""
     return value[:TEXT_LENGTH_MAX] if isinstance(value, str) else check_text(value, where)
 
 

@@ -85,7 +85,7 @@ class Track:
     """What a camera has read with too little confidence."""
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
-    """`CameraLanes.screen` sets it."""
+    """What earlier readings of this car have led to. `CameraLanes.screen` sets it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +98,7 @@ class RecordExit:
     time_ms: int | None = None
     """Wall milliseconds at which it left; None: the time of the request."""
     asked_ms: int | None = None
-    """As for an entry."""
+    """The time of the client's first attempt, in monotonic milliseconds; None: now."""
     passage: Passage | None = None
     by: str = ""
     guess: str | None = None
@@ -119,7 +119,8 @@ class AskToEnter:
     """For a delegated request: since when a hung disk has blocked it, in monotonic milliseconds."""
     passage: Passage | None = None
     guess: str | None = None
-    """As for `Track`. It is judged only if it is a denied plate."""
+    """What a camera has read with too little confidence. It affects the decision only if it is a
+    denied plate."""
     by: str = ""
     read_ms: int | None = None
     """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
@@ -137,7 +138,7 @@ class BackOut:
     time_ms: int | None = None
     """Wall milliseconds at which it turned back; None: the time of the request."""
     asked_ms: int | None = None
-    """As for an entry."""
+    """The time of the client's first attempt, in monotonic milliseconds; None: now."""
     passage: Passage | None = None
     by: str = ""
     is_entry: bool | None = None
@@ -230,10 +231,10 @@ class SetGroupSpaces(Attributed):
 
     group: str
     spaces: int
-    """0: none."""
+    """The number of reserved spaces; 0 removes the reservation."""
     request: bytes | None
     current: int | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -244,7 +245,7 @@ class SetInside(Attributed):
     inside: int
     request: bytes | None
     current: int | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -255,7 +256,7 @@ class SetGates(Attributed):
     gates: int
     request: bytes | None
     current: int | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -270,7 +271,7 @@ class SetThreshold(Attributed):
     """The percentage below which the state ends. None: keep its distance from ``percent``."""
     request: bytes | None
     current: int | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -282,7 +283,7 @@ class SetRule(Attributed):
     value: int | str
     request: bytes | None
     current: int | str | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -296,7 +297,7 @@ class SetMode(Attributed):
     request: bytes | None
     reason: str = ""
     current: str | None = None
-    """As `SetSpaces.current`."""
+    """The value that the setting must have for the change to happen; None: any value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -319,7 +320,8 @@ class PulseGate(Attributed):
     reason: str = ""
     waiting: str | None = None
     denied_ms: int | None = None
-    """As in `DismissDriver`."""
+    """``waiting`` and ``denied_ms`` name the denial that the attendant acts on: see
+    `DismissDriver`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -351,7 +353,7 @@ class DeviceTables(NamedTuple):
     """The content of a file of devices, as the texts of `core.lot.texts`."""
 
     tables: Mapping[str, str] | None = None
-    """They replace all tables. None: the tables stay."""
+    """The tables that replace all present ones; None leaves the tables unchanged."""
     passwords: Mapping[str, str] = {}
     """The sealed passwords that are new."""
     warnings: tuple[str, ...] = ()
@@ -397,7 +399,8 @@ class LetIn(Attributed):
     reason: str = ""
     waiting: str | None = None
     denied_ms: int | None = None
-    """As in `DismissDriver`."""
+    """``waiting`` and ``denied_ms`` name the denial that the attendant acts on: see
+    `DismissDriver`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -429,7 +432,7 @@ class ListPlate(Attributed):
     period_ms: int | None = None
     """Edit the period that governs at this time, instead of adding one."""
     replaces_all: bool = False
-    """See `tickets.written`."""
+    """Whether the plate's other periods are dropped: see `tickets.written`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -442,7 +445,7 @@ class MoveTicket(Attributed):
 
 @dataclass(frozen=True, slots=True)
 class ListPlates(Attributed):
-    """The same for at most `limits.IMPORT_ROWS_MAX` plates."""
+    """Add or update the entries of up to `limits.IMPORT_ROWS_MAX` known plates. Idempotent."""
 
     rows: tuple[ListRow, ...]
 
@@ -490,7 +493,7 @@ class WaitFor:
 
 @dataclass(frozen=True, slots=True)
 class ImportRows(Attributed):
-    """At most `limits.IMPORT_ROWS_MAX` rows."""
+    """Import up to `limits.IMPORT_ROWS_MAX` past entries and exits."""
 
     rows: tuple[ImportRow, ...]
 
@@ -510,7 +513,7 @@ class Backup(NamedTuple):
 
     path: str | None
     copy: str | None = None
-    """From the previous part; None makes a new copy."""
+    """The id of the copy, from the response with the previous part; None makes a new copy."""
     offset: int = 0
 
 
@@ -567,7 +570,7 @@ class ReadJournal(NamedTuple):
     """Read the journal lines after ``after``. Long-polls up to ``wait_s`` for the first line."""
 
     after: int | None
-    """None: after the newest line."""
+    """The number of the last line that the client knows; None stands for the newest line."""
     limit: int
     wait_s: int
     filter: LineFilter
@@ -583,7 +586,7 @@ class ReadCounts(NamedTuple):
 # --- the part that performs each command ---------------------------------------------------------
 
 CarChange: TypeAlias = Track | RecordExit | LetIn | Correct | CorrectToExit | Remove | ImportRows
-"""Performed by `Recording.perform`."""
+"""The commands that change which cars are inside. Performed by `Recording.perform`."""
 Reading: TypeAlias = Track | RecordExit | BackOut
 """What a gate reports about a car. Performed by `PassageRecording.perform`."""
 SetLot: TypeAlias = (
@@ -598,11 +601,11 @@ SetLot: TypeAlias = (
     | PulseGate
     | DismissDriver
 )
-"""Performed by `LotSettings.perform`."""
+"""The commands that change a setting, or act on a gate. Performed by `LotSettings.perform`."""
 AtGate: TypeAlias = LetIn | PulseGate | DismissDriver
 """What an attendant can do about a waiting car."""
 ListChange: TypeAlias = ListPlate | ListPlates | MoveTicket | UnlistPlate
-"""Performed by `KnownPlates.perform`."""
+"""The commands that change the list of known plates. Performed by `KnownPlates.perform`."""
 Write: TypeAlias = (
     CarChange
     | BackOut
@@ -617,7 +620,7 @@ Write: TypeAlias = (
 )
 """The commands that mint events."""
 Report: TypeAlias = ExportDevices | ReadLot | Where | ReadGates | ReadVehicles | ReadLog
-"""Answered by `Reports.answer`."""
+"""The reads that `Reports.answer` answers."""
 Read: TypeAlias = (
     Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList | ReadDigest | AccessRead
 )
@@ -819,7 +822,8 @@ def _rule(rule: registers.Rule) -> Verb:
 
 
 def _prepare_reading(fields: Fields) -> Fields:
-    """A passage id that is text is unique at its gate. One that is bytes is unique in the lot."""
+    """Combine the arguments of a reading into its `CameraView` and its `Passage`. A passage id that
+    is text is unique at its gate. One that is bytes is unique in the lot."""
     camera, *flags = (fields.pop(it, None) for it in CameraView._fields)
     if camera is not None:
         fields["view"] = CameraView(str(camera), *map(bool, flags))
@@ -1074,4 +1078,4 @@ VERBS: Final = {verb.name: verb for verb in (
 )}  # fmt: skip
 
 VERB_OF_COMMAND: Final = {verb.command: verb for verb in VERBS.values()}
-"""Verbs that share a command class have the same preconditions."""
+"""A verb for each command class. Verbs that share a command class have the same preconditions."""

@@ -3,6 +3,6 @@
 from typing import Final
 
 COUNTED: Final = ("members", "gates", "inside")
-"""Compared with a number."""
+"""The conditions that are compared with a number."""
 FLAGS: Final = ("synced", "ready", "past", "balanced")
-"""True or false."""
+"""The conditions that are either true or false."""

@@ -33,7 +33,7 @@ class Denial(StrEnum):
 
 
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY)
-"""No owner decided in time, so a retry may get a different answer."""
+"""The denials that mean that no owner decided in time. A retry may get a different answer."""
 
 WARNING_UNKNOWN_MODE: Final = "unknown_admission_mode"
 """The owner of the gate does not know the admission mode of the lot, so it has decided nothing."""

@@ -12,7 +12,7 @@ CAMERA: Final = "camera"
 
 
 class Cause(Enum):
-    """One cause. Its code is its name in lower case."""
+    """Why a node refuses the message of a device. Its code is its name in lower case."""
 
     # fmt: off
     MISSING_TOKEN = ("it sends no token",
@@ -48,7 +48,8 @@ class Cause(Enum):
     # fmt: on
 
     def __init__(self, text: str, hint: str, is_about_content: bool = False) -> None:
-        """``is_about_content``: heartbeats may pass, so only a car shows that the fault is over."""
+        """``is_about_content`` means that the fault may spare heartbeats, so only an accepted car
+        shows that it is over."""
         self.code = self.name.lower()
         self.text, self.hint, self.is_about_content = text, hint, is_about_content
 

@@ -205,7 +205,7 @@ class Period:
     exits: int
     denied: int
     mean_stay_s: int | None
-    """Of the cars that left; None: there were none."""
+    """The mean stay of the cars that left; None if no car left."""
     peak: Omitted[int] = None
     """The highest occupancy. The row of a gate has none."""
     gate: Omitted[int] = None
@@ -378,7 +378,7 @@ class ListAnswer:
 
 @dataclass(frozen=True, slots=True)
 class ListQuestion:
-    """What the reader will not guess about a file."""
+    """A question about a file whose meaning parkingd does not guess."""
 
     reason: str
     answers: tuple[ListAnswer, ...]
@@ -397,7 +397,8 @@ class ListPreview:
     """The names of the other columns."""
     warnings: Warnings
     question: ListQuestion | None
-    """If there is one, nothing was read."""
+    """What must be answered before the file can be read. If there is a question, nothing was
+    read."""
     car_columns: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """The columns that name the cars, each with ``plate`` or ``tag``. To add one, choose all."""
     offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
@@ -506,7 +507,8 @@ class Office:
     shared_api_url: str | None = None
     """The URL of `--api` at the shared address; None: there is none, or the port is not on it."""
     shared_office_url: str | None = None
-    """The same for `--office`."""
+    """The URL of `--office` at the shared address; None: there is none, or the port is not on
+    it."""
     has_pictures: bool = False
     """Whether this node keeps the pictures of cameras."""
 

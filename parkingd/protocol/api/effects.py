@@ -97,10 +97,11 @@ class StoredState:
     is_verified: bool = True
     """The values match their checksums. False if a version without checksums wrote them."""
     runs: tuple[Run, ...] = ()
-    """By origin, then seq; runs may be split anywhere but do not overlap."""
+    """The events of the log, sorted by origin and seq. Runs may be split anywhere but do not
+    overlap."""
     records: Iterable[tuple[ReplicaId, int, bytes]] = ()
     requests: Iterable[tuple[bytes, bytes]] = ()
-    """These two can be read only once."""
+    """``records`` and ``requests`` can be iterated only once."""
     meta: dict[str, bytes] = field(default_factory=dict)
     pending: tuple[tuple[int, bytes], ...] = ()
     """Stays (packed records, numbered) of a younger lot, to be recorded again in this one."""
@@ -226,7 +227,7 @@ class Pulse(NamedTuple):
     length_ms: int
     """The relay ends the pulse by itself after this time, if it takes a time."""
     not_after_ms: int
-    """Monotonic. After this time the command must not be written."""
+    """The monotonic time after which the command must not be written."""
 
 
 class CheckBarrier(NamedTuple):
@@ -269,11 +270,11 @@ class Notify(NamedTuple):
 
     number: int
     secret: str
-    """That of the recipient."""
+    """The name under which the recipient's sealed URL is stored."""
     tone: str
     """``warning``, ``success`` or ``info``."""
     title: str
-    """Without the name of the car park, which the daemon adds."""
+    """The title without the name of the car park, which the daemon adds."""
     paragraphs: tuple[tuple[str, ...], ...]
     """The lines of each paragraph."""
 

@@ -65,4 +65,5 @@ EVENT_TYPES: Final = (
     "capacity",
     "transfer",
 )
-"""No node of this version records the last two. They are reserved for another admission mode."""
+"""All types of events. No node of this version records the last two. They are reserved for another
+admission mode."""

@@ -61,7 +61,7 @@ class PastDone(NamedTuple):
 
     number: int
     answer: PastAnswer | None
-    """None: the store has failed."""
+    """The answer to the query; None if the store has failed."""
 
 
 class LinkFailure(Enum):
@@ -157,7 +157,7 @@ class DevicesConfigured:
     kind: str
     names: tuple[str, ...]
     places: Mapping[str, CameraPlace] = field(default_factory=dict)
-    """Those of the cameras in the node's own file, by name."""
+    """The gate and the directions of each camera in the node's own file, by name."""
 
 
 class Content(Enum):
@@ -179,7 +179,8 @@ class DeviceContact(NamedTuple):
 
     kind: str
     name: str
-    """As the sender gave it, so it is untrusted; empty if it is not known."""
+    """The name of the device as the sender gave it, which is untrusted; empty if it is not
+    known."""
     sender: str
     """The IP address."""
     content: Content | None = None
@@ -191,7 +192,7 @@ class DeviceContact(NamedTuple):
     has_token: bool = True
     """Whether the sender has presented a valid token."""
     message: str = ""
-    """At most `limits.DEVICE_MESSAGE_BYTES_MAX` bytes."""
+    """The start of the message, at most `limits.DEVICE_MESSAGE_BYTES_MAX` bytes."""
     plate: str = ""
     clock_offset_ms: int | None = None
     """How far the device's clock is ahead."""
@@ -200,7 +201,8 @@ class DeviceContact(NamedTuple):
     target: str = ""
     """The address of this machine at which the message arrived; empty for MQTT."""
     is_direct: bool = False
-    """Whether the URL has that address, and not a host name or the address of a proxy."""
+    """Whether the camera's URL has the address ``target``, and not a host name or the address of a
+    proxy."""
 
 
 class KeepalivedAsked(NamedTuple):
@@ -209,7 +211,7 @@ class KeepalivedAsked(NamedTuple):
     address: str
     """The address that it manages; empty if it does not say."""
     problem: str
-    """Why the node should not; empty if it should."""
+    """Why the node should not hold the address; empty if it should."""
 
 
 class ApiPort(NamedTuple):
@@ -222,7 +224,8 @@ class ApiPort(NamedTuple):
 
 
 class PortsProbed(NamedTuple):
-    """For each of `Machines.probe_targets`, whether it has answered a request."""
+    """Which of the other machines' ports for cameras have answered a probe: see
+    `Machines.probe_targets`."""
 
     answers: Mapping[str, bool]
 
@@ -251,7 +254,7 @@ class BarrierAnswered(NamedTuple):
 
     number: int
     fault: BarrierFault | None = None
-    """None: the device has confirmed."""
+    """Why the order failed; None if the device has confirmed it."""
     detail: str = ""
     """What went wrong, for an operator. It contains no secret."""
 
@@ -266,10 +269,10 @@ class EndpointChecked(NamedTuple):
     """The result of the latest contact with the MQTT broker or a sign."""
 
     name: str
-    """See `Endpoint.name`."""
+    """The place of the device in the file of devices, such as ``mqtt``."""
     fault: BarrierFault | None = None
     detail: str = ""
-    """As in `BarrierAnswered`."""
+    """What went wrong, for an operator. It contains no secret."""
 
 
 class LogRun(NamedTuple):

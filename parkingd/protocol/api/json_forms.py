@@ -55,12 +55,12 @@ class Remark(NamedTuple):
 
 
 def remark_of(text: str) -> Remark | None:
-    """None if the sentence has no code."""
+    """The code and the values of a sentence; None if it has no code."""
     return Remark(text.code, text, tuple(text.values.items())) if isinstance(text, Coded) else None
 
 
 def remarks_of(texts: Iterable[str]) -> tuple[Remark, ...]:
-    """Those of the sentences that have a code."""
+    """The remark of each sentence that has a code."""
     return tuple(filter(None, map(remark_of, texts)))
 
 

@@ -92,7 +92,7 @@ ENTRY_ARGUMENTS: Final = (
 
 
 def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
-    """The row for checked `ENTRY_ARGUMENTS`."""
+    """Build a row of the list from the checked values of `ENTRY_ARGUMENTS`."""
     cleared = [f"{it}_ms" for it in str(given.get("clear")).split(",")]
     values = Ticket()._asdict()
     keeps = []
@@ -116,7 +116,8 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
 
 @dataclass(frozen=True, slots=True)
 class Condition:
-    """``key`` is one of `CONDITION_KEYS`; ``at_least`` for KEY>=N."""
+    """One condition of `wait`. ``key`` is one of `CONDITION_KEYS`. ``at_least`` is true for KEY>=N,
+    and false for KEY=N."""
 
     key: str
     value: int

@@ -19,7 +19,8 @@ from typing import Final, NamedTuple, TypeAlias
 Value: TypeAlias = str | int | tuple[int, ...]
 
 Severity = IntEnum("Severity", ["INFO", "WARNING", "CRITICAL"])
-"""A notice; a condition on which an operator has to act; one that refuses cars or risks data."""
+"""How serious a warning is. ``INFO`` is a notice. On a ``WARNING`` an operator has to act. A
+``CRITICAL`` condition refuses cars or risks data."""
 
 # The severity of a row, and whether it notifies.
 _INFO: Final = Severity.INFO, False
@@ -479,9 +480,10 @@ class WarningKind(Enum):
         end: str = "",
         all_clear: str = "",
     ) -> None:
-        """``topic``: the check of `doctor` that shows the row. ``template`` and ``remedy`` have
-        placeholders. ``end``: when the warning ends. ``all_clear``: the sentence that tells a
-        recipient of the end; a warning that can also end without a repair has none."""
+        """Define one kind of warning. ``topic``: the check of `doctor` that shows the row.
+        ``template`` and ``remedy`` have placeholders. ``end``: when the warning ends.
+        ``all_clear``: the sentence that tells a recipient of the end; a warning that can also end
+        without a repair has none."""
         self.code = self.name.lower()
         self.topic = topic
         self.severity, self.notifies = level
@@ -533,7 +535,8 @@ class NodeWarning(NamedTuple):
     witnesses: tuple[str, ...] = ()
     """Nodes without which nobody can tell whether the fault is over."""
     is_minor: bool = False
-    """This instance stays on the screens, although its kind notifies."""
+    """Whether this warning is only displayed, although others of its kind are sent as
+    notifications."""
     age_ms: int = 0
     """How long the fault has lasted, if that is known."""
 

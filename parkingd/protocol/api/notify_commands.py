@@ -39,7 +39,7 @@ class ReadRecipients:
 
 
 def prepare_add(given: dict[str, object]) -> dict[str, object]:
-    """The fields of `AddRecipient`. Raises UsageError."""
+    """Convert the arguments of `notify_add` to the fields of `AddRecipient`. Raises UsageError."""
     blocked = bool(given["blocked"])
     marked = str(given["marked"] or "").strip()
     url = str(given["url"]).strip()

@@ -53,7 +53,8 @@ def counted_as(reading: str, plate: str) -> str:
 
 
 def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
-    """The arguments of the `counted_as` among these warnings, if there is one."""
+    """The reading and the listed plate, if one of these warnings says that the first counts as the
+    second."""
     found = next(filter(None, map(_COUNTED_AS.fullmatch, warnings)), None)
     return None if found is None else (found[1], found[2])
 

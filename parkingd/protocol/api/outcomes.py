@@ -111,7 +111,7 @@ class Exit:
     dot: HexDot
     warnings: tuple[str, ...] = ()
     barrier: Omitted[str] = None
-    """As in `Decision`."""
+    """Whether the barrier has opened, with the same values as in `Decision`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -121,7 +121,7 @@ class CountParts:
     recorded: int = 0
     """The stays that `vehicles` lists."""
     probably_gone: int = 0
-    """The number of those that do not count."""
+    """The number of recorded stays that do not count."""
     without_plate: int = 0
     """The further cars that a count by hand has found."""
     reserved: int = 0
@@ -258,7 +258,8 @@ class MemberRow:
     address: str | None
     """host:port; None: it is not known, or this node has not bound its sockets yet."""
     last_heard_s: float
-    """A lower bound if this node has not reached the member since it started."""
+    """The seconds since the member was last heard. It is a lower bound if this node has not reached
+    the member since it started."""
     rtt_ms: float | None
     gates: int
     version: str
@@ -346,22 +347,23 @@ class Status:
     versions: tuple[VersionNodes, ...] = ()
     """The versions of this node and the members that are not gone."""
     majority: Annotated[Majority | None, Key("majority", omit_empty=True)] = None
-    """None: the admission mode needs no quorum."""
+    """The state of the quorum; None if the admission mode needs none."""
     warning_codes: tuple[str, ...] = ()
     """The code of each of ``warnings``, in the same order."""
     warning_remedies: tuple[str, ...] = ()
     """What an operator should do about each of ``warnings``, in the same order."""
     verdict: Verdict | None = None
-    """None: the daemon is older than version 0.3.0."""
+    """Whether an operator has to act; None if the daemon is older than version 0.3.0."""
     past: PastState | None = None
-    """None: as for ``verdict``."""
+    """Whether this node has the shared past; None if the daemon is older than version 0.3.0."""
     failover: Verdict | None = None
     """Whether each lane would survive the loss of any one machine: its state is ``yes``, ``no`` or
     ``unknown``. None: the daemon has version 0.3.0 or an older one."""
     address_roles: Annotated[tuple[tuple[str, str], ...], Form.OBJECT] = ()
     """With a shared address, each member as ``holder``, ``standby``, ``unable`` or ``unknown``."""
     isolated_s: float | None = None
-    """As in `Isolation`. The daemon fills it in, because the node does not know."""
+    """The seconds until `isolate` ends; None if the node is not isolated. The daemon fills it in,
+    because the node does not know."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -429,9 +431,9 @@ class IgnoredRow:
     """A code, such as ``parked``."""
     reason: str
     readings: int
-    """Since the start of the node that has counted most."""
+    """The number of readings at the node that has counted most, since that node started."""
     time: WallMs
-    """Of the last one."""
+    """The time of the last of these readings."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -466,7 +468,7 @@ class CameraRow:
     unmatched_share: float | None = None
     """The share of its exits that ended no stay."""
     ignored: tuple[IgnoredRow, ...] = ()
-    """The latest first."""
+    """The readings that were ignored, by cause, the latest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -671,7 +673,7 @@ class UserLink:
     name: str
     role: str
     link: str
-    """It sets the password, once. Empty if this node has no office."""
+    """The link that sets the password. It works once. Empty if this node has no office."""
     until: WallMs
     warnings: Warnings = ()
 

@@ -1,4 +1,4 @@
-"""The settings of one node. "Half" and "Double" give the effect of halving or doubling a value."""
+"""The settings of one node. Many say what would happen if their value were halved or doubled."""
 
 from __future__ import annotations
 
@@ -55,93 +55,99 @@ class NodeSettings:
     """The boot id of the machine, whose monotonic clock restarts at each boot. Empty: unknown."""
 
     heartbeat_ms: int = 250
-    """Half: twice the idle traffic. Double: silence is noticed half a second later."""
+    """The interval between two heartbeats. If halved, the idle traffic doubles. If doubled, silence
+    is noticed half a second later."""
     heartbeat_jitter: float = 0.1
     """The fraction of the interval by which each heartbeat is shifted at random, so that nodes that
     started together do not stay in lockstep."""
     members_a_beat: float = 20.0
     """Heartbeat thinning starts above this many members: a node publishes one in two unchanged
     heartbeats with up to twice as many members, one in three with up to three times as many, and so
-    on. Every node thus receives about 80 a second. Half: 40 a second, and detecting a node that its
-    watchers cannot reach takes twice as long. Double: twice the idle traffic and work at 200
-    members."""
+    on. Every node thus receives about 80 a second. If halved, it receives 40 a second, and
+    detecting a node that its watchers cannot reach takes twice as long. If doubled, 200 members
+    have twice the idle traffic and work."""
     watchers: int = 3
-    """The number of members that get every heartbeat of a thinning node. Half: a node that freezes
-    with both its watchers is detected later. Double: 12 more messages a second."""
+    """The number of members that get every heartbeat of a thinning node. If halved, a node that
+    freezes with both its watchers is detected later. If doubled, a node sends 12 more messages a
+    second."""
     suspect_after_ms: int = 1_000
     """A member that is silent for this long is suspected, and the suspicion is gossiped. This is
-    four heartbeats; on a machine overloaded 32-fold they were at most 0.48 s apart. Half: pauses of
-    half a second, as from a busy disk, cause suspicions and refutations. Double: the gates of a
-    frozen node wait a second longer."""
+    four heartbeats; on a machine overloaded 32-fold they were at most 0.48 s apart. If halved,
+    pauses of half a second, as from a busy disk, cause suspicions and refutations. If doubled, the
+    gates of a frozen node wait a second longer."""
     dead_after_ms: int = 2_000
     """A suspect that is silent for this long is declared dead once enough other members suspect it
-    too. Half: a pause of 1.5 s costs a node its gates. Double: a frozen node's gates are unserved
-    for 4 s."""
+    too. If halved, a pause of 1.5 s costs a node its gates. If doubled, a frozen node's gates are
+    unserved for 4 s."""
     confirmations_max: int = 3
-    """The number of other members that must confirm a suspicion, or all if there are fewer. Half
-    (1): two nodes behind one bad cable can declare all others dead. Double: in a large cluster two
-    more must notice first."""
+    """The number of other members that must confirm a suspicion, or all if there are fewer. With
+    only 1, two nodes behind one bad cable can declare all others dead. If doubled, in a large
+    cluster two more must notice first."""
     suspicion_fresh_ms: int = 1_000
     """A suspicion that was heard this long ago does not count any more: four heartbeats would have
-    repeated it. Half: one lost heartbeat delays a death. Double: a suspicion outlives its
+    repeated it. If halved, one lost heartbeat delays a death. If doubled, a suspicion outlives its
     refutation."""
     pause_guard_ms: int = 500
     """A node whose event loop stalled for this long cannot know whether other nodes were silent. It
-    treats every member as heard just now, and suspects nobody for `pause_quiet_ms`. Half: the guard
-    triggers at every slow commit. Double: a node that slept for 0.9 s suspects all the others."""
+    treats every member as heard just now, and suspects nobody for `pause_quiet_ms`. If halved, the
+    guard triggers at every slow commit. If doubled, a node that slept for 0.9 s suspects all the
+    others."""
     pause_quiet_ms: int = 1_000
     """For this long after a pause the node suspects nobody, because it has to read the messages in
-    its sockets first. Half: a node with a minute of messages to read may suspect others. Double: a
-    real death is noticed a second later."""
+    its sockets first. If halved, a node with a minute of messages to read may suspect others. If
+    doubled, a real death is noticed a second later."""
     pause_stop_ms: int = 1_500
     """After a pause of this length other nodes may serve the gates of this node. It stops serving
-    until it has exchanged with a member. It must stay below ``dead_after_ms``. Half: gates stop
-    needlessly. Double: a woken node opens a barrier that others serve already."""
+    until it has exchanged with a member. It must stay below ``dead_after_ms``. If halved, gates
+    stop needlessly. If doubled, a woken node opens a barrier that others serve already."""
     pause_stop_among_many_ms: int = 750
-    """The same for a node that thins its heartbeats: it may be declared dead if it stalls for a
-    second after a roll call. Half: gates stop at every slow commit. Double: a woken node opens a
-    barrier that others serve already."""
+    """The value of ``pause_stop_ms`` for a node that thins its heartbeats: it may be declared dead
+    if it stalls for a second after a roll call. If halved, gates stop at every slow commit. If
+    doubled, a woken node opens a barrier that others serve already."""
     refusal_late_ms: int = 100
     """A message that arrives within this time after a refused connection was sent before the
-    refusal. Half: a busy loop takes old messages for a sign of life. Double: a restart at the same
-    address is accepted later."""
+    refusal. If halved, a busy loop takes old messages for a sign of life. If doubled, a restart at
+    the same address is accepted later."""
     stable_view_ms: int = 300
     """Gates move only after the set of live nodes was stable for this long, so that nodes which
-    start together are seen together. Half: gates move twice when ten nodes start. Double: a fair
-    share comes later. Unowned gates never wait for it."""
+    start together are seen together. If halved, gates move twice when ten nodes start. If doubled,
+    a fair share comes later. Unowned gates never wait for it."""
     young_ms: int = 3_000
-    """Gates move to a node only after it has been alive for this long. Half: a node that dies at
-    its start takes gates with it. Double: a joiner idles for 6 s."""
+    """Gates move to a node only after it has been alive for this long. If halved, a node that dies
+    at its start takes gates with it. If doubled, a joiner idles for 6 s."""
     move_pause_ms: int = 5_000
-    """The same gate moves at most this often. Half: a flapping link moves gates every 2.5 s.
-    Double: shares stay uneven for 10 s after two changes in a row."""
+    """The same gate moves at most this often. If halved, a flapping link moves gates every 2.5 s.
+    If doubled, shares stay uneven for 10 s after two changes in a row."""
     release_timeout_ms: int = 2_000
-    """A gate released to a node that does not accept it for this long is taken back. Half: a target
-    that was paused for a second loses it. Double: the gate is unserved for 4 s."""
+    """A gate released to a node that does not accept it for this long is taken back. If halved, a
+    target that was paused for a second loses it. If doubled, the gate is unserved for 4 s."""
     flap_deaths: int = 3
     """A node that died this many times within `flap_window_ms` gets no moved gates for
-    `flap_penalty_ms`. Half: one crash and a restart are penalised. Double: it may flap twice as
-    long."""
+    `flap_penalty_ms`. If halved, one crash and a restart are penalised. If doubled, it may flap
+    twice as long."""
     flap_window_ms: int = 60_000
     flap_penalty_ms: int = 30_000
     forward_retry_ms: int = 1_000
     """An `enter` forwarded to a gate's owner and not answered for this long is forwarded again,
-    with the same request id. Half: a slow disk is asked twice. Double: a lost request waits 2 s."""
+    with the same request id. If halved, a slow disk is asked twice. If doubled, a lost request
+    waits 2 s."""
     takeover_ms: int = 2_400
     """A node whose clients have waited this long for the owner of a gate claims the gate. It must
-    exceed ``dead_after_ms``, and leave ``owner_ack_ms`` and a commit within the 3 s of P13. Half:
-    one lost message moves a gate. Double: the car's request times out first."""
+    exceed ``dead_after_ms``, and leave ``owner_ack_ms`` and a commit within the 3 s of P13. If
+    halved, one lost message moves a gate. If doubled, the car's request times out first."""
     barrier_takeover_ms: int = 600
-    """The same at a gate with a barrier if the owner is silent, so that the barrier opens within
-    1 s. Half: one lost heartbeat moves a gate. Double: the pulse takes more than 1 s."""
+    """The value of ``takeover_ms`` at a gate with a barrier if the owner is silent, so that the
+    barrier opens within 1 s. If halved, one lost heartbeat moves a gate. If doubled, the pulse
+    takes more than 1 s."""
     owner_ack_ms: int = 250
     """Near a full lot an owner waits for the counts of the other owners before it admits one more
-    car. An owner that has not answered for this long is left out. Half: a busy owner is left out,
-    and one car too many may come in. Double: a frozen owner delays the others' arrivals by half a
-    second."""
+    car. An owner that has not answered for this long is left out. If halved, a busy owner is left
+    out, and one car too many may come in. If doubled, a frozen owner delays the others' arrivals by
+    half a second."""
     sync_ms: int = 2_000
-    """The interval of anti-entropy with one random member. Half: repair of a lost tail after 1 s
-    instead of 2 s, at 130 B/s more per pair. Double: the reverse."""
+    """The interval of anti-entropy with one random member. If halved, the loss of a node's latest
+    events is repaired after 1 s instead of 2 s, for 130 B/s more per pair of nodes. If doubled,
+    repairs are slower and cost less."""
     gap_wait_ms_min: int = 20
     gap_wait_ms_max: int = 50
     """Jitter before a gap is requested: reordered messages close most gaps by themselves."""
@@ -153,10 +159,12 @@ class NodeSettings:
     founding_ms: int = 1_500
     """A node that finds no lot for this long founds one."""
     founding_peers_ms: int = 5_000
-    """The same when peers were named by address or SRV record: they exist and may only be slow."""
+    """The value of ``founding_ms`` when peers were named by address or SRV record: they exist and
+    may only be slow."""
     orphan_ms: int = 10_000
     """A node that joined a lot and gets no record of it for this long starts without one: the only
-    disk that had it may be lost. Half: a short partition creates two lots, which merge later."""
+    disk that had it may be lost. If halved, a short partition creates two lots, which merge
+    later."""
     amnesia_check_ms: int = 2_000
     """After a restart the node waits at most this long for peers to report its highest seq."""
     name_taken_ms: int = 3_000
@@ -164,16 +172,17 @@ class NodeSettings:
     snapshot_header_ms: int = 2_000
     """A snapshot that has not begun within this time is abandoned. The next exchange requests
     another one, perhaps from another member. A snapshot begins when the sender's disk has
-    everything that the sender had when it was asked. Half: a disk that takes a second for a commit
-    is asked twice. Double: a lost header holds a joiner up for 4 s."""
+    everything that the sender had when it was asked. If halved, a disk that takes a second for a
+    commit is asked twice. If doubled, a lost header holds a joiner up for 4 s."""
     snapshot_timeout_ms: int = 10_000
     """A snapshot without a chunk (or an acknowledgement) for this long is dropped."""
     log_events_max: int = 1_000_000
     """The cap of the replication log, about 60 MB. Beyond it the oldest events are dropped, and a
     node that lacks them takes a snapshot."""
     absent_log_events_max: int = 40_000
-    """The cap once a member has been away for a day: ten days of 2,000 cars. Half: a member needs a
-    snapshot after five days. Double: replaying the log takes more memory than a snapshot."""
+    """The cap of the replication log once a member has been away for a day: ten days of 2,000 cars.
+    If halved, a member needs a snapshot after five days. If doubled, replaying the log takes more
+    memory than a snapshot."""
     clock_spread_ms_max: int = 5_000
     """Wall clocks that differ by more than this do not agree: see
     `protocol.clock.selection`."""

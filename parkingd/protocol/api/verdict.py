@@ -27,9 +27,9 @@ def verdict_of(
     stopped: Sequence[str] = (),
     is_checking: bool = False,
 ) -> Verdict:
-    """``warnings``: the severity and text of each. ``silent``: the members that do not respond.
-    ``stopped``: the members that have left, and for which the record waits. ``is_checking``: it is
-    not known yet whether some lane works."""
+    """Decide whether an operator has to act. ``warnings``: the severity and text of each.
+    ``silent``: the members that do not respond. ``stopped``: the members that have left, and for
+    which the record waits. ``is_checking``: it is not known yet whether some lane works."""
     if warnings:
         severity, text = max(warnings, key=lambda warning: warning[0])
         more = f" (and {len(warnings) - 1} more)" if len(warnings) > 1 else ""

@@ -49,7 +49,7 @@ def integer(value: object, low: int, high: int, what: str) -> int:
 
 
 def optional_integer(value: object, low: int, high: int, what: str) -> int | None:
-    """As `integer`, or None."""
+    """None, or an int from ``low`` to ``high``."""
     return None if value is None else integer(value, low, high, what)
 
 

@@ -137,7 +137,8 @@ def spare_bytes(message: Message, frame_bytes: int = FRAME_BYTES_MAX) -> int:
 
 
 def fits(message: Message, frame_bytes: int) -> bool:
-    """Whether `spare_bytes` is not negative. Only a long message is deflated to find out."""
+    """Whether the message fits into a frame of this size, whichever node sends it. Only a long
+    message is deflated to find that out."""
     packed = _pack(LAYOUTS[KIND_OF[type(message)]].pack(message, 0))
     return (
         len(packed) + 2 * _SENDER_BYTES_MAX <= frame_bytes or spare_bytes(message, frame_bytes) >= 0
@@ -224,7 +225,7 @@ def pack_metadata(events: Iterable[Event]) -> tuple[bytes, ...]:
 
 
 def unpack_metadata_untrusted(metadata: Iterable[bytes]) -> list[Event]:
-    """The inverse of `pack_metadata`."""
+    """The events that `pack_metadata` packed."""
     found = []
     for packed in metadata:
         fields = checks.fields(_unpack(packed), 3, "small")
@@ -290,7 +291,7 @@ def pack_requests(requests: Sequence[tuple[bytes, RequestEffect]]) -> bytes:
 
 
 def unpack_requests_untrusted(packed: bytes) -> list[tuple[bytes, RequestEffect]]:
-    """The inverse of `pack_requests`."""
+    """The remembered requests that `pack_requests` packed."""
     return decode_requests(_unpack(packed))
 
 
@@ -305,7 +306,7 @@ def pack_vector(vector: Vector) -> bytes:
 
 
 def unpack_context_untrusted(packed: bytes) -> list[Part]:
-    """The inverse of `pack_context`."""
+    """The causal context that `pack_context` packed."""
     parts = context_of(_unpack(packed))
     return list(parts)
 

@@ -25,7 +25,8 @@ from parkingd.protocol.wire.layout import Fields, Layout
 from parkingd.protocol.wire.messages import Heartbeat, Sighting, Suspicion
 
 _RARE: Final = Heartbeat._fields.index("is_disk_failing")
-"""The fields from here on are written up to the last one that is set."""
+"""The index of the first field that is rarely set. The fields from here on are written up to the
+last one that is set."""
 
 
 def _pack(message: Heartbeat, _: ReplicaId) -> Fields:

@@ -265,12 +265,12 @@ class Unreachable(NamedTuple):
     host: str
     ports: tuple[int, ...]
     is_lasting: bool
-    """This has lasted long enough for a warning."""
+    """Whether the ports have been unreachable long enough for a warning."""
     others: tuple[str, ...] = ()
     """The other live members that the sender cannot reach at their address. The receiver may have
     no link to them."""
     replica: ReplicaId | None = None
-    """The replica of one of ``others``. They take turns."""
+    """The replica id of one of ``others``. Each message names another of them, in turn."""
     durable: ContextWire = ()
     """What that replica has reported to have on disk."""
 
@@ -286,7 +286,8 @@ class Shares(NamedTuple):
     """The sender's division of the free spaces under the rule ``share``."""
 
     has_share: bool
-    """False: the sender has none since its goodbye, or it has joined a member that has none."""
+    """Whether the sender has a share. It has none after its goodbye, or if it has joined a member
+    that has none."""
     spaces: tuple[tuple[str, int], ...] = ()
     """(member, spaces): what the sender reserves for each third member, or would reserve if that
     member fell silent."""
@@ -304,7 +305,7 @@ class Pull(NamedTuple):
     """The root of the sender's state; None while the state holds events that ``context`` does not
     name."""
     shares: Shares | None = None
-    """None: the lot does not have the rule ``share``."""
+    """How the sender divides the free spaces. None: the lot does not have the rule ``share``."""
 
 
 class PullReply(NamedTuple):
@@ -369,9 +370,10 @@ class SnapshotChunk:
 
     nonce: int
     index: int
-    """From 0."""
+    """The number of the chunk, counted from 0."""
     records: bytes
-    """Empty in the reply to a repeated request: the chunk with this index was the last one sent."""
+    """The packed content. Empty in the reply to a repeated request: the chunk with this index was
+    the last one sent."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -418,7 +420,7 @@ class RootAnswer:
     context: ContextWire
     """The events that the root covers."""
     list_checksum: int | None = None
-    """See `PullReply`."""
+    """The checksum of the list of known plates; None if it cannot be compared now."""
 
 
 class FreezeReport(NamedTuple):
@@ -496,7 +498,7 @@ class EnterAnswer:
     """The reason of the decision. With ``failed`` it is the error code."""
     epoch: int
     owner: str
-    """Empty: the sender knows no owner."""
+    """The owner of the gate; empty if the sender knows none."""
     incarnation: int
     """The incarnation in the owner's claim. Gate, epoch, owner and incarnation form the fencing
     token."""
@@ -526,7 +528,7 @@ class DelegatedRequest(NamedTuple):
     wall_ms: int
     """The sender's wall time when it sent the message."""
     age_ms: int = 0
-    """How long before that the client first sent the request."""
+    """How long before ``wall_ms`` the client first sent the request."""
     time_ms: int | None = None
     """The time that the client gave for an entry or exit."""
     seen: FencingToken | None = None
@@ -552,7 +554,7 @@ class DelegatedAnswer(NamedTuple):
     reason: str = ""
     """The error code, the reason of a decision, or how an exit matched."""
     detail: str = ""
-    """The error message, or the decision."""
+    """The error message, the decision, or the description of a change."""
     hint: str = ""
     epoch: int | None = None
     owner: str | None = None
@@ -652,13 +654,14 @@ class Opening(NamedTuple):
     wall_ms: int
     """The sender's wall time when it sent the message."""
     age_ms: int
-    """The age of the reading at that time."""
+    """The age of the reading at ``wall_ms``."""
     is_again: bool = False
     """The car was read before, so any recent pulse serves it."""
     is_repeated: bool = False
     """The sender still waits. A receiver that knows of the confirmation sends `Opened`."""
     is_outdated: bool = False
-    """The objection to an opening: its request id took effect long ago, so nobody pulses."""
+    """Whether this message objects to an opening. The request id took effect long ago, so no node
+    may pulse."""
 
 
 class Opened(NamedTuple):
@@ -672,11 +675,12 @@ class Opened(NamedTuple):
     is_holding: bool = False
     """The pulse has renewed the hold of an open gate."""
     is_again: bool = False
-    """It has served only cars that were read before."""
+    """The pulse has served only cars that were read before."""
 
 
 class Approach(NamedTuple):
-    """What a gate remembers of one text: see `lanes.approaches`. Times are monotonic."""
+    """What a gate remembers about the car whose plate was read as ``text``: see `lanes.approaches`.
+    Times are monotonic."""
 
     gate: int
     text: str
@@ -697,18 +701,18 @@ class Approach(NamedTuple):
     """No message has stated the direction."""
     key: str = ""
     denial: str = ""
-    """As in `Earlier`."""
+    """Why the car was last denied. ``key`` is the plate of its entry or exit."""
     is_recorded: bool = False
     """A response has confirmed ``key``."""
     closes_ms: int | None = None
-    """From when the passage gets no pulse; None: it has had none."""
+    """The time from which the passage gets no further pulse; None if it has had no pulse yet."""
     tries: int = 0
-    """The earlier passages that have had a pulse."""
+    """The number of earlier passages that have had a pulse."""
     pause_ms_min: int = 0
     pause_ms_max: int = 0
 
     def shifted(self, ms: int) -> Approach:
-        """The same by a clock that is this far ahead."""
+        """A copy with its times converted to a clock that is ``ms`` ahead."""
         return self._replace(
             began_ms=self.began_ms + ms,
             read_ms=self.read_ms + ms,
@@ -742,7 +746,8 @@ class PastAsk(NamedTuple):
     nonce: int
     epoch: int
     after: int
-    """Both as in the last `PastChanges` that was copied in full; 0: there was none."""
+    """``epoch`` and ``after`` repeat ``epoch`` and ``upto`` of the last `PastChanges` that was
+    copied in full; 0 if there was none."""
 
 
 class PastChanges(NamedTuple):
@@ -770,7 +775,7 @@ class PastPage(NamedTuple):
     nonce: int
     parts: tuple[past.Part, ...]
     context: ContextWire
-    """Covers the events of all lines."""
+    """A causal context that covers the events of all lines in the page."""
 
 
 class PastPush(NamedTuple):

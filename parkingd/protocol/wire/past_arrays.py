@@ -41,10 +41,11 @@ DETAILS_MAX: Final = 32
 
 _INTEGER: Final = (-(2**63), 2**63 - 1)
 _COUNT: Final = (-(2**48), 2**48)
-"""Sums of many counts still fit into a database's integer."""
+"""The range of a count. Sums of many counts still fit into a database's integer."""
 _DIGEST: Final = (0, 2**63 - 1)
 _QUARTER: Final = (0, 2**28)
-"""Up to the year 9625, so that every date can be shown."""
+"""The range of the number of a quarter. It ends in the year 9625, so that every date can be
+shown."""
 _WALL_MS: Final = (0, checks.WALL_MS_MAX)
 
 

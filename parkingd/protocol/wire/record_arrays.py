@@ -168,7 +168,7 @@ def request_columns(requests: Sequence[tuple[bytes, RequestEffect]]) -> Column:
 
 
 def decode_requests(column: object) -> list[tuple[bytes, RequestEffect]]:
-    """The inverse of `request_columns`, in the same order. Raises WireError."""
+    """The requests that `request_columns` packed, in the same order. Raises WireError."""
     if column == ():
         return []
     columns = _unpacked(column, EFFECT_FIELDS + 1, *_REQUEST_KEYS)
