@@ -36,7 +36,8 @@ INTERVAL_TOLERANCE: Final = 1.5
 
 
 class CameraWarnings:
-    """Judges cameras. The report of a node that cannot be heard may be out of date."""
+    """Derives the warnings about cameras. It takes into account that the report of an unreachable
+    node may be out of date."""
 
     def __init__(
         self, shared: NodeContext, exchange: ReportExchange, machines: Machines, faults: OpenFaults
@@ -125,7 +126,8 @@ class CameraWarnings:
             yield WarningKind.CAMERA_SILENT.of(name=name)._replace(age_ms=quiet_ms)
 
     def _would_hear(self, reports: list[Report[CameraState]], now: Now) -> bool:
-        """Whether this node would know of a heartbeat. Across a partition it would not."""
+        """Whether this node would learn of a heartbeat if the camera sent one. It would not if the
+        camera posts to the other side of a partition."""
         latest = reports[0]
         if self._machines.has_unheard_holder:
             return False
@@ -134,8 +136,9 @@ class CameraWarnings:
         return not self._machines.answers(latest.node)
 
     def interval_ms(self, reports: list[Report[CameraState]]) -> int:
-        """The interval of the heartbeats; 0 if it is unknown, or the camera goes on without them.
-        A new measurement is stored."""
+        """The interval of the camera's heartbeats; 0 if it is unknown, or if the camera now sends
+        only other messages. A clearly different measurement replaces the interval in the
+        register."""
         states = sorted(_states(reports), key=lambda it: -it.heartbeat_ms)
         registers = self._faults.registers
         key = "i" + tag(states[0].name, 13)
@@ -151,7 +154,8 @@ class CameraWarnings:
         return interval_ms
 
     def quality(self, reports: list[Report[CameraState]]) -> Quality:
-        """Every node counts all cars, so the one that has missed fewest is right."""
+        """How well the camera reads. Every node counts all cars, so the report with the most cars
+        is used."""
         return max((it.quality for it in self._current_states(reports)), default=Quality())
 
     def refusals(self, reports: list[Report[CameraState]]) -> Iterator[Report[CameraState]]:
@@ -182,7 +186,8 @@ def _silence_ms(interval_ms: int) -> int:
 
 
 def _accepted_ms(reports: list[Report[CameraState]], cause: Cause | None = None) -> int:
-    """The time of the last accepted message; with a cause, of the last one that disproves it."""
+    """When a node last accepted a message of the camera. With ``cause``, a message counts only if
+    it proves that this cause of refusal is gone."""
     needs_car = cause is not None and cause.is_about_content
     return max((it.car_ms if needs_car else it.accepted_ms for it in _states(reports)), default=0)
 

@@ -37,21 +37,22 @@ from parkingd.protocol.wire.messages import Ignored
 STRANGERS_MAX: Final = 8
 
 RECURRING: Final = 3
-"""The number of refusals in a row that is no accident."""
+"""This many refusals in a row show a real fault, and not a stray message."""
 
 FILTERED_MAX: Final = 10
-"""If a table leaves out this many messages before the first car, and they are no heartbeats, it
-probably leaves out all."""
+"""The number of filtered messages after which a camera's table is taken to be wrong. It applies
+only while the camera has reported no car, and the messages do not look like heartbeats."""
 
 SUPERSEDED_MS: Final = 15_000
 OPEN_MS: Final = 3_600_000
-"""Half: the warning comes and goes at a quiet gate. Double: a mistyped test lingers."""
+"""How long a refusal stays open if no other follows. If halved, the warning comes and goes at a
+quiet gate. If doubled, the warning about a mistyped test stays too long."""
 ANONYMOUS_OPEN_MS: Final = 300_000
 
 
 @dataclass(slots=True)
 class _Device:
-    """What only this node knows of one of its reports."""
+    """The state of one device that this node keeps to itself, in addition to the report."""
 
     slot: int
     rhythm: Rhythm = field(default_factory=Rhythm)
@@ -60,7 +61,7 @@ class _Device:
     refusals: int = 0
     """The number of refusals since one was last closed; 0: none is open."""
     refused_ms: int = 0
-    """Monotonic, like the next field."""
+    """The time of the last refusal. This field and the next use the monotonic clock."""
     open_until_ms: int = 0
     is_anonymous: bool = False
 
@@ -73,13 +74,14 @@ class Contacts:
         self._exchange = exchange
         self._configured: dict[tuple[str, str], _Device] = {}
         self._strangers: dict[tuple[str, str, str], _Device] = {}
-        """By kind, name and sender."""
+        """The strangers, by kind, name and sender."""
         self.quality = ReadingQuality()
         self.refusals: Counter[tuple[str, str, str]] = Counter()
         """(kind, name, cause) -> count since the start. The name of a stranger is empty."""
 
     def configure(self, fact: DevicesConfigured, now: Now) -> None:
-        """Report these devices, before they are heard, and no others of their kind."""
+        """Create a report for each configured device, even before it is heard. Withdraw the reports
+        of the other devices of this kind."""
         for kind, name in list(self._configured):
             if kind == fact.kind and name not in fact.names:
                 removed = self._configured.pop((kind, name))
@@ -219,7 +221,8 @@ class Contacts:
         )
 
     def _may_be_device(self, contact: DeviceContact) -> bool:
-        """Whether one of this node's devices was last heard from this sender, or by no node."""
+        """Whether the sender may be one of this node's devices: a device was last heard from this
+        address, or no node has heard that device yet."""
         cameras = [report.state for report in self._exchange.reports(CameraState)]
         for kind, name in self._configured:
             senders = {it.sender for it in cameras if it.name == name and it.heard_ms}
@@ -234,5 +237,6 @@ def _closed(device: _Device, state: CameraState) -> CameraState:
 
 
 def _rank(stranger: _Device) -> tuple[bool, int]:
-    """The stranger of the lowest rank gives up its report."""
+    """How important the report of a stranger is. When all slots are in use, the report with the
+    lowest rank is dropped."""
     return bool(stranger.refusals) and not stranger.is_anonymous, stranger.refused_ms

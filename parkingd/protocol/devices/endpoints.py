@@ -27,12 +27,13 @@ from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 
 ENDPOINTS_MAX: Final = DEVICE_REPORTS_MAX // 2
-"""The reports of endpoints take their slots from the top, and those of cameras from the bottom."""
+"""The number of slots that are set aside for endpoints. Endpoints take slots from the highest
+number down, and cameras from the lowest number up."""
 
 OFFICE_SLOT: Final = DEVICE_REPORTS_MAX - ENDPOINTS_MAX
-"""The last of those slots has the address of the node's office."""
+"""The slot for the address of the node's office. It is the lowest of the slots for endpoints."""
 MACHINE_SLOT: Final = OFFICE_SLOT + 1
-"""See `machines`."""
+"""The slot for the report about the node's machine: see `machines`."""
 
 OK: Final = "ok"
 FAILED: Final = "failed"
@@ -77,7 +78,9 @@ class Endpoints:
         self._exchange.put(self._slots[name], state, now)
 
     def note_pulse(self, gate: int, fault: BarrierFault | None, now: Now) -> None:
-        """After `note`: the contact was a pulse. Another node may just have served the same car."""
+        """Record the result of a pulse. Call `note` for the same contact first. A rejection is
+        dated a little earlier, so that it does not count if another node has just served the same
+        car."""
         time_ms = self._shared.clock.cluster_time_ms(now)
         slot = self._slots.get(barrier_name(gate))
         if fault is BarrierFault.REJECTED:
@@ -108,7 +111,7 @@ class Endpoints:
         return tuple(map(self.row, self.current_reports()))
 
     def row(self, report: Report[EndpointState]) -> EndpointRow:
-        """One report, for an operator."""
+        """Convert a report to the row that an operator sees."""
         node, state = report.node, report.state
         if not self._exchange.is_current(node):
             return EndpointRow(state.name, node, UNKNOWN, "the node is not heard", state.checked_ms)
@@ -190,6 +193,6 @@ def barrier_name(gate: int) -> str:
 
 
 def gate_of_barrier(name: str) -> int | None:
-    """The inverse of `barrier_name`."""
+    """The gate whose barrier has this endpoint name; None for any other endpoint."""
     number = name.removeprefix("gates.").removesuffix(".barrier")
     return int(number) if number.isdecimal() and name == barrier_name(int(number)) else None

@@ -39,7 +39,7 @@ GRACE_MS: Final = 5_000
 """The time that reports need to arrive, also after a pause or a partition."""
 
 SENT_MAX: Final = 64
-"""Reports for one member in one second: at most 200 KB."""
+"""The maximum number of reports that one member is sent in a second: at most 200 KB."""
 
 
 _DeviceT = TypeVar("_DeviceT", CameraState, EndpointState)
@@ -71,7 +71,7 @@ class ReportExchange:
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._slots: dict[tuple[str, int], dict[int, StoredReport]] = {}
-        """By node and slot, then by incarnation: see `_prune`."""
+        """The stored reports, by node and slot, and then by incarnation: see `_prune`."""
         self._erasure_stamp: object = None
         self._erasures = 0
         self._current: list[StoredReport] = []
@@ -152,8 +152,9 @@ class ReportExchange:
                 self._put_wire_state(slot, self._own_wire_state(slot), now)
 
     def on_new_process(self, member: Member, before: Member) -> None:
-        """The new process of a member has no reports. After a rollback of its disk it may repeat an
-        incarnation, and then also the versions of its reports."""
+        """Handle the restart of a member, which then needs all reports again. After a rollback of
+        its disk it may repeat an incarnation and the versions of its reports, so its old reports
+        are dropped in that case."""
         for (node, _), slot in self._slots.items():
             for stored in slot.values():
                 stored.acknowledged.discard(member.name)
@@ -189,9 +190,10 @@ class ReportExchange:
             self._current_for = None
 
     def _prune(self, node: str, number: int) -> None:
-        """Keep the report of the member's known process, and the best other one. While the member
-        is silent, a relayed report may be of a later process, or of an earlier one with a fast
-        clock. The member does not repeat a report that this node has acknowledged."""
+        """Drop all but two of the reports in a slot. Keep the report of the member's known process,
+        and the best other one. While the member is silent, a relayed report may be of a later
+        process, or of an earlier one with a fast clock. The member does not repeat a report that
+        this node has acknowledged."""
         slot = self._slots[node, number]
         member = self._shared.members.get(node)
         others = [
@@ -236,7 +238,8 @@ class ReportExchange:
         return now is None or now.mono_ms - since_ms >= GRACE_MS
 
     def _rank(self, stored: StoredReport) -> tuple[bool, int, int]:
-        """A machine that has lost its disk may come back with a lower incarnation."""
+        """The sort key by which the best report of a slot is chosen. An obsolete report ranks last,
+        because a machine that has lost its disk may come back with a lower incarnation."""
         report = stored.report
         return not self._is_obsolete(report), report.incarnation, report.version
 

@@ -25,8 +25,8 @@ _UNSERVED: Final[_State] = (
 def device_list(
     devices: Devices, cameras: Iterable[CameraRow], endpoints: Iterable[EndpointRow]
 ) -> DeviceList:
-    """``cameras``: one row for each camera and node. The devices in a node's own file are included,
-    without their type."""
+    """One row for each device and each node that reports on it. ``cameras`` has one row for each
+    camera and node. The devices in a node's own file are included, without their type."""
     tables = {
         it.name: (it.kind, getattr(it, "topic", "") or it.address) for it in devices.endpoints()
     }

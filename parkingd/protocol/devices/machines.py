@@ -46,7 +46,7 @@ _HANDICAPS: Final = frozenset(
 
 
 class Machine(NamedTuple):
-    """The report of one node."""
+    """What one node reports about its machine."""
 
     address: str
     """The shared address that the report is about."""
@@ -56,7 +56,7 @@ class Machine(NamedTuple):
     problem: str
     """Why the role is `UNABLE`."""
     managed_address: str
-    """The address of its keepalived; empty if that does not say."""
+    """The address that the machine's keepalived manages; empty if keepalived does not name it."""
     has_handicap: bool
     api: ApiPort | None
     probes: Mapping[str, bool]
@@ -192,7 +192,8 @@ class Machines:
         return ports
 
     def probe_targets(self) -> dict[str, ApiPort]:
-        """The ports that this node has to probe. One outside the cameras' network probes none."""
+        """The ports that this node has to probe. A node outside the cameras' network probes no
+        port."""
         own = self.checked
         ports = self.camera_ports()
         if own is None or not (own.has_link or self._shared.settings.name in ports):
@@ -220,7 +221,8 @@ class Machines:
 
 
 def port_subject(node: str) -> str:
-    """The subject of the open fault of a blocked port. The fault is the port's address."""
+    """The subject of the open fault of a blocked port. The value of that fault is the address of
+    the port."""
     return f"port {node}"
 
 

@@ -45,7 +45,8 @@ class Overview:
         return self._shared.settings.has_cameras or devices.has_cameras or has_local
 
     def cameras(self, name: str | None, now: Now) -> CameraList:
-        """The configured cameras by name, then the strangers. ``name``: only this one."""
+        """One row for each camera: first the configured cameras by name, then the strangers.
+        ``name`` selects a single camera."""
         rows = (self._row(reports, now) for reports in self._by_camera())
         return CameraList(tuple(row for row in rows if name in (None, row.name)))
 
@@ -57,7 +58,7 @@ class Overview:
         return device_list(tables, cameras, self._endpoints.rows())
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
-        """The devices on which an operator has to act."""
+        """The warnings about all cameras and endpoints, without duplicates."""
         warnings = [it for each in self._by_camera() for it in self._cameras.all(each, now)]
         by_identity: dict[object, NodeWarning] = {}
         for warning in sorted(warnings, key=lambda it: it.is_minor):
@@ -137,7 +138,8 @@ _STATES: Final = {
 
 
 def _ignored_rows(reports: list[Report[CameraState]]) -> tuple[IgnoredRow, ...]:
-    """Several nodes may have got each message, so their numbers are not added."""
+    """One row for each cause for which readings were ignored, the latest first. Several nodes may
+    have received the same message, so a row has the greatest count and not the sum."""
     rows = []
     for cause, reason in IGNORED.items():
         counts = [it for report in reports for it in report.state.ignored if it.cause == cause]

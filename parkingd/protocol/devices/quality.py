@@ -21,13 +21,14 @@ HOURS: Final = 24
 """The number of whole hours that are counted, in addition to the current one."""
 RECENT: Final = 50
 CARS_MIN: Final = 10
-"""So many cars show that a camera reads well."""
+"""The minimum number of cars that can show that a camera reads well."""
 
 CARS, EXITS = "cars", "exits"
 UNREADABLE, UNMATCHED = "unreadable", "unmatched"
 LIMITS: Final = {UNREADABLE: 12, UNMATCHED: 20}
-"""Of `RECENT` cars. Half: a camera that reads 90 % of the plates warns by chance. Double: only one
-that is nearly blind warns."""
+"""For each fault, how many of the last `RECENT` cars must have it for a warning. If halved, a
+camera that reads 90 % of the plates gets a warning by chance. If doubled, only a nearly blind
+camera gets one."""
 
 
 @dataclass(slots=True)
@@ -36,7 +37,7 @@ class _Camera:
     recent: dict[bytes, tuple[int, set[str]]] = field(default_factory=dict)
     """Car -> its hour, and the fields of `Quality` in which it counts."""
     is_worse: dict[str, bool] = field(default_factory=dict)
-    """By fault, once the camera has been good."""
+    """Fault -> whether it has become frequent. A fault has no entry until it has been rare once."""
 
     def count(self, car: bytes, counters: set[str], now: Now) -> None:
         """Add a car to these counters. A car that was read before stays only in the counters that
@@ -71,7 +72,7 @@ class _Camera:
 
 
 class ReadingQuality:
-    """The counts of one node. They have no plate."""
+    """Counts the cars of each camera, at one node. It stores no plates."""
 
     def __init__(self) -> None:
         self._cameras: dict[str, _Camera] = {}

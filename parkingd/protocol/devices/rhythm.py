@@ -27,7 +27,8 @@ class Rhythm:
         self._is_declared = False
 
     def add(self, mono_ms: int, *, is_declared: bool) -> bool:
-        """Note a possible heartbeat. False: it is none, because the device declares its own."""
+        """Record a message that may be a heartbeat, and return whether it counts as one. Once a
+        device has sent a declared heartbeat, its other messages do not count."""
         if self._is_declared and not is_declared:
             return False
         if is_declared and not self._is_declared:

@@ -4,9 +4,10 @@ The node that serves gate 1 writes every sign, so the signs fail over with that 
 nodes only read them, so that a fault of a spare node shows before that node is needed. While the
 writer reports that it cannot use a sign, the first node that can writes it too.
 
-A sign is a level: it is written at each change and every `RENEW_MS`, which also repairs a failed
-write. A lamp is lit by a pulse that is renewed before it ends, so it goes dark without a node.
-After a refused login, a node tries a lamp again only when the number of free spaces changes.
+A sign shows a state, so a repeated write does no harm. It is written at each change and every
+`RENEW_MS`, which also repairs a failed write. A lamp is lit by a pulse that is renewed before it
+ends, so it goes dark without a node. After a refused login, a node tries a lamp again only when the
+number of free spaces changes.
 """
 
 from __future__ import annotations
@@ -26,9 +27,11 @@ WRITER_GATE: Final = 1
 
 RENEW_MS: Final = 5_000
 LIT_MS: Final = 15_000
-"""Half: the lamp goes dark during a failover. Double: it says FULL for long without a node."""
+"""How long one pulse lights a lamp. If halved, the lamp goes dark during a failover. If doubled, it
+shows FULL for too long after all nodes have stopped."""
 LAST_LIT_MS: Final = 1_000
-"""A lamp is put out by replacing its timer with this one, because no driver switches off."""
+"""The length of the last pulse of a lamp. No driver can switch a relay off, so this short pulse
+replaces the running timer."""
 
 READ_MS: Final = 30_000
 START_MS: Final = 500

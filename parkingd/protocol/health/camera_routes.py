@@ -26,11 +26,13 @@ from parkingd.protocol.devices.states import CameraState
 from parkingd.protocol.health.risks import NO, UNKNOWN, Risk, mistake
 
 POSTED_MS: Final = 3_600_000
-"""A camera posts to the nodes that it has reached within this time before its last message."""
+"""A node counts as a receiver of a camera if it got a message within this time before the camera's
+last one."""
 
 
 class CameraRoutes:
-    """Each method takes ``running``, the reports of the running nodes."""
+    """Finds the risks on the way from the cameras to the nodes. The argument ``running`` has the
+    reports of the running nodes."""
 
     def __init__(
         self, shared: NodeContext, exchange: ReportExchange, machines: Machines, faults: OpenFaults
@@ -56,7 +58,8 @@ class CameraRoutes:
                 yield Risk(UNKNOWN, f"no other machine has reached the port for cameras on {node}")
 
     def uses_shared_address(self, by_node: Mapping[str, Report[CameraState]]) -> bool:
-        """Whether the camera with these reports posts there. An unheard one probably does."""
+        """Whether the camera with these reports posts to the shared address. A camera that no node
+        has heard is assumed to do so."""
         accepted = [it.state for it in by_node.values() if it.state.accepted_ms]
         last = max(accepted, key=lambda it: it.accepted_ms, default=None)
         return last is None or last.target == self._machines.address
@@ -107,7 +110,8 @@ class CameraRoutes:
         running: Mapping[str, Machine],
         are_all_ready: bool,
     ) -> Iterator[Risk]:
-        """A node that restarts forgets its cameras, so only a later message shows a mistake."""
+        """The risks of one camera that a running node serves. A node that restarts forgets its
+        cameras, so only a message after the restart can show a mistake."""
         faults = self._faults
         subject = f"route {name}"
         address = self._machines.address

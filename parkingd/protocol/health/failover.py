@@ -19,7 +19,7 @@ from parkingd.protocol.health.risks import NO, UNKNOWN, YES, Risk
 
 
 def failover_verdict(risks: Sequence[Risk]) -> Verdict:
-    """The answer, with its reasons."""
+    """Whether each lane would survive the loss of one machine, with the reasons for the answer."""
     for answer in (NO, UNKNOWN):
         if texts := [it.text for it in risks if it.answer == answer]:
             return Verdict(answer, "; ".join(texts))
@@ -49,7 +49,8 @@ def machine_risks(
 def _endpoint_risks(
     shared: NodeContext, exchange: ReportExchange, running: Mapping[str, Machine]
 ) -> Iterator[Risk]:
-    """A node that fails to reach a relay or the broker already has a warning."""
+    """The risks of the relays and the broker. They carry no warning, because a node that fails to
+    reach one of these already has its own."""
     devices = shared.replica.state.metadata.devices
     needed = {MQTT, *map(barrier_name, devices.gates)}
     hosts = {it.name: it.host for it in devices.endpoints() if it.name in needed}

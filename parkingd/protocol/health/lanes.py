@@ -49,8 +49,8 @@ class LaneCheck:
         running: Mapping[str, Machine],
         outages: Mapping[str, NodeWarning],
     ) -> None:
-        """``outages``: the endpoints and the cameras that work at no node, by their place in the
-        file of devices."""
+        """Collect the lanes and their devices. ``outages``: the endpoints and the cameras that work
+        at no node, by their place in the file of devices."""
         self._shared, self._routes = shared, routes
         self._running, self._outages = running, outages
         self._devices = shared.replica.state.metadata.devices
@@ -99,7 +99,8 @@ class LaneCheck:
             yield warning._replace(witnesses=obstacle.witnesses, age_ms=obstacle.warning.age_ms)
 
     def demote_consequences(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
-        """The same warnings, but the silence of a camera is minor while its way is broken."""
+        """Return the warnings, with the silence of a camera marked as minor if a fault on its way
+        to the nodes explains it."""
         places = {name: it for cameras in self._places.values() for name, it in cameras.items()}
         for warning in warnings:
             obstacle = None
@@ -133,7 +134,8 @@ class LaneCheck:
                 yield from filter(None, obstacles)
 
     def _is_stopped_by(self, unowned: NodeWarning, gate: int) -> bool:
-        """An exit needs no owner, but it needs a disk."""
+        """Whether the warning about unowned gates means that no car gets through this gate. An exit
+        needs no owner, but it needs a disk."""
         gates = unowned.values["gates"]
         lane = self._devices.gates.get(gate)
         if lane is not None and lane.direction == OUT:
@@ -144,7 +146,8 @@ class LaneCheck:
     def _camera_obstacle(
         self, name: str, place: CameraPlace, warnings: Sequence[NodeWarning]
     ) -> _Obstacle | None:
-        """The way comes before the camera, because a broken way also makes the camera silent."""
+        """What keeps this camera's plates from arriving, if anything. The network is checked before
+        the camera, because a fault of the network also makes the camera silent."""
         by_node = self._cameras.get(name, {})
         if place.uses_broker and MQTT in self._outages:
             return _Obstacle("broker", self._outages[MQTT])

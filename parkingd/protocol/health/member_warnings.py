@@ -23,14 +23,16 @@ from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.members import ALIVE, DEAD, LEFT
 
 OUTAGE_MS_MIN: Final = 5_000
-"""A shorter silence may be a busy machine."""
+"""The shortest silence of a member that counts as an outage. A shorter silence may be a busy
+machine."""
 REBOOT_MS_MIN: Final = 20_000
-"""A new process that answers sooner was only restarted. The failure detector counts those."""
+"""The shortest silence before a member's new process that counts as an outage. After a shorter one
+only the daemon was restarted, which the failure detector counts."""
 WINDOW_MS: Final = 3_600_000
 
 
 class MemberWarnings:
-    """Polls the members. The warning monitor does so once a second."""
+    """Derives the warnings about members. The warning monitor calls it once a second."""
 
     def __init__(
         self,
@@ -63,7 +65,8 @@ class MemberWarnings:
             yield WarningKind.LAST_MACHINE.of(name=self._shared.settings.name)
 
     def _missing(self, now: Now) -> Iterator[NodeWarning]:
-        """A stopped member gets no second hour of grace from a restart of this node."""
+        """The warnings about missing members. A stopped member that is missing is stored as an open
+        fault, so that a restart of this node does not give it another hour without a warning."""
         missing = self._attendance.missing(now)
         for name, state in self._attendance.states(now).items():
             subject = f"stopped {name}"
@@ -116,7 +119,8 @@ class MemberWarnings:
         return has_lost_members and (self._machines.lacks_link or self._endpoints.reaches_none())
 
     def _note_outage(self, name: str, began_ms: int, now: Now) -> None:
-        """A node that was cut off sees several members return from one outage."""
+        """Count one outage of this node or of a member. Outages that overlap count once, because a
+        node that was cut off sees several members return from the same outage."""
         earlier = self._outages_ms.get(name, ())
         recent = [it for it in earlier if now.mono_ms - WINDOW_MS < it <= began_ms]
         self._outages_ms[name] = [*recent, now.mono_ms]
@@ -126,8 +130,8 @@ class MemberWarnings:
             self._faults.open(subject, "flapping", self._shared.clock.cluster_time_ms(now))
 
     def _is_last_machine(self, now: Now) -> bool:
-        """Whether an equipped car park has forgotten all other members, and nobody has confirmed
-        that one machine is enough."""
+        """Whether a car park with devices or a shared address has forgotten all other members, and
+        nobody has confirmed that one machine is enough."""
         metadata = self._shared.replica.state.metadata
         has_address = self._machines.address != NO_ADDRESS
         if self._attendance.states(now) or (metadata.devices == NO_DEVICES and not has_address):

@@ -17,9 +17,10 @@ class Risk(NamedTuple):
     answer: str
     text: str
     warning: NodeWarning | None = None
-    """Only for a mistake that a person can correct, and that no other warning covers."""
+    """The warning to raise. A risk has one only if a person can correct it, and no other warning
+    covers it."""
 
 
 def mistake(warning: NodeWarning) -> Risk:
-    """The risk that is also this warning."""
+    """A risk with the answer `NO` that also raises this warning."""
     return Risk(NO, warning.text, warning)

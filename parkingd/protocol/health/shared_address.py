@@ -29,7 +29,8 @@ _HINTS: Final = {
 def address_risks(
     machines: Machines, running: Mapping[str, Machine], *, are_all_ready: bool
 ) -> Iterator[Risk]:
-    """``are_all_ready``: no member is absent or starting, which would explain a missing standby."""
+    """The reasons why the shared address would not move to another machine. ``are_all_ready``: no
+    member is absent or starting, which would explain a missing standby."""
     if (address := machines.address) == NO_ADDRESS or machines.checked is None:
         return
     holders, standbys = with_role(running, HOLDER), with_role(running, STANDBY)

@@ -22,7 +22,8 @@ from parkingd.protocol.health.shared_address import address_risks
 from parkingd.protocol.members import ALIVE
 
 SETTLE_MS: Final = 15_000
-"""A mistake is a warning once it has lasted this long. Half: a slow start of keepalived is one."""
+"""How long a mistake must last before it becomes a warning. If halved, a slow start of keepalived
+causes a warning."""
 
 
 class Assessment(NamedTuple):
@@ -60,7 +61,8 @@ class SiteHealth:
         return tuple((it, known.get(it, UNKNOWN)) for it in names)
 
     def assess(self, warnings: Sequence[NodeWarning], now: Now) -> Assessment:
-        """``warnings``: those of all other parts of the node."""
+        """Check the lanes and the failover. ``warnings`` are those of all other parts of the node;
+        the result includes them."""
         running = self._machines.running()
         risks = self._risks(now)
         mistakes = [it.warning for it in risks if it.warning]
@@ -78,7 +80,8 @@ class SiteHealth:
         return Assessment([*down, *causes], is_checking, failover)
 
     def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
-        """The mistakes that have lasted. A blocked port has already failed several probes."""
+        """The mistakes that have lasted for `SETTLE_MS`. A blocked port need not wait, because it
+        has already failed several probes."""
         before = self._since_ms
         self._since_ms = {it.identity: before.get(it.identity, now.mono_ms) for it in mistakes}
         return [

@@ -20,16 +20,16 @@ from parkingd.protocol.readings.car_events.passages import PASSAGE_MS
 from parkingd.protocol.wire.messages import Approach
 
 HEADWAY_MS: Final = 4_500
-"""No car follows another through a gate sooner. Half: the second reading of a slow camera is a car.
-Double: a convoy with consecutive plates is one car."""
+"""The shortest time between two cars at a gate. If halved, the second reading of a slow camera
+counts as another car. If doubled, cars in a row with consecutive plates count as one."""
 
 SAME_STAY_MS: Final = 300_000
-"""A car that is read again within this time has not passed. Half: a driver who waits for the
-attendant enters twice. Double: more short visits with an unseen exit are merged."""
+"""A car that is read again within this time has not passed. If halved, a driver who waits for the
+attendant enters twice. If doubled, more short visits with an unseen exit are merged."""
 
 PARKED_MS: Final = 1_200_000
-"""A gate forgets a text after this time. Half: a parked car that is read every ten minutes opens
-the arm all day. Double: more shuttles look parked at a site without an exit camera."""
+"""A gate forgets a text after this time. If halved, a parked car that is read every ten minutes
+opens the arm all day. If doubled, more shuttles look parked at a site without an exit camera."""
 
 TRIES: Final = 3
 
@@ -40,8 +40,10 @@ NEIGHBOURS: Final = 8
 def predecessor(
     known: dict[str, Approach], new: Approach, reread_ms: int, *, is_gone: bool, stops: bool
 ) -> Approach | None:
-    """The car of this reading. ``known``: by text, the latest last. ``is_gone``: it is the last
-    message of its id. ``stops``: cars stop here, so an unreadable plate may be the car before."""
+    """The remembered car that a new reading belongs to; None for a new car. ``known`` has the
+    gate's cars by text, the latest last. ``is_gone``: the reading is the last message with its
+    passage id. ``stops``: cars stop at this gate, so an unreadable plate may belong to the previous
+    car."""
     own = known.get(new.text) if new.text else None
     if own is not None and new.seen_ms - own.seen_ms < reread_ms:
         return own
@@ -81,8 +83,8 @@ def is_rear(
 
 
 def continued(old: Approach, new: Approach, reread_ms: int, *, is_strict: bool) -> Approach:
-    """The car after a further reading in its direction. It keeps ``key`` while its readings belong
-    to that record."""
+    """Update a remembered car with another reading in the same direction. The result keeps ``key``
+    as long as the readings belong to the entry or exit with that plate."""
     at_ms = max(new.seen_ms, old.seen_ms)
     pause_ms = at_ms - old.seen_ms
     car = old._replace(text=new.text, passage=new.passage, read_ms=at_ms, seen_ms=at_ms)

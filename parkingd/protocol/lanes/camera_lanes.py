@@ -1,6 +1,7 @@
 """Applies the rule of `approaches` to the messages of cameras.
 
-The rule is a guess about noisy input. The request of a person or a program is exact, and passes.
+The rule is a guess about noisy input. The request of a person or a program is exact, so the rule
+does not apply to it.
 
 The node that has the client screens each reading before it is decided. It answers a rear plate
 itself. Any other reading goes on, with the record of its car (`Earlier`) and with or without the
@@ -38,11 +39,12 @@ from parkingd.protocol.readings.car_events.plate_keys import readable_key
 from parkingd.protocol.wire.messages import Approach, ApproachSeen, Earlier, Sender
 
 OPEN_MS_MAX: Final = 30_000
-"""A passage pulses for `reread-seconds` after its first confirmed pulse, and at most this long."""
+"""The longest time for which a passage gets further pulses after its first confirmed one. A shorter
+`reread-seconds` replaces it."""
 
 LOOP_MS: Final = 1_500
-"""Reports of a loop within this time are one car. Half: a trailer, or the copy for another node, is
-a second car. Double: cars that follow closely without a barrier are lost."""
+"""Reports of a loop within this time are one car. If halved, a trailer, or the copy for another
+node, is a second car. If doubled, cars that follow closely without a barrier are lost."""
 
 TEXTS_MAX: Final = 256
 """The texts that one gate remembers: more than the cars that can pass it in `PARKED_MS`."""
@@ -57,9 +59,9 @@ class _Screened:
 
     new: Approach
     car: Approach | None
-    """None: the reading changes nothing that the gate remembers."""
+    """The car as the gate remembers it after this reading; None if the reading changes nothing."""
     before: Approach | None
-    """What the gate had under this text."""
+    """The car that the gate remembered under this text before the reading."""
     camera: str
     is_unreadable: bool
     shut: str
@@ -77,10 +79,11 @@ class CameraLanes:
         self._gates: defaultdict[int, dict[str, Approach]] = defaultdict(dict)
         self._erasure_stamp = shared.replica.state.stays.erasure_stamp
         self.screened: dict[int, _Screened] = {}
-        """By handle; read only."""
+        """The readings that await their response, by handle; read only."""
 
     def screen(self, handle: int, command: _R, now: Now) -> _R | None:
-        """The request as it is to be decided; None if it has been answered here."""
+        """Compare a reading with the recent cars of its gate. Returns the request that the node
+        must decide, or None if this method has answered it."""
         shared, state = self._shared, self._shared.replica.state
         if command.plate == NO_READING and command.view is not None:
             command = self._screen_loop(command, command.view, now)
@@ -153,7 +156,8 @@ class CameraLanes:
         return car.began_ms == old.began_ms or cars.waiting(car.gate, now_ms) is not None
 
     def _screen_loop(self, command: _R, view: CameraView, now: Now) -> _R:
-        """A report that is not clearly later than the loop's last car becomes a retry of it."""
+        """Give the report of an induction loop its request id. A report within `LOOP_MS` of the
+        loop's last car gets the id of that car, and so counts as a retry."""
         if not 1 <= command.gate <= self._shared.replica.state.metadata.gates:
             return command
         _, new = self._read(command, view, now)
@@ -181,7 +185,8 @@ class CameraLanes:
             self._share(new._replace(key=plate, is_recorded=True), now)
 
     def _read(self, command: _Reading, view: CameraView, now: Now) -> tuple[str, Approach]:
-        """The key of the plate, which is empty if it is unreadable, and the reading."""
+        """Convert a request to the key of its plate and a new `Approach`. The key is empty if the
+        plate is unreadable."""
         shared = self._shared
         is_entry = not isinstance(command, RecordExit)
         plate = readable_key(shared, command.plate) or ""
@@ -205,7 +210,8 @@ class CameraLanes:
         return plate, reading
 
     def _join(self, old: Approach | None, new: Approach, now: Now) -> Approach:
-        """The car of a reading. One that the record shows on the other side has come anew."""
+        """Combine a reading with the remembered car, if there is one. If the record shows that this
+        car has since passed in the other direction, the reading starts a new visit."""
         state = self._shared.replica.state
         visible, reread_ms = state.stays.visible, state.metadata.reread_ms
         is_strict = state.metadata.policy == STRICT
@@ -240,7 +246,8 @@ class CameraLanes:
     # --- responses -----------------------------------------------------------------------
 
     def note_decisions(self, now: Now) -> None:
-        """Learn from the replies in the outbox, before they wait for their barrier."""
+        """Update the remembered cars from the decisions in the outbox, before the replies wait for
+        their barrier."""
         for handle, outcome, _ in self._shared.outbox.replies:
             reading = self.screened.get(handle)
             if reading is None or reading.car is None or reading.is_decided:
@@ -279,7 +286,8 @@ class CameraLanes:
         return car._replace(key=key, is_recorded=True, denial="")
 
     def note_pulses(self, now: Now) -> None:
-        """Learn from the final replies, and tell each why it has got no pulse."""
+        """Record which cars have had their pulse. A final reply whose pulse was withheld gets the
+        warning that explains why."""
         replies = self._shared.outbox.replies
         for place, (handle, outcome, _) in enumerate(replies):
             reading = self.screened.pop(handle, None)
@@ -341,7 +349,8 @@ class CameraLanes:
         return car
 
     def expire(self, now: Now) -> None:
-        """Call this once a second."""
+        """Forget the cars that were not seen for a long time, and all cars after a `forget`. Call
+        this once a second."""
         stamp = self._shared.replica.state.stays.erasure_stamp
         if stamp is not self._erasure_stamp:
             self._erasure_stamp = stamp

@@ -13,7 +13,8 @@ from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.wire.messages import BarrierQuery
 
 WAIT_MS: Final = 4_000 + HANDSHAKE_MS
-"""A device has 2 s and the time for TLS. Its node sends the report within another second."""
+"""How long a request waits for the reports. A device has 2 s and the time for TLS. Its node sends
+the report within another second."""
 
 
 class _Waiting(NamedTuple):

@@ -1,4 +1,4 @@
-"""The parts of `lanes` as `Node` calls them."""
+"""The interface through which `Node` calls the parts of this package."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class Lanes:
             self.pulses.on_answer(fact, now)
 
     def housekeep(self, now: Now) -> None:
-        """Call this once a second."""
+        """Check the relays, and drop old openings and cars. Call this once a second."""
         self.relays.tick(now)
         self.pulses.sample_context(now)
         self.pulses.forget(now)

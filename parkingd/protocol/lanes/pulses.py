@@ -48,21 +48,24 @@ from parkingd.protocol.values.limits import OPENED_REQUESTS_MAX
 from parkingd.protocol.wire.messages import Opened, Opening, Sender
 
 TURN_MS: Final = 500
-"""Also the time in which an order must be written. Half: a slow relay gets a second command.
-Double: a car waits more than 1 s for a frozen owner."""
+"""How long a node waits for each node before it. An order must also be written within this time. If
+halved, a slow relay gets a second command. If doubled, a car waits more than 1 s for a frozen
+owner."""
 HANDSHAKE_TURN_MS: Final = 1_500
-"""The turn if a command begins with a handshake. With a shorter one, several nodes would compete
-for a small chip. With a longer one, the third node would come too late."""
+"""The length of a turn if a command begins with a handshake. With a shorter one, several nodes
+would compete for a small chip. With a longer one, the third node would come too late."""
 
 LIVE_MS: Final = 5_000
 """No command is written later than this after the reading."""
 LAST_TRY_MS: Final = LIVE_MS - TURN_MS
 FAILED_MS: Final = LIVE_MS - 300
-"""When an opening has failed: just before the 4.75 s that a client's default timeout leaves."""
+"""The time after the reading at which an opening counts as failed. It is just below the 4.75 s that
+a client's default timeout leaves."""
 OUTDATED_MS: Final = 2 * LIVE_MS
 """A member objects to the opening for an id of this age. The margin is for clocks that differ."""
 LAST_TURN_MS: Final = 3_000
-"""All later nodes share the turn at this time, so that each gets one in a large cluster."""
+"""The longest wait for a turn. All remaining nodes pulse at this time, so that each gets a turn in
+a large cluster."""
 
 BACKLOG_MS: Final = 250
 """For this long after a pause, an input may have waited in a socket since the pause began."""
@@ -105,7 +108,7 @@ class _Barrier:
     serving: list[Duty] | None = None
     """The openings that the pulse in flight serves; None: there is no such pulse."""
     is_holding: bool = False
-    """That pulse has the length `HOLD_MS`."""
+    """Whether the pulse in flight holds the gate open, with the length `HOLD_MS`."""
     confirmed_ms: int | None = None
     renew_ms: int | None = None
     """When the standing opening is due; None: the gate is not held open."""
@@ -122,7 +125,7 @@ class Pulses:
         self._is_ready = is_ready
         self._barriers: dict[int, _Barrier] = {}
         self._duties: dict[tuple[int, bytes], Duty] = {}
-        """By gate and request id, the oldest first."""
+        """The recent openings, by gate and request id, the oldest first."""
         self._contexts: deque[tuple[int, CausalContext]] = deque()
         """Samples of the causal context with their monotonic times, back to `LIVE_MS` ago."""
         self.due_ms: int | None = None
@@ -285,7 +288,8 @@ class Pulses:
             barrier.retry_ms = now.mono_ms + LIVE_MS  # So one reading costs one login.
 
     def _note_reopening(self, served: list[Duty], now: Now) -> None:
-        """A pulse for second readings alone has no line of an entry or exit that explains it."""
+        """Write a journal line for a pulse that served only repeated readings, because no line of
+        an entry or exit explains that pulse."""
         if any(it.result != OPENED for it in served):
             shared = self._shared
             gate = served[0].gate
@@ -307,7 +311,8 @@ class Pulses:
     # --- time ----------------------------------------------------------------------------
 
     def follow_modes(self, now: Now) -> None:
-        """Start and end the holds. A node that has not caught up may have an outdated mode."""
+        """Start or stop holding each barrier open, according to the mode of its gate. A node that
+        has not caught up may have an outdated mode."""
         mode = self._shared.replica.state.metadata.mode
         open_gates = [
             gate for gate in self._relays.own_gates if mode(gate) == OPEN and self._is_ready()
@@ -398,7 +403,8 @@ class Pulses:
         return due_ms
 
     def _announce(self, duty: Duty, now: Now) -> None:
-        """Half a turn, so that a lost confirmation is repeated before the next node pulses."""
+        """Send the opening to all members. It is sent again after half a turn, so that a lost
+        confirmation is repeated before the next node pulses."""
         age_ms = now.mono_ms - duty.read_ms
         is_repeated = now.mono_ms > duty.known_ms
         duty.announce_ms = now.mono_ms + TURN_MS // 2

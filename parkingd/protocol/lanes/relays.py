@@ -26,15 +26,16 @@ from parkingd.protocol.devices.endpoints import (
 from parkingd.protocol.wire.messages import Message
 
 CHECK_MS: Final = 30_000
-"""Half: more load on small devices. Double: a repaired barrier keeps its warning for a minute."""
+"""The interval at which a node reads each relay. If halved, small devices get more load. If
+doubled, a repaired barrier keeps its warning for a minute."""
 
 STAGGER_MS: Final = 2_000
 """The time between the periodic reads of two nodes over TLS, so that a pulse finds at most one
 handshake in progress."""
 
 ANSWER_MS: Final = 2_500
-"""The adapter answers within 2 s, plus the time for TLS. Any read may use that time, to get a
-fingerprint. An order without an answer after this time has failed."""
+"""The time after which an order without an answer has failed. The adapter answers within 2 s. The
+time for a TLS handshake is added, also for every read, which may have to fetch a fingerprint."""
 
 
 class _Sent(NamedTuple):
@@ -72,7 +73,7 @@ class Relays:
         return None if gate in self._attached else self._settings.barrier(gate)
 
     def handshake_ms(self, gate: int) -> int:
-        """The `Relay.handshake_ms` of this gate, which is the same at all nodes."""
+        """The time allowed for a handshake with this gate's relay. It is the same at all nodes."""
         relay = self._settings.barrier(gate)
         return 0 if relay is None else relay.handshake_ms
 
@@ -95,12 +96,12 @@ class Relays:
 
     @property
     def own_gates(self) -> list[int]:
-        """The gates for which `is_own` was true at the last `tick`."""
+        """The gates whose barrier this node could switch at the last `tick`."""
         return list(self._check_ms)
 
     @property
     def is_any_own(self) -> bool:
-        """Whether there are `own_gates`."""
+        """Whether this node could switch any barrier at the last `tick`."""
         return bool(self._check_ms)
 
     def nodes(self, gate: int) -> list[str]:
@@ -115,7 +116,7 @@ class Relays:
         return sorted(names, key=lambda name: (claim is None or name != claim.owner, name))
 
     def rank(self, gate: int) -> int:
-        """The place of this node in `nodes`. The gate must be its own."""
+        """How many nodes try to pulse before this one. This node must have a way to the barrier."""
         return self.nodes(gate).index(self._shared.settings.name)
 
     def is_any_peer_unsynced(self) -> bool:

@@ -42,7 +42,7 @@ class Reading(NamedTuple):
     gate: int
     request: bytes
     read_ms: int
-    """Monotonic."""
+    """When the car was read, by the monotonic clock."""
     passage: Passage | None = None
 
 
@@ -168,7 +168,8 @@ class LaneRequests:
         return now.mono_ms - age_ms
 
     def _record_of(self, reading: Reading, *, is_known: bool) -> RequestEffect | None:
-        """The record of the id. ``is_known``: there is one, perhaps that of its passage."""
+        """The recorded effect of the reading's request id. ``is_known``: the request is known to be
+        a repeat, so the effect may also be stored under the id of its passage."""
         stays = self._shared.replica.state.stays
         effect = stays.request_effect(reading.request)
         if effect is None and is_known and reading.passage is not None:
@@ -199,8 +200,9 @@ class LaneRequests:
         outbox.replies = passed
 
     def _result_without_opening(self, client: _Client, now: Now) -> str:
-        """A node cannot know whether a member has pulsed for its own retry if it lacked the record
-        before, or if a wrong clock may just have stamped it."""
+        """The value of ``barrier`` for a granted request that has no opening here. It is `SKIPPED`,
+        unless this node has retried the request and a member may have pulsed. That is possible if
+        this node lacked the record before, or if a wrong clock may just have stamped it."""
         effect = self._record_of(client.reading, is_known=True) if client.was_recorded else None
         at_ms = None if effect is None else physical_ms(effect[EFFECT_TIME])
         may_be_new = at_ms is None or self._pulses.is_new_by_any_clock(at_ms, now)

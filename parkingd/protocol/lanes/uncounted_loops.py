@@ -26,7 +26,7 @@ def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) 
 
 
 def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now: Now) -> Outcome:
-    """The response to such a report."""
+    """The response to the report of a loop that is not counted."""
     gate = command.gate
     no_event = (shared.replica_id, 0)
     warnings = (WARNING_BESIDE_CAMERA,)

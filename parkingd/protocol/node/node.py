@@ -241,7 +241,7 @@ class Node:
 
     @property
     def access(self) -> Access:
-        """See `AccessControl.current`."""
+        """The tokens and accounts that are valid now: see `AccessControl.current`."""
         return self._access.current()
 
     @property
@@ -294,7 +294,7 @@ class Node:
 
     @property
     def device_refusals(self) -> Mapping[tuple[str, str, str], int]:
-        """See `Contacts.refusals`."""
+        """The number of refused messages since the start, by kind of device, name and cause."""
         return self._device_contacts.refusals
 
     @property
@@ -304,13 +304,14 @@ class Node:
 
     @property
     def barrier_counts(self) -> tuple[Mapping[tuple[int, str], int], Mapping[int, int]]:
-        """`Relays.pulses` and `Pulses.failures`."""
+        """The number of this node's pulses by gate and result, and the number of failed openings by
+        gate."""
         relays = self._lanes.relays  # A count starts at 0, so that its first increase shows.
         return relays.pulses, {**dict.fromkeys(relays.own_gates, 0), **self._lanes.pulses.failures}
 
     @property
     def endpoint_rows(self) -> tuple[EndpointRow, ...]:
-        """See `Endpoints.rows`."""
+        """The result of each node's last contact with each relay, sign and broker."""
         return self._endpoints.rows()
 
     @property
@@ -325,11 +326,12 @@ class Node:
         return not self._shared.members.alive() or bool(self._peering.book.missing())
 
     def is_synced(self) -> bool:
-        """See `Readiness.is_synced`."""
+        """Whether this node has caught up, and knows of no missing event: see
+        `Readiness.is_synced`."""
         return self._readiness.is_synced()
 
     def is_ready(self) -> bool:
-        """See `Readiness.is_ready`."""
+        """Whether this node is ready to serve: see `Readiness.is_ready`."""
         return self._readiness.is_ready()
 
     @property
@@ -339,7 +341,7 @@ class Node:
 
     @property
     def has_whole_past(self) -> bool:
-        """See `PastState.complete`."""
+        """Whether this node has the journal lines and the counts of the other nodes."""
         return self._past.copying.state().complete
 
     def past_since_ms(self, now: Now) -> int:
@@ -348,7 +350,8 @@ class Node:
 
     @property
     def awaits_first_contact(self) -> bool:
-        """See `FirstContact.is_awaited`."""
+        """Whether this node still waits for its first contact with a configured peer: see
+        `FirstContact.is_awaited`."""
         return self._peering.first_contact.is_awaited
 
     @property
@@ -886,7 +889,8 @@ class Node:
     # --- pauses --------------------------------------------------------------------------
 
     def _begin(self, now: Now) -> None:
-        """Every entry point calls this first, so the first call after a pause detects the pause."""
+        """Note the time, and handle a pause of the process. Every entry point calls this first, so
+        the first call after a pause detects the pause."""
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
         if gap_ms > self.settings.pause_guard_ms:

@@ -29,7 +29,7 @@ from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 
 class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
-    """The listener of one node's parts."""
+    """Passes the news of one part of a node to the parts above it."""
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts

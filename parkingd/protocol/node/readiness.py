@@ -10,8 +10,9 @@ from parkingd.protocol.node.parts import Parts
 
 FIRST_EXCHANGE_TIMEOUT_MS: Final = 3_000
 """How long a node with stored state waits for its first full exchange. It then acts as if alone,
-because its only peer may have a failing disk, or large messages may be dropped. Half: after a power
-cut, slow machines claim gates on stale state. Double: a waiting request is refused first."""
+because its only peer may have a failing disk, or large messages may be dropped. If halved, after a
+power cut, slow machines claim gates on stale state. If doubled, a waiting request is refused
+first."""
 
 
 class Readiness:
@@ -25,8 +26,9 @@ class Readiness:
         """When this node started to wait for a full exchange with the reachable members."""
         self._is_exchange_overdue = False
         self._is_needed = False
-        """The exchange was overdue while no member could serve a gate, or while this node served
-        gates: members then leave a share of the unowned gates to this node."""
+        """Whether this node must claim gates without a full exchange. The exchange was overdue
+        while no member could serve a gate, or while this node served gates: members then leave a
+        share of the unowned gates to this node."""
 
     def tick(self, now: Now) -> None:
         """Detect that the first full exchange takes longer than `FIRST_EXCHANGE_TIMEOUT_MS`."""
@@ -81,10 +83,11 @@ class Readiness:
         return is_behind or bool(parts.peering.book.missing()) or self.may_be_catching_up()
 
     def may_miss_cars(self) -> bool:
-        """Like `may_lack_events`, but it also counts a member that has said goodbye or was
-        forgotten, an address that has never answered, a member whose events wait for its disk, a
-        member without a full exchange since it was found or since this node was paused, and a
-        request that a failing disk, here or at a member, may have left to delegation."""
+        """Whether another node may know of a car that this node does not. In addition to the cases
+        of `may_lack_events`, it counts a member that has said goodbye or was forgotten, an address
+        that has never answered, a member whose events wait for its disk, a member without a full
+        exchange since it was found or since this node was paused, and a request that a failing
+        disk, here or at a member, may have left to delegation."""
         shared, peering = self._parts.shared, self._parts.peering
         if shared.is_strong:
             return False

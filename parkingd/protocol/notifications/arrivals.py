@@ -22,7 +22,8 @@ from parkingd.protocol.wire.messages import DeviceState
 ARRIVAL: Final = "arrival"
 """The kind of the report."""
 REPEAT_MS: Final = 600_000
-"""The same car with the same result is reported once in this time. An older line is no arrival."""
+"""The same car with the same result is reported once in this time. A journal line that is older
+than this is not reported."""
 
 _RESULTS: Final = {DENIED: "was denied", "admitted": "came in", "entered": "came in"}
 _NO_ARRIVALS: Final = (("by", "import"), ("by", "merge"))
@@ -97,7 +98,8 @@ class Arrivals:
     def between(
         self, recipient: Recipient, after_ms: int, until_ms: int
     ) -> Iterator[tuple[str, str]]:
-        """The arrivals for this recipient that were first reported within these cluster times."""
+        """The arrivals for this recipient that were first reported within these cluster times. Each
+        is a headline, and what the list says about the plate."""
         arrivals = self._reports()
         for index, arrival in enumerate(arrivals):
             if not after_ms < arrival.reported_ms <= until_ms:

@@ -1,5 +1,5 @@
-"""What the nodes tell each other for notifications. It travels as device reports, which need no
-disk."""
+"""Shares warnings, arrivals and the results of deliveries between the nodes. They travel as device
+reports, which need no disk."""
 
 from __future__ import annotations
 

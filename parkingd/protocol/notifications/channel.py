@@ -17,7 +17,8 @@ RETRY_MS_MAX: Final = 900_000
 """The delay doubles with each failure, within these bounds."""
 BURST: Final = 10
 INTERVAL_MS: Final = 60_000
-"""After `BURST` messages a recipient gets one in this time, with all that has happened."""
+"""The minimum time between two messages to a recipient that has just had `BURST` messages. Each
+message then covers everything since the one before."""
 
 
 class Delivery(NamedTuple):
@@ -29,12 +30,12 @@ class Delivery(NamedTuple):
     """When the node first knew the recipient."""
     delivered_ms: int = 0
     failed_ms: int = 0
-    """The last attempt, if it reached nobody."""
+    """The time of the last attempt, if that attempt reached nobody."""
     error: str = ""
     """Why the last attempt failed, for all addresses or for some."""
     is_permanent: bool = False
     arrivals_ms: int = 0
-    """The arrivals up to this time are done."""
+    """The arrivals up to this time were delivered, or were refused permanently."""
     is_settled: bool = False
     """The node has run long enough to have checked its machine and its devices."""
     is_impaired: bool = False
@@ -94,12 +95,12 @@ class Channel:
     gathered_ms: int = 0
     in_flight: int = 0
     refused: set[str] = field(default_factory=set)
-    """The keys of the news that the service has refused for good. Only other news is an occasion
-    for another attempt."""
+    """The keys of the news that the service has refused for good. The node tries again only when it
+    has other news."""
     judged_ms: int = 0
     """The latest attempt that this node has heard of, in cluster time."""
     reports: dict[str, Delivery] = field(default_factory=dict)
-    """Those of the live nodes."""
+    """The report of each live node about this recipient."""
 
     @property
     def is_heartbeat(self) -> bool:
@@ -113,7 +114,8 @@ class Channel:
 
     @property
     def sender(self) -> str | None:
-        """The node whose last failure is the oldest; without failures, the longest running one."""
+        """The node that sends to this recipient. It is the node whose last failure is the oldest.
+        If no node has failed, it is the one that has run longest."""
         ranks = (
             (not it.is_settled, it.failed_ms, it.is_impaired, it.known_ms, node)
             for node, it in self.reports.items()

@@ -25,7 +25,8 @@ QUIET_MS: Final = 20_000
 """A warning that returns within this time has not ended."""
 FLAPS: Final = 3
 FLAPPING_MS: Final = 3_600_000
-"""A warning that has lasted `FLAPS` times, with shorter gaps, ends only after this gap."""
+"""How long a flapping warning must be absent before it counts as ended. A warning is flapping if it
+has occurred `FLAPS` times with shorter gaps than this."""
 REMINDER_MS: Final = DAY_MS
 """A critical warning is repeated after this time."""
 
@@ -91,7 +92,7 @@ class Incidents:
         self._board = board
         self._known: dict[str, _Incident] = {}
         self._quiet: set[str] = set()
-        """The keys of this node's warnings that stay on the screens."""
+        """The keys of this node's warnings that are only displayed, and are not sent."""
         self.active: dict[str, WarningReport] = {}
         """The warnings that notify and that a running node reports, the worst first."""
 
@@ -112,7 +113,8 @@ class Incidents:
             self._time(key, ages_ms.get(key, 0), now.mono_ms)
 
     def _publish(self, warnings: Sequence[NodeWarning], now: Now) -> dict[str, int]:
-        """Returns the `NodeWarning.age_ms` by key."""
+        """Share those of this node's warnings that notify. Returns their `NodeWarning.age_ms`, by
+        key."""
         shared = self._shared
         reports = []
         ages_ms = {}
@@ -131,8 +133,9 @@ class Incidents:
         return ages_ms
 
     def _time(self, key: str, age_ms: int, now_ms: int) -> None:
-        """To a node that is cut off, every device seems dead. So a warning that began while this
-        node was alone has to last again when a member is back."""
+        """Update the times of an active warning. To a node that is cut off, every device seems
+        dead. So a warning that began while this node was alone has to last again when a member is
+        back."""
         is_alone = not self._shared.peers_in_lot()
         incident = self._known.get(key)
         if incident is None or now_ms - incident.seen_ms >= QUIET_MS:
@@ -154,8 +157,9 @@ class Incidents:
     def news(
         self, ledger: Mapping[str, LedgerEntry], omitted: str, settled: Collection[str], now: Now
     ) -> News:
-        """``omitted``: the key of a warning that this recipient does not get. ``settled``: the
-        nodes that have finished their checks."""
+        """Compare the active warnings with a recipient's ledger, and return what must be sent.
+        ``omitted``: the key of a warning that this recipient does not get. ``settled``: the nodes
+        that have finished their checks."""
         news = News()
         time_ms = self._shared.clock.cluster_time_ms(now)
         is_any_due = False

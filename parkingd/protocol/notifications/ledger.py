@@ -21,7 +21,7 @@ class LedgerEntry(NamedTuple):
     code: str
     """Empty if a node of version 0.4.0 has raised or sent the warning."""
     witnesses: tuple[str, ...] = ()
-    """See `warning_reports.witness_tag`."""
+    """The nodes that can verify the end of the warning, each as a `warning_reports.witness_tag`."""
     began_ms: int = 0
     sent_ms: int = 0
     all_clear: str = ""
@@ -38,7 +38,7 @@ class Ledger:
         return {key: _parse(it) for key, it in self._registers.under(_prefix(recipient)).items()}
 
     def write(self, recipient: Recipient, key: str, entry: LedgerEntry | None) -> None:
-        """None removes the entry."""
+        """Store what the recipient was told of this warning. None removes the entry."""
         self._registers.put(_prefix(recipient) + key, "" if entry is None else _format(entry))
 
 

@@ -1,4 +1,5 @@
-"""Words the messages for a telephone: what drivers meet, since when, and then what to do."""
+"""Writes the texts of notifications, for the screen of a phone: how drivers are affected, since
+when, and what to do."""
 
 from __future__ import annotations
 
@@ -34,7 +35,8 @@ _KEEPS_RETURNING: Final = "This keeps returning, so its end is reported after a 
 
 
 def about_cars(cars: Sequence[tuple[str, str]]) -> Message:
-    """``cars``: for each, what has happened, and what the list says about it."""
+    """The message about blocked or marked cars. Each item of ``cars`` has what has happened, and
+    what the list says about the plate."""
     paragraphs = tuple(tuple(filter(None, it)) for it in cars)
     first_headline, _ = cars[0]
     return Message("info", _title(first_headline, len(cars)), paragraphs)
@@ -43,7 +45,8 @@ def about_cars(cars: Sequence[tuple[str, str]]) -> Message:
 def about_warnings(
     news: News, critical: Sequence[WarningReport], zone: str, *, lanes_work: bool
 ) -> Message:
-    """``critical``: all present critical warnings, so that no lesser news hides them."""
+    """The message about new and repaired warnings. ``critical`` has all present critical warnings,
+    so that less important news does not hide them."""
     groups: dict[str, list[Alarm]] = {}
     for alarm in news.alarms:
         groups.setdefault(alarm.report.remedy, []).append(alarm)
@@ -62,13 +65,15 @@ def about_warnings(
 
 
 def _may_stop_cars(alarm: Alarm) -> bool:
-    """A blind camera or a wrong count turns drivers away at a lane that works."""
+    """Whether this warning may keep cars out although no lane is down. A blind camera or a wrong
+    count turns drivers away at a lane that works."""
     kind = KINDS.get(alarm.report.code)
     return kind is None or kind.topic in ("cameras", "lot")
 
 
 def _fault_lines(alarms: Sequence[Alarm], zone: str) -> Iterator[str]:
-    """Warnings with one remedy are one fault, such as a lane that is down and its cause."""
+    """The lines of text about one fault. Warnings with one remedy are one fault, such as a lane
+    that is down and its cause."""
     yield from (f"{it.report.sentence}." for it in alarms)
     yield f"Since {_local_time(min(it.entry.began_ms for it in alarms), zone)}."
     yield alarms[0].report.remedy

@@ -46,9 +46,11 @@ from parkingd.protocol.wire.layout import shortened
 SETTLED_MS: Final = 45_000
 """By this time after its start, a node has checked its machine and its devices."""
 GATHER_MS: Final = 10_000
-"""The warnings of one cause begin and end some seconds apart, and belong in one message."""
+"""How long the sender collects news before it sends a message. The warnings of one cause begin and
+end some seconds apart, and belong in one message."""
 REPORTED_MS: Final = 2_000
-"""By this time, a report has reached the other nodes. A new sender waits for a round trip."""
+"""The time in which a report reaches the other nodes. A new sender waits twice as long, for a round
+trip."""
 ARRIVAL_MS_MAX: Final = 3_600_000
 """The message about a car is given up after this time."""
 
@@ -89,10 +91,11 @@ class Notifier:
         self._channels: dict[Recipient, Channel] = {}
         self._orders: dict[int, _Order] = {}
         self._tests: dict[int, tuple[int, int]] = {}
-        """By the number of the order: the handle and the deadline of its request."""
+        """The pending test messages: the number of the order -> the handle and the deadline of its
+        request."""
 
     def tick(self, site: Assessment, now: Now) -> None:
-        """Call this once a second."""
+        """Exchange reports, and send the messages that are due. Call this once a second."""
         shared = self._shared
         for number, (handle, deadline_ms) in list(self._tests.items()):
             if deadline_ms <= now.mono_ms + 1_000:
@@ -135,7 +138,8 @@ class Notifier:
         self._shared.replace_warnings(_KINDS, tuple(self._warnings()))
 
     def _follow_fault(self, channel: Channel, now: Now) -> None:
-        """The latest attempt of any node decides, and stays the latest when that node dies."""
+        """Open or close the channel's fault, according to the latest attempt of any node. That
+        attempt still counts after its node has died."""
         _, latest = channel.latest
         time_ms = self._shared.clock.cluster_time_ms(now)
         if latest.attempted_ms < channel.judged_ms <= time_ms:
@@ -202,8 +206,9 @@ class Notifier:
         return news
 
     def _needs_retry(self, channel: Channel, now: Now) -> bool:
-        """Whether to try a recipient of warnings without any news: only a delivery ends its fault,
-        and lets the heartbeat go on. A young warning will soon be that delivery."""
+        """Whether to send a message to a failing recipient of warnings although there is no news.
+        Only a delivery ends its fault and lets the heartbeat continue. No such message is needed if
+        a new warning will soon be sent."""
         key = _failure_key(channel)
         return (
             channel.recipient.warnings
@@ -218,7 +223,8 @@ class Notifier:
         return can_serve and not site.is_checking and WarningKind.LANE_DOWN.code not in codes
 
     def _can_warn(self) -> bool:
-        """Whether a warning could reach somebody. Without recipients of warnings, none has to."""
+        """Whether a warning could reach somebody. Also true if no recipient has asked for
+        warnings."""
         channels = [it for it in self._channels.values() if it.recipient.warnings]
         return not channels or not all(map(self._is_failing, channels))
 

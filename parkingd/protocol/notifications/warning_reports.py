@@ -1,4 +1,5 @@
-"""A warning in the form in which any node can send it: worded, and under a key for its identity."""
+"""Warnings in the form in which any node can send them: with finished texts, and with a key that
+identifies each."""
 
 from __future__ import annotations
 
@@ -19,7 +20,8 @@ _MARKED_KEYS: Final = (
     WarningKind.ADDRESS_NO_STANDBY,
     WarningKind.ADDRESS_CONTESTED,
 )
-"""The keys of these begin with "a", as in the ledgers and reports of version 0.4.0."""
+"""The kinds of warnings whose keys begin with "a", as in the ledgers and reports of version
+0.4.0."""
 
 
 class WarningReport(NamedTuple):
@@ -31,11 +33,12 @@ class WarningReport(NamedTuple):
     code: str
     all_clear: str
     witnesses: tuple[str, ...]
-    """The `witness_tag` of each."""
+    """The nodes that can verify the end of the warning, each as a `witness_tag`."""
 
     @classmethod
     def of(cls, warning: NodeWarning, machine: str = "") -> WarningReport:
-        """``machine``: the node, if the warning is about that node alone."""
+        """The report for a warning. ``machine`` is the name of the node, if the warning is about
+        that node alone."""
         kind = warning.kind
         key = tag(ascii((kind.code, machine, *warning.identity[1:])), 9)
         if kind in _MARKED_KEYS:
@@ -53,7 +56,7 @@ class WarningReport(NamedTuple):
 
     @property
     def is_critical(self) -> bool:
-        """Whether the row of the warning is critical."""
+        """Whether this kind of warning has the severity `CRITICAL`."""
         return self.code in KINDS and KINDS[self.code].severity is Severity.CRITICAL
 
     def to_wire(self) -> DeviceState:

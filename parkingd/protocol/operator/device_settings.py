@@ -43,8 +43,8 @@ from parkingd.protocol.wire.layout import shortened
 def apply_devices(
     shared: NodeContext, command: ApplyDevices, now: Now, *, has_cameras: bool
 ) -> DeviceChangeList | Failure:
-    """Validate and mint. Either all tables are valid, or none is written. ``has_cameras``: the
-    lot has a camera already, perhaps in the file of a node."""
+    """Check the new tables, and record those that differ. If any table is invalid, none is written.
+    ``has_cameras``: the lot has a camera already, perhaps in the file of a node."""
     metadata, content = shared.replica.state.metadata, command.content
     old = tables_in(metadata.texts.whole())
     new = old
@@ -150,7 +150,7 @@ def erase_unused_passwords(shared: NodeContext, now: Now) -> None:
 
 
 def write_text(shared: NodeContext, name: str, text: str, reason: str, now: Now) -> None:
-    """Mint the registers of a text. An empty one is removed."""
+    """Store a named text in the registers of the lot. An empty text removes it."""
     *pieces, head = shared.replica.state.metadata.texts.writes(name, text, shared.replica_id)
     for body in (*(Setting(*it, None) for it in pieces), Setting(*head, None, reason)):
         shared.replica.mint(body, shared.event_time_ms(now))
@@ -180,7 +180,8 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
 
 
 def _kept_secret(device: Endpoint, old: Devices) -> str:
-    """The password of a table that gives none: the stored one of its login. Raises UsageError."""
+    """The stored password that a device keeps if its new table gives none: that of a device with
+    the same login. Raises UsageError."""
     before = next((it for it in old.endpoints() if it.name == device.name), None)
     for it in filter(None, (before, *old.endpoints())):
         if it.login == device.login:

@@ -53,7 +53,8 @@ _REFUSALS: Final[dict[str | None, tuple[str, str]]] = {
 _NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
 
 PERMIT_PLATES_USUAL_MAX: Final = 5
-"""More plates for one permit suggest a column that holds the kind of a permit, not its number."""
+"""The number of plates for one permit above which an import warns. The column then probably holds
+the kind of a permit, and not its number."""
 
 
 class KnownPlates:
@@ -65,7 +66,8 @@ class KnownPlates:
     # --- changes -------------------------------------------------------------------------
 
     def perform(self, command: ListChange, now: Now) -> Change | ImportResult | Failure:
-        """Validate and mint. The caller sends the returned response once the events are on disk."""
+        """Check a change of the list, and create its events. The caller sends the returned response
+        once the events are on disk."""
         now_ms = self._shared.event_time_ms(now)
         write = ListWrite(self._shared, now_ms)
         match command:
@@ -185,7 +187,7 @@ class KnownPlates:
 
     def pages(self, group: str, now: Now) -> Iterator[PlateList]:
         """The plates with a period of this group, or all plates, in pages. Expired entries are
-        listed until an operator removes them, or until they give way."""
+        listed until an operator removes them, or until a full list needs their place."""
         plates = self._shared.replica.state.plate_list
         now_ms = self._shared.event_time_ms(now)
         entries = plates.counting(now_ms)

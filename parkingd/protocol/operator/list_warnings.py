@@ -23,23 +23,24 @@ EXPIRED: Final = Coded("already expired, and without effect: ", "plates_expired"
 
 
 class PlateWrite(NamedTuple):
-    """One request, as it concerns one plate."""
+    """The effect of one request on the periods of one plate."""
 
     key: str
     before: Sequence[Ticket]
     after: Sequence[Ticket]
     rows: Sequence[Ticket]
-    """What the request has given."""
+    """The periods that the request has given."""
     merges: bool
 
 
 def naming(start: str, plates: str) -> str:
-    """The warning with this start, and these plates after it."""
+    """A warning that consists of the text ``start`` and a list of plates."""
     return reworded(start, start + plates, plates=plates)
 
 
 def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[str, str]]:
-    """The start of each warning, and the plate as that warning names it. ``zone``: the lot's."""
+    """The warnings about periods that stay in effect. Each is the first part of its text, and the
+    plate as the text names it. ``zone`` is the time zone of the lot."""
     if _keeps_earlier(write, now_ms):
         yield EARLIER_KEPT, write.key
     if later := list(_kept_later(write, now_ms)):
@@ -48,7 +49,8 @@ def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[st
 
 
 def _keeps_earlier(write: PlateWrite, now_ms: int) -> bool:
-    """A merging write that extends the ticket from its very end has asked for the earlier part."""
+    """Whether a period before the new one stays in effect, perhaps by mistake. It is no mistake if
+    a merging write continues the ticket exactly at its end."""
     start_ms = min((it.start for it in write.rows), default=0)
     first = write.after[0]
     if not write.before or start_ms <= max(now_ms, first.start):

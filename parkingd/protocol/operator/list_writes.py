@@ -40,7 +40,8 @@ GAVE_WAY: Final = Coded(
 )
 
 DETAILED_MAX: Final = 5
-"""Of further plates, a warning names only the lost fields and not their values."""
+"""If more plates than this lose something, the warnings name only the lost fields, and not their
+values."""
 
 
 class ListWrite:
@@ -61,7 +62,7 @@ class ListWrite:
         self.expired: list[str] = []
         """The written plates whose last period has ended."""
         self.periods: list[Ticket] = []
-        """Those of the plate that was written last."""
+        """The periods of the plate that was written last."""
 
     def put(
         self, rows: Sequence[ListRow], period_ms: int | None = None, *, replaces_all: bool = False
@@ -158,7 +159,8 @@ class ListWrite:
 
     @cached_property
     def _dispensable(self) -> list[str]:
-        """The plates that may give way, the earliest expiry last."""
+        """The expired plates that may be removed to make room. The one that expired first is at the
+        end."""
         over = (it for it in self._plates.counting(self._now_ms) if is_over(it, self._now_ms))
         ordered = sorted(over, key=lambda it: it[UNTIL] or 0, reverse=True)
         return [it[PLATE] for it in ordered if it[PLATE] not in self._rows]
@@ -190,7 +192,8 @@ class ListWrite:
         self._mint(Listing(key, ACCESS_NONE), entries)
 
     def _mint(self, body: Listing, covered: Sequence[Listed]) -> None:
-        """Entries beyond those that one event can cover are left to the next change."""
+        """Create the event that replaces these entries. If they are more than one event can cover,
+        the next change covers the rest."""
         covers = tuple(map(dot_of, covered[:COVERS_MAX]))
         event = self._replica.mint(body._replace(covers=covers), self._now_ms)
         self.created.append((event.origin, event.seq))

@@ -95,7 +95,8 @@ class LotSettings:
     # --- changes -------------------------------------------------------------------------
 
     def perform(self, command: SetLot, now: Now) -> Outcome:
-        """Validate and mint. The caller sends the returned response once the event is on disk."""
+        """Check a change of a setting, and create its event. The caller sends the returned response
+        once the event is on disk."""
         match command:
             case SetSpaces(spaces=spaces, current=current):
                 return self._set(command, (("spaces", spaces),), current, now)
@@ -232,8 +233,9 @@ class LotSettings:
         now: Now,
         changes: tuple[SettingChange, ...] = (),
     ) -> Outcome:
-        """``current``: the value that the first register must have, or None for any. ``changes``:
-        the values to display, where they differ from the stored form."""
+        """Write these registers, unless the request is a retry. ``current``: the value that the
+        first register must have, or None for any. ``changes``: the values to display, where they
+        differ from the stored form."""
         shared = self._shared
         changes = changes or tuple(
             [SettingChange(shown(key), self._value(key), new) for key, new in values]
@@ -360,7 +362,8 @@ class LotSettings:
 
 
 def _differs(entry: Listed, zone: str) -> bool:
-    """Whether the entry has hours of another zone, or a bound that is midnight only elsewhere."""
+    """Whether the entry seems to be made for another time zone: its hours have another zone, or its
+    start or end is midnight only in another zone."""
     terms = terms_of(entry)
     if terms.is_weekly and zone_rule(terms.zone) != zone_rule(zone):
         return True

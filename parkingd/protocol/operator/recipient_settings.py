@@ -13,7 +13,7 @@ from parkingd.protocol.operator.device_settings import erase_unused_passwords, w
 def change_recipient(
     shared: NodeContext, command: AddRecipient | RemoveRecipient, now: Now
 ) -> Change | Failure:
-    """Validate and mint."""
+    """Add, replace or remove a recipient of notifications, if the request is valid."""
     names = {it.name for it in shared.replica.state.metadata.devices.recipients}
     if isinstance(command, RemoveRecipient):
         name = command.name

@@ -50,13 +50,14 @@ from parkingd.protocol.wire.messages import (
 )
 
 STALL_MS: Final = 1_000
-"""Half: a slow memory card has its requests recorded twice. Double: a car waits 2 s at a hung
-disk."""
+"""The time without a commit after which waiting requests are delegated. If halved, a slow memory
+card has its requests recorded twice. If doubled, a car waits 2 s at a hung disk."""
 SILENT_MS: Final = 1_750
-"""A member's request is late when the member has not repeated it for this long. Half: it is late
-between two attempts. Double: a car is admitted 3 s after its driver has given up."""
+"""A member's request is late when the member has not repeated it for this long. If halved, it is
+late between two attempts. If doubled, a car is admitted 3 s after its driver has given up."""
 DELEGATED_MAX: Final = 4_096
-"""The maximum number of requests in progress, on either side. Further ones fail as local ones."""
+"""The maximum number of requests in progress, on either side. Further requests fail as they would
+without delegation."""
 
 ELSEWHERE: Final = (
     ErrorCode.STORAGE_FAILED,
@@ -166,7 +167,8 @@ class Delegation:
         return not (handle in self.delegated or self._begin(handle, command, deadline_ms, now))
 
     def on_pause(self, now: Now) -> None:
-        """A pause of this process says nothing about the disk."""
+        """Restart the timer for a hung disk, because a pause of this process says nothing about the
+        disk."""
         self._progress_ms = now.mono_ms
 
     def on_late(self, is_late: IsLate, now: Now) -> None:

@@ -289,7 +289,8 @@ class Intake:
             replies.answer(handle, answer, is_read=True)
 
     def _write(self, command: Write, now: Now) -> Outcome | None:
-        """None: see `PassageRecording.perform`."""
+        """Perform a write, and return its outcome. None means that the request needs another round:
+        see `PassageRecording.perform`."""
         if isinstance(command, ForgetPlate):
             return forget_plate(self._shared, command, now)
         if isinstance(command, Reading):

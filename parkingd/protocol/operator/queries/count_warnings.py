@@ -19,14 +19,14 @@ CHECK_MS: Final = 5_000
 """The interval between two checks. One takes up to a millisecond."""
 
 CARS_MIN: Final = 5
-"""Fewer cars prove nothing."""
+"""The minimum number of cars that can show that the count is wrong."""
 
 DRIFT_SHARE: Final = 0.05
 """A count has drifted if it is wrong by this share of the spaces, or by `OLDEST_MIN` cars."""
 
 
 class CountWarnings:
-    """Caches the warnings."""
+    """Computes the warnings about the count, and caches them for a few seconds."""
 
     def __init__(self) -> None:
         self._warnings: list[NodeWarning] = []
@@ -69,7 +69,8 @@ class CountWarnings:
 
 
 def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
-    """Unmatched exits and old stays show a drift. With cameras, either is enough."""
+    """The warning that cars which have left still count. It needs both unmatched exits and old
+    stays. In a lot with cameras, one of the two is enough."""
     cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_SHARE * state.metadata.spaces)))
     if state.metadata.setting_event(COUNT) or min(state.inside, state.stays.visible_count) < cars:
         return

@@ -14,7 +14,8 @@ RATE_DAYS: Final = 90
 
 
 def supply_warnings(ids: Collection[ReplicaId], time_ms: int) -> Iterator[NodeWarning]:
-    """A warning if the ids are used up, or will be within a year. An id begins with its time."""
+    """A warning if the ids are used up, or will be within a year. The upper 32 bits of an id are
+    the time of its creation, in seconds."""
     left = ORIGINS_MAX - len(ids)
     ages_s = (time_ms // 1000 - (replica >> 32) for replica in ids)
     recent = sum(1 for age_s in ages_s if 0 <= age_s < RATE_DAYS * 86_400)

@@ -33,8 +33,8 @@ from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.reports import Reports
 
 FOUND_MAX: Final = 1_000
-"""The plates of one match that a search takes from memory, because lanes wait meanwhile. The
-journal contributes the most recent ones in any case."""
+"""The maximum number of plates that a search takes from memory for each kind of match. Lanes wait
+during the search. The journal contributes the most recent plates in any case."""
 
 ALIKE_MAX: Final = 4
 
@@ -61,7 +61,7 @@ class OfficeView(NamedTuple):
     devices: DeviceList
     warnings: list[NodeWarning]
     members: list[tuple[MemberRow, str | None]]
-    """With the URL of each office."""
+    """Each member, with the URL of its office if it has one."""
 
 
 class PlateFacts(NamedTuple):
@@ -73,11 +73,12 @@ class PlateFacts(NamedTuple):
     passed_ms: int
     """When it last came in or left, as far as the record has that; otherwise 0."""
     is_gone: bool
-    """It has a stay, but none that counts."""
+    """Whether the car is probably gone: it has stays, but none of them counts."""
 
 
 class OfficeQueries:
-    """Read-only, except for `publish`. Nothing here needs a quorum."""
+    """Answers the office's queries from the node's memory, without a quorum. Only `publish` changes
+    anything."""
 
     def __init__(
         self,
@@ -102,7 +103,8 @@ class OfficeQueries:
         return self._shared.replica.is_stalling
 
     def picture_stamp(self) -> object:
-        """None while pictures are off. Otherwise it changes with each erasure and each switch."""
+        """A value that changes whenever the stored pictures must be dropped: at each erasure, and
+        when the setting changes. None while pictures are off."""
         state = self._shared.replica.state
         if state.metadata.rule(PICTURES) == OFF:
             return None
@@ -113,7 +115,7 @@ class OfficeQueries:
         self._exchange.put(OFFICE_SLOT, OfficeAddress(url), now)
 
     def view(self, now: Now) -> OfficeView:
-        """The state now."""
+        """The present state of the car park, for the office's first view."""
         reports = self._reports
         rows = self._gates.rows(now)
         urls = {it.node: it.state.url for it in self._exchange.reports(OfficeAddress)}
@@ -137,7 +139,8 @@ class OfficeQueries:
         return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
 
     def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
-        """The listed plates whose holder and note have all words of ``text``, and how."""
+        """The listed plates whose holder and note have all words of ``text``, each with the kind of
+        its match. The search pauses between its steps."""
         match = TextSearch(text).match
         matches: dict[str, str] = {}
         entries = list(self._shared.replica.state.plate_list.entries.values())
@@ -153,8 +156,9 @@ class OfficeQueries:
     def search(
         self, text: str, seen_ms: Mapping[str, int], named: Mapping[str, str]
     ) -> list[tuple[str, str]]:
-        """The plates that match ``text``, and how, the best first. ``seen_ms``: the plates that
-        the journal has found, and when each was last at a gate. ``named``: by `search_texts`."""
+        """The plates that match ``text``, each with the kind of its match, the best first.
+        ``seen_ms``: the plates that the journal has found, and when each was last at a gate.
+        ``named``: the result of `search_texts`."""
         if not text:
             return [(key, named[key]) for key in ranked(named, {})]
         state = self._shared.replica.state
@@ -184,7 +188,8 @@ class OfficeQueries:
         return PlateFacts(since_ms, text, passed_ms, is_gone)
 
     def is_waiting(self, gate: int, plate: str | None, denied_ms: int, now: Now) -> bool:
-        """See `GateCars.is_waiting`."""
+        """Whether the driver who was denied at this time is still at the gate: see
+        `GateCars.is_waiting`."""
         now_ms = self._shared.clock.cluster_time_ms(now)
         return self._shared.journal.gate_cars().is_waiting(gate, plate, denied_ms, now_ms)
 

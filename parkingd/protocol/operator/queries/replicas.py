@@ -39,8 +39,8 @@ from parkingd.protocol.operator.queries.retention import retained_log, retained_
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery
 
 REFRESH_MS: Final = 250
-"""How long a request waits for the members. Half: over a mobile network, the rows are those of the
-previous request. Double: the dashboard lags while a member is frozen."""
+"""How long a request waits for the members. If halved, over a mobile network, the rows are those of
+the previous request. If doubled, the dashboard lags while a member is frozen."""
 
 
 class _Known(NamedTuple):

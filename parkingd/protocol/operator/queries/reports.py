@@ -113,7 +113,8 @@ class Reports:
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
-        """``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
+        """``may_be_catching_up`` tells whether the node has just started, and may still lack
+        events."""
         self._shared = shared
         self._members = members
         self._health = health

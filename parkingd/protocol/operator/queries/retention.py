@@ -1,4 +1,5 @@
-"""How much of the log and of the exit marks (tombstones) is kept, and for whose disk.
+"""How much of the log and of the exit marks (tombstones) is kept, and for which members' disks it
+waits.
 
 Garbage collection waits until the durable vector of every replica in the roster covers an event:
 see `core.lot.roster`. These figures come from the same vectors. A replica that has not reported its
@@ -17,7 +18,7 @@ from parkingd.protocol.replica.replica import Replica
 
 
 def retained_log(replica: Replica) -> Retained:
-    """The events in the replication log."""
+    """How many events the replication log keeps, and for which members they wait."""
     log, context = replica.log, replica.state.context
     origins = log.origins()
 
@@ -35,7 +36,7 @@ def retained_log(replica: Replica) -> Retained:
 
 
 def retained_tombstones(replica: Replica) -> Retained:
-    """The exit marks."""
+    """How many exit marks are kept, and for which members they wait."""
     stays = replica.state.stays
     return Retained(stays.mark_count, _waits_for(replica, lambda it: _marks_after(stays, it)))
 

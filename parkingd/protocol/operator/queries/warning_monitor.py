@@ -62,7 +62,8 @@ class WarningMonitor:
         return site
 
     def _expire_lines(self, now: Now) -> None:
-        """Expiry waits for the copies that are being stored, which would bring old lines back."""
+        """Delete the journal lines that are past their retention. This waits while copies are being
+        stored, because those would bring old lines back."""
         shared = self._shared
         if not shared.clock_offsets.has_jumped(now) and not self._is_storing_copies():
             self._next_expiry_ms = now.mono_ms + EXPIRY_MS
