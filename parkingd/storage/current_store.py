@@ -138,7 +138,8 @@ class CurrentStore:
             raise error
 
     def open_copy(self) -> BinaryIO:
-        """Like `copy_to`, but the backup is an open file without a name. Raises OSError too."""
+        """Make a backup, and return it as an open file without a name. Call this from another
+        thread. Raises StorageError or OSError."""
         if (data_dir := self._data_dir) is None:
             raise nothing_to_copy()
         with self._copying:
@@ -168,7 +169,7 @@ class CurrentStore:
         return self.store.close(STORE_CLOSE_S)
 
     def _reported(self, fact: Fact) -> None:
-        """Called by the store, from its writer thread."""
+        """Pass a fact to the event loop. Called by the store, from its writer thread."""
         with contextlib.suppress(RuntimeError):  # The loop has ended; so has the node.
             self._loop.call_soon_threadsafe(self._on_fact, fact)
 

@@ -15,7 +15,7 @@ from parkingd.storage.store import OnCounts, OnFact, OnLines, OnPast
 
 
 def nothing_to_copy() -> StorageError:
-    """The error for a backup."""
+    """The error for a request to back up an ephemeral node."""
     return StorageError("an ephemeral node keeps nothing on disk", hint="drop --ephemeral")
 
 
@@ -33,7 +33,7 @@ class EphemeralStore:
         wall_ms: int,
         on_fact: OnFact,
     ) -> tuple[EphemeralStore, StoredState]:
-        """A new replica each time; ``on_fact`` is called within `submit`."""
+        """Create an empty store with a new replica id. ``on_fact`` is called within `submit`."""
         state = StoredState(
             replica=new_replica_id(wall_ms),
             incarnation=wall_ms,
@@ -48,10 +48,10 @@ class EphemeralStore:
             self._on_fact(Persisted(batch.token, batch.own_seq))
 
     def watch(self) -> None:
-        """There is no disk."""
+        """Do nothing, because there is no disk to watch."""
 
     def backup(self, path: Path, on_done: OnBackup) -> None:
-        """There is nothing to copy."""
+        """Report an error, because there is nothing to copy."""
         on_done(nothing_to_copy())
 
     def read_journal(self, query: LineQuery, on_done: OnLines) -> None:

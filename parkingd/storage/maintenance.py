@@ -72,8 +72,8 @@ class Maintenance:
         self._may_lack_cars = may_lack_cars
 
     def request_scrub(self, *, is_new_erasure: bool) -> None:
-        """A commit has erased plates. ``is_new_erasure``: the node has just learned of a plate, so
-        the files that were set aside may contain it."""
+        """Schedule a scrub, because a commit has erased plates. ``is_new_erasure``: the node has
+        just learned of a plate, so the files that were set aside may contain it."""
         now_s = time.monotonic()
         if self._scrub_due_s is None:
             self._scrub_latest_s = now_s + SCRUB_DELAY_S_MAX

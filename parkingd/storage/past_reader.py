@@ -23,7 +23,8 @@ _T = TypeVar("_T")
 
 
 class PastReader:
-    """Replies to each request exactly once, when the store's thread has read the disk."""
+    """Serves the verbs that read the shared past. Replies to each request exactly once, when the
+    store's thread has read the disk."""
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, store: CurrentStore, oldest_ms: Callable[[], int]
@@ -91,7 +92,8 @@ def _page(found: PastAnswer) -> Document:
 
 
 def past_item(line: Occurrence) -> Document:
-    """A shared line has no seq, and the number of a denial is not a dot."""
+    """The JSON document of a shared line. It has no ``seq``. A denial has no ``dot``, because its
+    number is not that of an event."""
     item = line_document(line if (line.event or 0) > 0 else line._replace(event=None))
     del item["seq"]
     return item

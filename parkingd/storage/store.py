@@ -220,11 +220,12 @@ class SqliteStore:
         self._queue.put(_Read(query, on_done))
 
     def read_counts(self, since_ms: int, on_done: OnCounts) -> None:
-        """Read how many cars came and went since this wall time, as `read_journal`."""
+        """Read how many cars came and went since this wall time. ``on_done`` is called as for
+        `read_journal`."""
         self._queue.put(_Work("count the cars", lambda it: it.counts(since_ms), on_done))
 
     def query_past(self, query: PastQuery, on_done: OnPast) -> None:
-        """Answer a query of the shared past, as `read_journal`."""
+        """Answer a query of the shared past. ``on_done`` is called as for `read_journal`."""
         is_take = isinstance(query, TakePage)
         what = "store copies" if is_take else "read the past"
         is_background = not isinstance(query, ReadPast | FindPlates | ReadLatest)
@@ -438,7 +439,8 @@ class SqliteStore:
         self._report_persisted()
 
     def _report_persisted(self) -> None:
-        """The applied batches are on the disk."""
+        """Report that the applied batches are on the disk, and schedule the work that follows from
+        them."""
         for batch in self._taken[: self._applied]:
             self._pace.on_lines(len(batch.journal), time.monotonic())
             if batch.journal_erased or batch.needs_scrub:
@@ -582,7 +584,8 @@ def _failed_query(what: str, error: Exception) -> StorageError:
 
 
 def _latency_class(commit_ms: int) -> int:
-    """0: quick, 1: slow, 2: a reader should not wait for it."""
+    """Classify a commit time: 0 is quick, 1 is slow, and 2 is so slow that a reader should not wait
+    for the commit."""
     if commit_ms == 0:
         return 0
     return 1 if commit_ms < STALL_MS else 2

@@ -77,7 +77,8 @@ class DailyBackups:
     def poll(self, now: Now, lot: str | None, *, is_whole: bool) -> tuple[NodeWarning, ...]:
         """Begin a backup if one is due, and return the warnings. Does not block.
 
-        ``is_whole``: the node has its whole record. Copies of less must not displace older backups.
+        ``is_whole``: the node has its whole record. A copy of an incomplete record must not
+        displace older backups.
         """
         if is_whole and not self._was_whole:
             self._next_ms = now.mono_ms
@@ -178,7 +179,8 @@ def _private(path: str, flags: int) -> int:
 
 
 def require_space(folder: Path, size: int) -> None:
-    """A backup must not fill a disk that the node or the system may need."""
+    """Raise StorageError unless the folder's disk has ``size`` bytes free. A backup must not fill a
+    disk that the node or the system may need."""
     if shutil.disk_usage(folder).free < size:
         needed_mb = size // 1_000_000 + 1
         raise StorageError(

@@ -55,14 +55,14 @@ def mark_unrepaired(path: Path) -> None:
 
 
 def mark_repaired(path: Path) -> None:
-    """Undo `mark_unrepaired`."""
+    """Note that the damaged databases no longer hold cars that the node lacks."""
     for file in _marked(path, _UNREPAIRED):
         _marker_of(file, _UNREPAIRED).unlink()
 
 
 def erase_in_steps(database: Database) -> Iterator[Path | None]:
-    """Delete the marked databases whose records this one has all seen. Yields each deleted path,
-    and None between steps. Raises sqlite3.Error too."""
+    """Delete the marked databases that hold no record which this database has not seen. Yields each
+    deleted path, and None between steps. Raises sqlite3.Error too."""
     unrepaired = _marked(database.path, _UNREPAIRED)
     for file in _marked(database.path, _NOT_ERASED):
         is_kept = file.match(_REVIEW_FILES) or file in unrepaired

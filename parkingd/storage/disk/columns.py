@@ -13,12 +13,13 @@ SIGN: Final = 1 << 63
 
 
 def signed(replica: ReplicaId) -> int:
-    """SQLite's integers are signed: ids from 2**63 on are stored as negative numbers."""
+    """The stored form of a replica id. SQLite's integers are signed: ids from 2**63 on are stored
+    as negative numbers."""
     return replica if replica < SIGN else replica - 2 * SIGN
 
 
 def unsigned(origin: int) -> ReplicaId:
-    """The inverse of `signed`."""
+    """The replica id for a value that `signed` has produced."""
     return origin if origin >= 0 else origin + 2 * SIGN
 
 

@@ -53,7 +53,7 @@ CRASH_FILE: Final = "crash-report.txt"
 DATABASE_FILE: Final = "parkingd.db"
 
 IDENTITY_BYTES_MAX: Final = 4_096
-"""An identity file has some 150 bytes. A larger file is not one."""
+"""The number of bytes that are read of an identity file. A valid one has about 150."""
 
 FS_IOC_GETVERSION: Final = (2 << 30) | (struct.calcsize("l") << 16) | (ord("v") << 8) | 1
 """Linux: read the generation of an inode, which tells two uses of one inode number apart."""
@@ -126,7 +126,7 @@ def stored_identity(path: Path) -> Identity | None:
 
 
 def stored_name(path: Path) -> str | None:
-    """The name of that node."""
+    """The name of the node to which a data directory belongs; None if it cannot be read."""
     identity = stored_identity(path)
     return None if identity is None else identity.name
 
@@ -186,7 +186,7 @@ class DataDir:
         self.cluster = cluster
         self.name = name
         self.identity: Identity | None = None
-        """None: there is no ``identity`` file yet, or it is damaged."""
+        """The content of the ``identity`` file; None if the file is missing or damaged."""
         self._lock: int | None = lock
 
     @classmethod

@@ -21,7 +21,7 @@ SPARE_BYTES: Final = 50_000_000
 """A disk with less free space is almost full."""
 
 NO_ROOM: Final = "no_room"
-"""The code of the reason for a backup that another disk may have room for."""
+"""The code of the error for a backup that lacks space. The backup may succeed on another disk."""
 
 DAMAGED_FILES_MAX: Final = 3
 """Damaged databases that are kept. A failing card would otherwise fill itself with them."""

@@ -19,7 +19,8 @@ clients. With half, a cheap SD card that stalls for 4 s would cost its node all 
 its lane would stay closed for 10 s."""
 
 SLOW_MS: Final = 50
-"""Every acknowledged entry waits for a commit: a longer median is worth a warning."""
+"""The median commit time above which a disk gets a warning. Every acknowledged entry waits for a
+commit."""
 
 COMMITS_MIN: Final = 16
 COMMITS_MAX: Final = 64

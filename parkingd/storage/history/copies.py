@@ -56,7 +56,8 @@ class _OwnPlates:
         self._seq = last
 
     def may_affect(self, line: Line) -> bool:
-        """False if no own line depends on this copy, nor the copy on an own line."""
+        """Whether the verdict of this copy may depend on a line of this node, or the other way
+        round. The answer False is certain."""
         if self._buckets is None or line.type in ("corrected", DENIED):
             return True
         return bool(self._buckets[crc32((line.plate or "").encode()) % _PLATE_BUCKETS])

@@ -33,7 +33,7 @@ Steps: TypeAlias = Generator[None, None, _T]
 STEP_LINES: Final = 64
 """Lines judged in one step: about 4 ms."""
 COUNT_FACTOR: Final = 4
-"""Judging a line takes as long as counting this many."""
+"""How many lines can be counted in the time that it takes to judge one."""
 BACKLOG_STEPS: Final = 20
 """The steps of one pass for the table ``unjudged``. After an upgrade it has all lines, whose
 quarters keep their earlier counts meanwhile."""
@@ -51,12 +51,12 @@ class Counter:
         """Lines from before this wall time have expired."""
         self.erased = Erasures()
         self.census: Census | None = None
-        """`Persist.census` of the last batch."""
+        """The time and the number of cars inside, as the last batch gave them."""
         self.new_copies: list[Line] = []
         """Copies as they were just stored, so that a quarter which has no other line is counted
         without reading it. A change of a stored line must clear the list."""
         self.must_commit = False
-        """See `History.must_commit`."""
+        """Whether the open transaction has work that the next query would not repeat."""
         self._is_anchor_due = True
         self._anchored_inside = 0
         self._oldest_new: int | None = None
@@ -64,7 +64,8 @@ class Counter:
         self._work = 0
 
     def is_gone(self, plate: str, at_ms: int) -> bool:
-        """See `verdicts.IsGone`."""
+        """Whether the line of this plate and time has expired or was erased: see
+        `verdicts.IsGone`."""
         if at_ms <= NO_BASIS or at_ms < self.oldest_ms or self.erased.erases(plate, at_ms):
             return True
         # A slow clock has not reached the erasure, but the line may have arrived without its plate.
@@ -83,7 +84,8 @@ class Counter:
             yield
 
     def catch_up(self) -> Steps[None]:
-        """One pass: afterwards the counts include every line that was stored before it."""
+        """Judge and count the new lines. Afterwards the counts include every line that was stored
+        before the call."""
         self._work = 0
         (last,) = self._connection.execute("SELECT max(seq) FROM journal").fetchone()
         while (counted := counted_seq(self._connection)) < (last or 0):
@@ -159,7 +161,8 @@ class Counter:
         self._put([(it, Twins.VERDICT) for it in Twins().among(lines)])
 
     def touch(self, times_ms: Iterable[int]) -> None:
-        """Shared lines of these times have changed. Their twins may be in the next quarter."""
+        """Mark the quarters of these times for a new count, because shared lines have changed. The
+        next quarter is marked too if it may have a twin of such a line."""
         times = set(times_ms)
         quarters = {max(0, it) for it in {at_ms // QUARTER_MS for at_ms in times}}
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}

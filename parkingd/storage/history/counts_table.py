@@ -48,8 +48,8 @@ COUNTS_SCHEMA: Final = (
     " digest INTEGER NOT NULL DEFAULT 0, groups TEXT NOT NULL DEFAULT '[]')",
     "CREATE TABLE IF NOT EXISTS anchor (quarter INTEGER PRIMARY KEY, value TEXT NOT NULL)",
 )
-"""Older versions leave the tables that they do not know alone. So these are created if they are
-missing, without a new format number."""
+"""The statements that create the tables of the counts. Older versions leave the tables that they do
+not know alone. So these are created if they are missing, without a new format number."""
 
 COUNT_TABLES: Final = ("gate_count", "lot_count", "quarter", "anchor")
 
@@ -124,7 +124,7 @@ class Quarters:
         """A lower bound of the dirty quarters; None: there is none."""
 
     def roll_back(self) -> None:
-        """A transaction was rolled back."""
+        """Forget which quarters are known to be counted, because a transaction was rolled back."""
         self._dirty_since = 0
 
     def _next_number(self) -> int:
@@ -168,7 +168,7 @@ class Quarters:
             insert_rows(connection, "quarter", [row])
 
     def mark_dirty(self, quarters: Iterable[int]) -> None:
-        """Lines of these quarters have changed."""
+        """Mark these quarters for a new count, because their lines have changed."""
         if marked := sorted(set(quarters)):
             self._connection.execute(
                 "INSERT INTO quarter (quarter, dirty) SELECT value, ? FROM json_each(?) WHERE true"
@@ -207,7 +207,8 @@ class Quarters:
         )
 
     def close(self, quarter: int) -> None:
-        """The lines of this quarter have begun to expire. The rest is no longer offered."""
+        """Mark a quarter whose lines have begun to expire. Its remaining lines are no longer
+        offered to other nodes."""
         old = self.get(quarter)
         closed = old._replace(groups=(), counts=old.counts._replace(is_closed=True))
         if old.counts.lines:
@@ -250,7 +251,8 @@ class Quarters:
         return [self._connection.execute(sql, it).fetchone()[0] for it in spans]
 
     def anchors(self, first: int, last: int) -> list[tuple[int, Anchor]]:
-        """The anchors of these quarters, after the last earlier one."""
+        """The anchors of the quarters from ``first`` to ``last``, preceded by the last anchor
+        before them."""
         sql = (
             "SELECT json_group_array(json_array(quarter, json(value))) FROM anchor WHERE quarter"
             " BETWEEN ifnull((SELECT max(quarter) FROM anchor WHERE quarter < ?1), ?1) AND ?2"
@@ -326,7 +328,7 @@ def counted_seq(connection: sqlite3.Connection) -> int:
 
 
 def put_counted_seq(connection: sqlite3.Connection, seq: int) -> None:
-    """Set `counted_seq`."""
+    """Store the number of the last own line that was counted."""
     _put_progress(connection, seq, _progress(connection)[1])
 
 
@@ -348,7 +350,7 @@ def _progress(connection: sqlite3.Connection) -> tuple[int, int | None]:
 
 
 def _progress_of(value: bytes) -> tuple[int, int | None]:
-    """Raises ValueError."""
+    """Decode the value of `META_COUNTED`. Raises ValueError."""
     match json.loads(value):
         case [int(seq), int() | None as since_ms]:
             return seq, since_ms
@@ -357,7 +359,8 @@ def _progress_of(value: bytes) -> tuple[int, int | None]:
 
 
 def _put_progress(connection: sqlite3.Connection, seq: int, since_ms: int | None) -> None:
-    """``since_ms`` is None while the first line is in the journal, where its time may change."""
+    """Store how far, and since when, the node has counted. ``since_ms`` is None while the first
+    line is in the journal, where its time may change."""
     insert_rows(connection, "meta", [(META_COUNTED, json.dumps((seq, since_ms)).encode())])
 
 

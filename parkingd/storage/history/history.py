@@ -49,7 +49,8 @@ HISTORY_SCHEMA: Final = (*COUNTS_SCHEMA, *shared_lines.INDEXES, UNJUDGED_SCHEMA)
 """What a journal needs to be shared. The statements are idempotent."""
 
 LATEST_STEPS: Final = 8
-"""The steps of counting before one `ReadLatest`. The next one continues the pass."""
+"""The maximum number of steps of counting before a `ReadLatest` is answered. The next `ReadLatest`
+continues the count."""
 
 
 def run_steps(steps: Steps[_T]) -> _T:
@@ -82,7 +83,7 @@ class MemoryDatabase(sqlite3.Connection):
 
 
 class History:
-    """Used by one thread at a time."""
+    """The journal and the counts of one database. Used by one thread at a time."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self.connection = connection
@@ -102,7 +103,8 @@ class History:
 
     @property
     def must_commit(self) -> bool:
-        """Whether the open transaction has more than counting that the next query would repeat."""
+        """Whether the open transaction must be committed. That is not necessary if it only has
+        counts, which the next query would compute again."""
         return self._counter.must_commit
 
     @must_commit.setter
@@ -119,25 +121,26 @@ class History:
         return cls(connection)
 
     def apply(self, batch: Persist) -> None:
-        """Apply the journal's part of a batch, to its end. For a database in memory."""
+        """Apply a batch's changes of the journal at once, including all expiry. This is for a
+        database in memory."""
         for line in batch.journal:
             journal_table.insert_lines(self.connection, [line], is_indexed=False)
         self.update(batch)
         run_steps(self.finish_expiry())
 
     def run(self, query: PastQuery) -> PastAnswer:
-        """`answer`, to its end."""
+        """Answer a query at once, without pauses between the steps."""
         return run_steps(self.answer(query))
 
     def run_counts(self, since_ms: int) -> Counts:
-        """`counts`, to its end."""
+        """Read the counts at once, without pauses between the steps."""
         return run_steps(self.counts(since_ms))
 
     # --- changes of this node ------------------------------------------------------------
 
     def update(self, batch: Persist) -> None:
-        """Correct, erase and expire lines as this batch says. If it says any of these, its own
-        lines must have been inserted."""
+        """Correct, erase and expire lines as this batch says. If the batch asks for any of these,
+        its new lines must have been inserted."""
         self._counter.census = batch.census
         for moved in batch.journal_moved:
             self._move(moved)
@@ -155,14 +158,15 @@ class History:
         return self.connection.execute(sql, (before_ms,)).fetchone() is not None
 
     def on_draft_discarded(self) -> None:
-        """A transaction without `must_commit` was rolled back."""
+        """Drop the cached results of a draft that was rolled back. A draft is a transaction without
+        `must_commit`."""
         self._quarters.roll_back()
         self._before_expiry = self._before_latest = self._last_latest = None
         self._counter.new_copies.clear()
         self._lacks_draft = True
 
     def roll_back(self) -> None:
-        """A transaction was rolled back."""
+        """Drop all cached results, because a transaction was rolled back."""
         self.on_draft_discarded()
         self._latest = LatestLines(self.connection)
         self._counter.census = None

@@ -45,7 +45,7 @@ from parkingd.system.request_errors import fail_request
 
 RING_LINES: Final = 2_048
 """Lines in memory: some minutes of a busy lot, about 1 MB. With half, watchers that lag a little
-read from disk. Double costs 10 more bytes a car in a lot of 100,000."""
+read from disk. Twice as many cost 10 more bytes a car in a lot of 100,000."""
 
 WAITING_MAX: Final = 256
 """The maximum number of pending requests, over all clients."""
@@ -62,7 +62,8 @@ class LineStore(Protocol):
     def read_journal(
         self, query: LineQuery, on_done: Callable[[LineSlice | StorageError], None]
     ) -> None:
-        """``on_done`` may be called from another thread, later or before this method returns; never
+        """Read the lines that match the query, and pass them or the error to ``on_done``.
+        ``on_done`` may be called from another thread, later or before this method returns; never
         after the store was closed."""
 
 
@@ -239,7 +240,8 @@ class JournalReader:
         return line.plate is not None and may_be_same_car(line.plate, plate)
 
     def _post_result(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
-        """Called by the store, from its writer thread or from within the loop."""
+        """Pass the result of a read to the event loop. Called by the store, from its writer thread
+        or from within the loop."""
         with contextlib.suppress(RuntimeError):  # The loop has ended, and no client waits.
             self._loop.call_soon_threadsafe(self._on_result, reader, number, found)
 

@@ -100,7 +100,8 @@ def _row(line: Occurrence, suffix: str) -> LineRow:
 
 @lru_cache(maxsize=256)
 def _detail_text(detail: Detail) -> str:
-    """A JSON object. The encoder is slow for anything but a string."""
+    """The details as a JSON object. It is put together by hand, because the encoder is slow for
+    anything but a string."""
     items = [
         f"{_encode(key)}:{it if type(it) is int else _encode(it)}"
         for key, it in dict(detail).items()
@@ -206,7 +207,7 @@ def _has_optional_types(types: tuple[type, ...]) -> bool:
 
 @lru_cache(maxsize=256)
 def _detail_of(text: str) -> Detail | None:
-    """The inverse of `_detail_text`; None if the text is malformed."""
+    """Parse the JSON of the column ``detail``; None if it is malformed."""
     try:
         found = json.loads(text).items()
     except (ValueError, AttributeError):
@@ -215,7 +216,8 @@ def _detail_of(text: str) -> Detail | None:
 
 
 def moved_condition(moved: MovedLines) -> tuple[str, tuple[Value, ...]]:
-    """`MovedLines.has` in SQL, and its parameters."""
+    """The SQL condition for the lines whose time is corrected, and its parameters. It matches the
+    same lines as `MovedLines.has`."""
     is_by_clock = (
         "+at_ms >= ? OR type = 'redated' OR +event IN (SELECT value FROM json_each(?))"
         f""" OR instr(detail, '"{MOVED}":')"""
@@ -305,7 +307,7 @@ def expire_lines(
 
 
 def put_used_seq(connection: sqlite3.Connection, seq: int) -> None:
-    """Set `used_seq`, in the open transaction."""
+    """Store the greatest line number used so far, in the open transaction."""
     value = seq.to_bytes(8, "big")
     connection.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (META_JOURNAL_SEQ, value))
 

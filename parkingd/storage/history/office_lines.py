@@ -36,7 +36,8 @@ _IS_SHOWN: Final = f"{IS_SHARED} AND NOT {IS_REPEAT}"
 _LIST: Final = f"""CASE WHEN type = 'barrier_failed' THEN -gate WHEN NOT ({_IS_SHOWN}) THEN NULL
     WHEN type IN {AT_GATE} THEN nullif(gate, 0)
     WHEN instr(detail, '"by":') AND NOT instr(type, '_withdrawn') THEN 0 END"""
-"""The list of a line: the cars of a gate, the failures of its barrier, or the changes by people."""
+"""The SQL expression for the list to which a line belongs: N for the cars of gate N, -N for the
+failures of its barrier, and 0 for the changes by people."""
 _OF_SEQS: Final = "seq IN (SELECT value FROM json_each(?))"
 _PLATES: Final = """SELECT max(at_ms), group_concat(plate, '\n') FROM journal
     WHERE seq BETWEEN ? AND ?"""
@@ -67,8 +68,8 @@ class LatestLines:
         return _lines(connection, seqs), frozenset(request.lower() for (request,) in failed)
 
     def _scan(self, first: int, last: int) -> None:
-        """A car is skipped early if its gate has enough later ones, as most cars of a long journal
-        are."""
+        """Add the lines with these seqs to their lists. A car is skipped early if its gate has
+        enough later ones, as most cars of a long journal are."""
         lists = self._lists
         full = (f"WHEN {key} THEN {it[0][0]}" for key, it in lists.items() if len(it) == KEPT)
         where = f"""seq BETWEEN ? AND ? AND (at_ms >= CASE gate WHEN 0 THEN 0 {" ".join(full)}
@@ -81,8 +82,9 @@ class LatestLines:
 
 
 def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[PastSlice]:
-    """Read the plates of all lines, block by block. Then search the blocks, the newest first, and
-    fetch only those lines that can improve the result."""
+    """Find the latest line of each plate that matches a search. Read the plates of all lines, block
+    by block. Then search the blocks, the newest first, and fetch only those lines that can improve
+    the result."""
     blocks = []
     for first, last in chain.from_iterable(starmap(_blocks, _seq_ranges(connection))):
         with decoding("a line of the journal"):

@@ -40,7 +40,8 @@ _Row = TypeVar("_Row", Line, Occurrence)
 FIRST_COPY: Final = -(1 << 62)
 
 PERIOD_MS: Final = 4 * 24 * 3_600_000
-"""The index on plates is ordered by period first, so that new lines share few pages."""
+"""The length of a period. The index on plates is ordered by period first, so that new lines share
+few pages."""
 PERIODS_REACHED: Final = 8
 """A verdict may depend on a line that is this many periods older."""
 
@@ -65,13 +66,14 @@ IS_REPEAT: Final = f"""instr(detail, '"{VERDICT}":"0')"""
 
 _AFTER: Final = f"ifnull(CAST(json_extract(detail, '$.{AFTER}') AS INTEGER), 0)"
 _AT: Final = f"CASE type WHEN 'corrected' THEN at_ms - max(0, min(at_ms, {_AFTER})) ELSE at_ms END"
-"""See `verdicts.replay_ms`."""
+"""The time at which a line is replayed, in SQL: see `verdicts.replay_ms`."""
 _PERIOD: Final = f"{_AT} / {PERIOD_MS}"
 _WAS: Final = f"json_extract(detail, '$.{WAS}')"
 _IS_JUDGED: Final = f"{_IS_INDEXED} AND event > 0 AND plate IS NOT NULL AND (" + (
     " OR ".join(f"+type = '{it}'" for it in JUDGED_TYPES) + ")"
 )
-"""With ``IN``, SQLite would build a temporary table for every inserted row."""
+"""The SQL condition for a line that gets a verdict. With ``IN``, SQLite would build a temporary
+table for every inserted row."""
 _IS_DENIAL: Final = (
     f"""+type = '{DENIED}' AND {_IS_INDEXED} AND request IS NOT NULL"""
     f""" AND NOT instr(detail, '"{LOCAL}":')"""
@@ -110,7 +112,8 @@ _FIRST_PERIOD: Final = (
     f"SELECT {_PERIOD} FROM journal INDEXED BY journal_plate WHERE {_IS_JUDGED}"
     f" ORDER BY {_PERIOD} LIMIT 1"
 )
-"""Not the period of the oldest line: a correction may be replayed before that."""
+"""The first period in the index on plates. It may precede the period of the oldest line, because a
+correction is replayed at an earlier time."""
 _EARLIER: Final = _periods(f"max(?2 - {PERIODS_REACHED}, ({_FIRST_PERIOD}))", "?2")
 _LATER: Final = _periods(
     "?2", f"min(?2 + {PERIODS_REACHED}, (SELECT max(at_ms) FROM journal) / {PERIOD_MS})"
@@ -232,7 +235,8 @@ def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) ->
 
 
 def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:
-    """The counted denials that may repeat one among these stored lines, or that it may repeat."""
+    """The counted denials that have the same request id as a denial among these stored lines, and
+    nearly the same time. Either may be a repeat of the other."""
     seqs = [it.seq for it in lines if it.type == DENIED]
     return select(connection, _DENIALS_OF_REQUESTS, json.dumps(seqs)) if seqs else []
 
@@ -331,7 +335,8 @@ def renumbered(lines: Sequence[_Row], first: int) -> list[_Row]:
 
 
 def occurrence_of(line: Line, seq: int = 0, without: Sequence[str] = ()) -> Occurrence:
-    """The inverse of `line_of`, with another seq and without some details."""
+    """Convert a stored line to an `Occurrence` with this seq, leaving out the details in
+    ``without``."""
     _, at_ms, type_, plate, gate, member, replica, number, reason, request, detail = line
     id_ = bytes.fromhex(request) or None
     origin = unsigned(replica)

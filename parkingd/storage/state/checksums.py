@@ -30,7 +30,7 @@ STORE_CHECKSUM: Final = "checksum"
 """A key in ``store``: the checksum of the node's name and cluster."""
 
 MODULUS: Final = 2**32 - 5
-"""A prime, so that every bit of a 64-bit key changes the sum."""
+"""The modulus of the sums. It is a prime, so that every bit of a 64-bit key changes the sum."""
 
 
 class _Table(NamedTuple):
@@ -69,7 +69,7 @@ def crc_of_meta(key: str, value: bytes) -> int:
 
 
 def crc_of_owner(own: Mapping[str, str]) -> str:
-    """The value of `STORE_CHECKSUM` for these values of ``store``."""
+    """The checksum of the cluster and the name in these values of the table ``store``."""
     return str(crc32(f"{own.get('cluster')}/{own.get('name')}".encode()))
 
 
@@ -104,7 +104,7 @@ def read_page(
 
 
 class Stored(NamedTuple):
-    """The value of `META_CHECKSUMS`."""
+    """The checksums of a database, as they are stored under `META_CHECKSUMS`."""
 
     sums: dict[str, int]
     meta: list[int]
@@ -159,11 +159,11 @@ class Checksums:
         return (self.sums, self.meta) != self._committed
 
     def commit(self) -> None:
-        """The transaction is committed."""
+        """Keep the present checksums, because the transaction was committed."""
         self._committed = dict(self.sums), dict(self.meta)
 
     def roll_back(self) -> None:
-        """The transaction is rolled back."""
+        """Restore the checksums of the last commit, because the transaction was rolled back."""
         if self.has_changed:
             self.sums, self.meta = dict(self._committed[0]), dict(self._committed[1])
             self._scanned = None
@@ -186,7 +186,7 @@ class Checksums:
             after = rows[-1]
 
     def clear(self, table: str) -> None:
-        """All rows of this table are deleted."""
+        """Reset the checksum of a table whose rows were all deleted."""
         self.sums[table], self._scanned = 0, None
 
     def verify(self, table: str) -> Iterator[None]:

@@ -101,7 +101,7 @@ LINES_WAITING_MAX: Final = 256
 """Lines of the journal in one statement: they are as wide as four of the other rows."""
 
 BACKUP_STEP_BYTES: Final = 1024 * 1024
-"""Copied between two polls of the queue: about 3 ms."""
+"""The bytes that a backup copies between two polls of the queue: about 3 ms."""
 
 DRAFT_ROWS_MAX: Final = 64
 """The most changed rows in a draft: the counting of some 50 lines, which takes about 4 ms."""
@@ -112,18 +112,20 @@ cars, and was no faster for imports, exits, scattered deletes or loading. Pages 
 come from the kernel's cache."""
 
 CHECKPOINT_BYTES: Final = 8 * 1024 * 1024
-"""A WAL of this size is moved into the file. Half: a page that many cars change is written there
-twice as often. Double: a start after a crash takes longer."""
+"""A WAL of this size is moved into the file. If halved, a page that many cars change is written
+there twice as often. If doubled, a start after a crash takes longer."""
 
 WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
 """A WAL that a large transaction has grown is truncated to this size."""
 
 LOCK_WAIT_S: Final = 1.0
-"""Another program, such as a database browser, may hold the file for a moment while we open it."""
+"""How long to wait for the lock on the file. Another program, such as a database browser, may hold
+the file for a moment while we open it."""
 
 _OVERWRITE: Final = "ON CONFLICT DO UPDATE SET value = excluded.value"
-"""Unlike ``REPLACE``, this writes only the changed pages of a value that keeps its length. So a car
-writes one page of the causal context, however many replica ids that has."""
+"""The SQL clause that updates an existing row. Unlike ``REPLACE``, this writes only the changed
+pages of a value that keeps its length. So a car writes one page of the causal context, however many
+replica ids that has."""
 
 _Item = TypeVar("_Item")
 
@@ -265,7 +267,7 @@ class Database:
         self._checksums.commit()
 
     def check_in_steps(self) -> Iterator[None]:
-        """See `integrity.check_in_steps`."""
+        """Check all tables and indexes for damage, a few milliseconds in each step."""
         return check_in_steps(self.connection, self._checksums)
 
     def _load_runs(self) -> Iterator[Run]:

@@ -73,7 +73,8 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
 
 
 def _has_checksums(connection: sqlite3.Connection) -> bool:
-    """False if version 0.1.0 or 0.2.0 was the last to start on the file."""
+    """Whether the file has valid checksums. It has none if version 0.1.0 or 0.2.0 was the last to
+    start on it."""
     sql = "SELECT count(*) = 0 OR sum(key = ?) FROM store"
     return bool(connection.execute(sql, (STORE_CHECKSUM,)).fetchone()[0])
 

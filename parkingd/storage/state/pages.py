@@ -238,7 +238,8 @@ def _column_types(page: bytes, start: int) -> tuple[list[int], int]:
 
 
 def _size_of(type_: int) -> int:
-    """Raises IndexError for a float or a reserved type: no table has those."""
+    """The size in bytes of a value of this serial type. Raises IndexError for a float or a reserved
+    type: no table has those."""
     if type_ >= 12:
         return (type_ - 12) // 2
     return 0 if type_ in (8, 9) else _INTEGER_BYTES[type_]
