@@ -21,7 +21,8 @@ from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
 PART_BYTES: Final = 128 * 1024
 IDLE_S: Final = 120.0
-"""Enough for a person to type a password for the program that reads `backup -`."""
+"""How long a copy waits for the next request. This is enough for a person to type a password for
+the program that reads `backup -`."""
 
 _EXPIRED: Final = Failure(ErrorCode.STORAGE_FAILED, "this backup has expired", "make another")
 

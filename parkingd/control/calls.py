@@ -52,7 +52,7 @@ class Arrival(NamedTuple):
     """The arrival of a request whose client has an unknown deadline."""
 
     at_ms: int
-    """By `clock.boot_ms`."""
+    """When the request arrived, by `clock.boot_ms`."""
     has_client_left: Callable[[], bool] = lambda: False
     """Whether the client has given up by now."""
 
@@ -71,7 +71,7 @@ class NodeCalls:
         return self.server.node
 
     def acting_as(self, name: str) -> NodeCalls:
-        """The same for the token or account with this name."""
+        """A copy whose changes are attributed to the token or account with this name."""
         return replace(self, by=name)
 
     async def call(
@@ -81,8 +81,9 @@ class NodeCalls:
         arrival: Arrival | None = None,
         timeout_s: float | None = None,
     ) -> Document | Trouble:
-        """The complete reply. A write without a request id gets a random one. ``arrival``: None
-        makes the timeout the client's deadline. ``timeout_s``: None is the verb's own."""
+        """Send a request to the node, and return its complete reply. A write without a request id
+        gets a random one. Without ``arrival``, the timeout is also the client's deadline. Without
+        ``timeout_s``, the verb's default applies."""
         pages: asyncio.Queue[Reply | Trouble] = asyncio.Queue()
         call = _Call(self.server, pages.put_nowait, arrival)
         items: list[Document] = []
@@ -104,8 +105,9 @@ class NodeCalls:
         timeout_s: float | None = None,
         take_items: TakeItems | None = None,
     ) -> Document | Trouble:
-        """`call` for another thread, which blocks. That thread converts the rows, so a long list
-        does not occupy the event loop. ``take_items``: see `ControlClient.call`."""
+        """Send a request from another thread, and block until its reply is complete. That thread
+        converts the rows, so a long list does not occupy the event loop. ``take_items``: see
+        `ControlClient.call`."""
         pages: SimpleQueue[Reply | Trouble] = SimpleQueue()
         call = _Call(self.server, pages.put, arrival)
         items: list[Document] = []
@@ -126,8 +128,9 @@ class NodeCalls:
         return daemon_stopped(self.node)
 
     async def query(self, command: Command | Direct, deadline_ms: int) -> Outcome | Document:
-        """The typed outcome of a one-page read that the daemon needs itself; the body for a verb
-        without an outcome. It is neither counted nor limited, and the caller bounds the wait."""
+        """Run a read of one page for the daemon itself. Returns its outcome, or the body of the
+        reply if the verb has no outcome. The request is neither counted nor limited, and the caller
+        must bound the wait."""
         results: asyncio.Queue[Outcome | Document] = asyncio.Queue()
         caller = Caller(lambda page: results.put_nowait(page.body), take_outcome=results.put_nowait)
         self.server.submit_own(caller, command, boot_ms() + deadline_ms)
@@ -149,7 +152,7 @@ class _Call:
         self._put = put
         self._arrival = arrival
         self._caller: Caller | None = None
-        """None unless the request is pending."""
+        """The client as the server knows it; None unless the request is pending."""
         self._timer: asyncio.TimerHandle | None = None
 
     def start(self, verb: str, args: dict[Any, Any], timeout_s: float | None) -> None:

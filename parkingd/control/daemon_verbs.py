@@ -46,7 +46,8 @@ from parkingd.system.service import FLAGS, for_service
 
 
 class DaemonVerbs:
-    """Replies to each request exactly once, through the control server."""
+    """Serves the verbs that do not need the node. Replies to each request exactly once, through the
+    control server."""
 
     def __init__(
         self,
@@ -148,7 +149,7 @@ class DaemonVerbs:
             self._store.store.backup(Path(path), lambda e: self._backed_up(handle, path, e))
 
     def _backed_up(self, handle: int, path: str, error: StorageError | None) -> None:
-        """Called by the writer thread."""
+        """Pass the result of a backup from a thread of the store to the event loop."""
         with contextlib.suppress(RuntimeError):  # The event loop has closed.
             self._loop.call_soon_threadsafe(self._reply_backup, handle, path, error)
 

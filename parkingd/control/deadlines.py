@@ -36,7 +36,8 @@ long after a pause an empty socket proves nothing."""
 
 
 WAITED_MS: Final = 50
-"""The client of a younger request has not timed out. If it has closed, it needs no reply."""
+"""The age from which the client of a request may have timed out. A client that closes its socket
+sooner has not given up: it only needs no reply."""
 
 
 def has_waited(request: Request, now_ms: int) -> bool:
@@ -53,13 +54,13 @@ class DeadlineTracker:
         self._polled_ms = self._empty_ms = self._reliable_ms = now_ms
 
     def note_poll(self, now_ms: int) -> None:
-        """The server is about to read from its socket."""
+        """Record that the server is about to read from its socket."""
         if now_ms - self._polled_ms > PAUSE_MS:
             self._reliable_ms = now_ms + HANDSHAKE_MS
         self._polled_ms = now_ms
 
     def note_empty(self, now_ms: int) -> None:
-        """The server has drained its socket."""
+        """Record that the server has drained its socket."""
         if now_ms >= self._reliable_ms:
             self._empty_ms = now_ms
 

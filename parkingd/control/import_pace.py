@@ -15,8 +15,8 @@ from typing import Final
 
 SPACING: Final = 20
 """The time between two replies, as a multiple of the processor time in which the node recorded a
-batch. A node needs two to four times that long to apply and commit it. If halved, the slowest
-cars wait more than twice as long. If doubled, so does the import."""
+batch. A node needs two to four times that long to apply and commit it. If halved, the slowest cars
+wait more than twice as long. If doubled, the import takes about twice as long."""
 
 DELAY_S_MAX: Final = 0.5
 """No reply waits longer, however many clients import."""
@@ -32,7 +32,7 @@ class ImportPace:
 
     @contextmanager
     def measuring(self) -> Iterator[None]:
-        """The node records one batch within this block."""
+        """Measure the processor time of the block, in which the node records one batch."""
         begun_s = time.thread_time()
         yield
         self._batch_s = time.thread_time() - begun_s

@@ -1,4 +1,4 @@
-"""Adds its rule to each time zone that a command names, because a node reads no files."""
+"""Adds the POSIX rule to each time zone that a command names, because a node reads no files."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from parkingd.system.time_zones import stored_zone
 
 
 def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | ListPlates | SetRule:
-    """The command with stored zones. Raises UsageError."""
+    """The command with each time zone in its stored form: name and rule. Raises UsageError."""
     stored = cache(partial(stored_zone, environ=os.environ))
 
     def completed(row: ListRow) -> ListRow:

@@ -66,7 +66,8 @@ class Client:
 
 
 class Listener:
-    """Binds the path on construction, replacing any existing file. Raises OSError."""
+    """The listening control socket and its clients. It binds the path on construction, replacing
+    any existing file. Raises OSError."""
 
     def __init__(self, path: Path, counters: Counter[str]) -> None:
         """``counters``: counts disconnections by reason."""

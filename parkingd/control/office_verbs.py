@@ -34,7 +34,8 @@ _STALLED: Final = StorageError("the disk has stalled")
 
 
 class OfficeVerbs:
-    """Replies to each request exactly once. Without a journal it shows what the node knows."""
+    """Serves the verbs `office` and `search`. Replies to each request exactly once. Without a
+    journal it shows what the node knows."""
 
     def __init__(
         self,

@@ -26,14 +26,14 @@ from parkingd.system.clock import boot_ms
 
 KEPT_MS: Final = 600_000
 BODY_BYTES_MAX: Final = 2 * 1024 * 1024
-"""A picture must end within this part of its message."""
+"""The number of bytes that are kept of a message. Its picture must end within them."""
 TOTAL_BYTES_MAX: Final = 3 * 1024 * 1024
-"""Of all pictures, and of the bodies that are still arriving."""
+"""The memory limit for all pictures, including the messages that are still arriving."""
 
 
 @dataclass(eq=False, slots=True)
 class Picture:
-    """The body of a message, and later its picture."""
+    """A camera's message while it arrives, and then the picture that was extracted from it."""
 
     began_ms: int
     id: str = field(default_factory=lambda: os.urandom(16).hex())
@@ -45,21 +45,25 @@ class Picture:
     """The plates and request ids that a line about its car may have."""
     is_denial: bool = False
     is_repeat: bool = False
-    """It probably shows the car of the picture before, and then has no line."""
+    """Whether the picture probably shows the same car as the previous one. Such a picture has no
+    journal line."""
 
 
 class Pictures:
-    """Runs on the event loop. Any thread may call `permission`."""
+    """Keeps the latest pictures in memory. Runs on the event loop. Any thread may call
+    `permission`."""
 
     def __init__(self, permission: Callable[[], object] = lambda: None) -> None:
-        """``permission``: None while pictures are off. When it changes, all are dropped."""
+        """``permission`` returns None while pictures are off. Whenever its result changes, all
+        pictures are dropped."""
         self.permission = permission
         self._granted: object = None
         self._held: dict[Picture, mmap.mmap] = {}
         self._is_watching = False
 
     def is_on(self) -> bool:
-        """Whether pictures are kept. Drops those that may no longer be."""
+        """Whether pictures are switched on. The call also drops the pictures that are too old or no
+        longer permitted."""
         granted, self._granted = self._granted, self.permission()
         for picture in list(self._held):
             if granted != self._granted or boot_ms() - picture.began_ms >= KEPT_MS:
@@ -85,7 +89,8 @@ class Pictures:
             self._held[picture].write(piece)
 
     def _drop_one(self, among: list[Picture]) -> None:
-        """Repeats go first, then earlier cars, and a driver who waits goes last."""
+        """Drop the least important of these pictures. Repeats go first, then the earlier cars of a
+        gate. The picture of a waiting driver goes last."""
         latest = {it.gate: it for it in among if not it.is_repeat}.values()
 
         def importance(picture: Picture) -> int:
@@ -104,8 +109,8 @@ class Pictures:
         readings: Sequence[Reading],
         replies: Sequence[object],
     ) -> None:
-        """End a message, with the node's reply to each reading. Its picture is kept only if all
-        are of one car."""
+        """Extract the picture of a complete message. ``replies`` has the node's reply to each
+        reading. The picture is kept only if all readings show the same car."""
         cars = [
             (reading.args, reply)
             for reading, reply in zip(readings, replies, strict=False)

@@ -113,7 +113,8 @@ class _Queue:
 
 
 class ControlServer:
-    """Binds the socket on construction. Raises ConfigError if that fails."""
+    """The server of the control socket. It binds the socket on construction. Raises ConfigError if
+    that fails."""
 
     def __init__(
         self,
@@ -183,7 +184,8 @@ class ControlServer:
         self._on_taken()
 
     def submit_own(self, caller: Caller, command: Command | Direct, until_ms: int) -> None:
-        """Serve a query of the daemon itself. No flood of clients gets it refused."""
+        """Serve a query of the daemon itself. It is never refused, however many requests are
+        pending."""
         handle = self._admit((caller, 0, until_ms))
         if isinstance(command, Direct):
             self._on_direct(handle, command)
@@ -201,7 +203,7 @@ class ControlServer:
         self.reply_all(((handle, outcome, last),))
 
     def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
-        """The batch form of `reply`."""
+        """Send several replies. Those for the same client go out together."""
         batch: dict[Client | Caller, list[_Page]] = {}
         for handle, outcome, last in answers:
             if (request := self._request_of(handle, last)) is not None:

@@ -16,11 +16,13 @@ from parkingd.protocol.api.commands import Command
 from parkingd.web.api.tokens import Tokens
 
 TOKEN_LENGTH: Final = 16
-"""Letters and digits, which make 95 bits. Hikvision cameras take no longer password."""
+"""The number of letters and digits in a new token, which gives 95 bits. Hikvision cameras accept no
+longer password."""
 
 
 class AccessFeed:
-    """Runs on the event loop. Any thread may read `current`."""
+    """Passes the node's tokens and accounts to the servers, and completes the commands about them.
+    Runs on the event loop. Any thread may read `current`."""
 
     def __init__(self, tokens: Tokens | None) -> None:
         self._tokens = tokens
@@ -29,13 +31,14 @@ class AccessFeed:
         """Returns the link that sets the password of the account with this id."""
 
     def update(self, access: Access) -> None:
-        """Call this before the node's replies are sent."""
+        """Pass on the current tokens and accounts. Call this before the node's replies are sent."""
         self.current = access
         if self._tokens is not None:
             self._tokens.access = access
 
     def prepare(self, command: commands.AccessCommand) -> Command:
-        """The command with what only the daemon knows. Raises UsageError."""
+        """Add to the command what only the daemon knows: random secrets, links, and the tokens of
+        its file. Raises UsageError."""
         in_file = () if self._tokens is None else self._tokens.in_file
         match command:
             case commands.ReadTokens() | commands.RemoveToken():

@@ -30,7 +30,8 @@ COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 
 
 STRONG_MARK = "/strong"
-"""A cluster name cannot contain a slash, so the suffix is unambiguous."""
+"""The suffix of the cluster name on the wire in the mode `strong`. A cluster name cannot contain a
+slash, so the suffix is unambiguous."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,7 +28,8 @@ from parkingd.web.ops.tally import Tally
 
 
 class NodeDriver:
-    """Accepts inputs at once, and executes effects from `start` until shutdown."""
+    """Runs one node on the event loop. It accepts inputs at once, and executes effects from `start`
+    until shutdown."""
 
     def __init__(
         self, node: Node, store: CurrentStore, manager: ServiceManager, shutdown: Shutdown

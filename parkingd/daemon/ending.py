@@ -28,8 +28,8 @@ class Shutdown:
     """The shutdown state of one daemon. The constructor installs the signal handlers."""
 
     _latest: ClassVar[Shutdown | None] = None
-    """Each start attempt and each pause between two has its own instance. A signal that reaches
-    an earlier one is passed on to this one."""
+    """The newest instance. Each start attempt and each pause between two has its own instance. A
+    signal that reaches an earlier one is passed on to this one."""
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, leave: Callable[[], None], reload: Callable[[], None]

@@ -30,7 +30,8 @@ async def probe_ports(node: Node, observe: Callable[[Fact], None]) -> None:
 
 
 async def _answers(port: ApiPort) -> bool:
-    """Any response counts. A connection does not, because the kernel accepts for a frozen node."""
+    """Whether the port answers with any HTTP response. An accepted connection is not enough,
+    because the kernel also accepts for a frozen node."""
     try:
         async with asyncio.timeout(TIMEOUT_S):
             tls = _unverified_tls() if port.has_tls else None
@@ -46,7 +47,8 @@ async def _answers(port: ApiPort) -> bool:
 
 @cache
 def _unverified_tls() -> ssl.SSLContext:
-    """A probe carries no secret, and this machine need not trust what the cameras trust."""
+    """A TLS context that accepts any certificate. A probe carries no secret, and this machine need
+    not trust what the cameras trust."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context

@@ -50,7 +50,7 @@ class Preflight:
     """The result of the checks that need no database."""
 
     cookie: Cookie | None
-    """None: the start generates one."""
+    """The cluster's cookie; None if the start has to generate one."""
     credentials: Credentials | None
     """None if neither the API nor etcd is used."""
     faults: tuple[ConfigError, ...]
@@ -142,7 +142,8 @@ def _cameras_in(lot: LotMetadata, config: Config) -> Sequence[Camera]:
 
 
 def _check_office(cookie: Cookie | None) -> None:
-    """A guessed cookie lets an attacker forge sessions, and certificates that browsers trust."""
+    """Raise ConfigError if the cookie is too weak for the office. A guessed cookie lets an attacker
+    forge sessions, and certificates that browsers trust."""
     if cookie is not None and weak_cookie_warnings(cookie):
         raise ConfigError(
             f"--office needs a random cookie, but that from {cookie.origin} can be guessed",
@@ -168,7 +169,8 @@ def _missing_programs(config: Config) -> Iterator[ConfigError]:
 
 
 def _unusable_backup_dir(config: Config) -> Iterator[ConfigError]:
-    """A start leaves this check to the backups, because the directory may hang."""
+    """Yield a fault if the backup directory cannot be written. A start skips this check and leaves
+    it to the backups, because the directory may hang."""
     try:
         if config.backup_dir is not None:
             require_writable_directory(config.backup_dir)

@@ -43,7 +43,8 @@ _log = logging.getLogger("parkingd")
 
 
 class Services:
-    """Each ``open`` method does nothing unless its service is configured. Raises ConfigError."""
+    """The optional services of one daemon. Each ``open`` method does nothing unless its service is
+    configured. Raises ConfigError."""
 
     def __init__(
         self,
@@ -144,7 +145,7 @@ class Services:
         return etcd
 
     def update_mqtt(self, devices: Devices) -> None:
-        """Follow the table of the broker."""
+        """Connect, reconnect or disconnect MQTT, as the device settings demand."""
         if self._mqtt is None and devices.mqtt is not None:
             from parkingd.devices.mqtt.service import MqttService, NodeAccess
 
@@ -157,12 +158,12 @@ class Services:
             self._mqtt.update(devices.mqtt, self._cameras.values())
 
     def send_mqtt(self, command: MqttCommand) -> None:
-        """See `MqttService.send`."""
+        """Publish a relay's command, and wait for its confirmation. Raises DeviceError."""
         send = without_broker if self._mqtt is None else self._mqtt.send
         send(command)
 
     def retry_mqtt(self) -> None:
-        """See `MqttService.retry`."""
+        """Reconnect to the broker if it has refused the login, a subscription or a publication."""
         if self._mqtt is not None:
             self._mqtt.retry()
 

@@ -38,7 +38,8 @@ from parkingd.system.sdnotify import ServiceManager
 
 
 class Submitter:
-    """Opens the control server on construction. Raises ConfigError if that fails."""
+    """Passes requests to the node. It opens the control server on construction. Raises ConfigError
+    if that fails."""
 
     def __init__(
         self,
@@ -107,7 +108,8 @@ class Submitter:
         self._submit(handle, command, until_ms, read_now(), arrived_ms)
 
     def _count_then_forget(self, handle: int, command: ForgetPlate, until_ms: int) -> None:
-        """The search gets half of the time, so that a slow disk prevents no erasure."""
+        """Count the plate's journal lines, and then submit the erasure. The count gets half of the
+        time, so that a slow disk does not prevent the erasure."""
         self._past.count_lines(
             normalise_plate(command.plate) or "",
             (until_ms - read_now().mono_ms) / 2 / 1_000,

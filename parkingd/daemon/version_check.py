@@ -34,7 +34,8 @@ LOOK_UP_S: Final = 1.0
 MDNS_S: Final = 0.4
 """The wait for a response to the first multicast query, which arrives within 0.3 s."""
 MDNS_UPGRADE_S: Final = 1.6
-"""A node with an older database also waits for the second query, because its start is final."""
+"""The wait for multicast responses before an older database is upgraded. It includes the second
+query, because that start cannot be undone."""
 
 
 def is_first_start(config: Config) -> bool:

@@ -20,14 +20,15 @@ _NO_REFUSALS: Final = (
     ErrorCode.DRAINING,
     CODE_DAEMON_STOPPED,
 )
-"""The camera has stopped waiting, or the node is restarting. A cause that lasts, such as a dead
-relay, has its own warning."""
+"""The errors that do not count as a refusal of the camera. The camera has stopped waiting, or the
+node is restarting. A cause that lasts, such as a dead relay, has its own warning."""
 
 
 def contact_of(
     reader: CameraReader, sender: str, reading: Reading, answer: Document | Trouble
 ) -> DeviceContact:
-    """What became of a message, by one of its readings and the node's answer to that."""
+    """Describe the result of a camera's message, from one of its readings and the node's answer to
+    that reading."""
     camera, offset_s = reader.camera, reader.clock_offset_s
     offset_ms = None if offset_s is None else round(offset_s * 1_000)
     contact = DeviceContact(CAMERA, camera.name, sender, clock_offset_ms=offset_ms)

@@ -18,12 +18,14 @@ _SECRET: Final = re.compile(
     r"""["']?\s*[:=>](?![^&,<]*\{password\})|/api/(webhook)/(?!\{password\})""",
     re.IGNORECASE,
 )
-"""A name that usually has a secret, with another value than the placeholder."""
+"""Matches a name that usually has a secret as its value, unless that value is the placeholder
+``{password}``."""
 _TOGGLE: Final = re.compile(r"(?<![a-z_])toggle\b", re.IGNORECASE)
 
 
 def check_command(relay: Relay, devices: Devices) -> Iterator[str]:
-    """Raises UsageError, and yields warnings. A preset has neither."""
+    """Check the command of a relay. Raises UsageError for an error, and yields a warning for a
+    probable mistake. A preset always passes."""
     if any(map(_TOGGLE.search, relay.texts)):
         yield Coded(
             f"{relay.name}: a command that toggles can leave the relay closed, or close the arm",
@@ -50,7 +52,8 @@ def _unsealed_secrets(relay: Relay) -> Iterator[str]:
 
 
 def _check_secrets(relay: Relay) -> Iterator[str]:
-    """A table has one sealed text, so a second secret gets only a warning."""
+    """Check that the secret of a command is given as its password. A table can seal only one text,
+    so a second secret gets only a warning."""
     for what in _unsealed_secrets(relay):
         if not relay.uses(PASSWORD):
             raise UsageError(

@@ -25,7 +25,8 @@ RESEAL_MS: Final = 10_000
 
 
 class DeviceFeed:
-    """Runs on the event loop."""
+    """Follows the lot's device settings, and passes each change to its subscribers. Runs on the
+    event loop."""
 
     def __init__(
         self,
@@ -56,7 +57,8 @@ class DeviceFeed:
         self._subscribers.append(update)
 
     def poll(self, metadata: LotMetadata) -> None:
-        """Call this before the node's effects are executed, because they may need a new device."""
+        """Pass on the devices if they have changed. Call this before the node's effects are
+        executed, because they may need a new device."""
         if metadata.devices is self._replicated:
             return
         self._replicated = metadata.devices
@@ -91,11 +93,13 @@ class DeviceFeed:
 
     @cached_property
     def sealer(self) -> Sealer:
-        """Made at its first use, because it writes a file."""
+        """Seals and unseals passwords. It is created at its first use, because that writes a
+        file."""
         return Sealer(self._cluster_secret, self._data_dir)
 
     def _seal(self, password: str, device: Endpoint) -> tuple[str, str]:
-        """See `file.Seal`. A password that is typed again is no change."""
+        """Seal a password: see `file.Seal`. If the same login already has this password, the stored
+        one is kept, so that the table does not change."""
         known = (it for it in self.devices.endpoints() if it.login == device.login)
         for it in sorted(known, key=lambda it: it.name != device.name):
             if it.password == password:

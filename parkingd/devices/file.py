@@ -30,7 +30,7 @@ from parkingd.protocol.api.commands import DeviceTables
 
 PASSWORD_LENGTH_MAX: Final = 2_048
 MANUAL_REGISTERS: Final = range(40_001, 50_000)
-"""How many manuals number the holding registers."""
+"""The numbers that many manuals give to the holding registers, whose addresses start at 0."""
 
 _SELECTING_KEYS: Final = (
     "topic",
@@ -45,11 +45,13 @@ _SELECTING_KEYS: Final = (
 """The keys that decide which messages a camera takes."""
 
 Seal: TypeAlias = Callable[[str, Endpoint], tuple[str, str]]
-"""Given a password and its device, returns the name of its text, and that text if it is new."""
+"""A function that seals the password of a device. It returns the name under which the password is
+stored, and the sealed text, which is empty if it is stored already."""
 
 
 def read_file(text: str, seal: Seal) -> DeviceTables:
-    """Raises UsageError or ConfigError, which never show a password."""
+    """Parse and check a file of devices, and seal its passwords. Raises UsageError or ConfigError,
+    which never show a password."""
     tables = dict(_tables(text))
     by_table = {name: devices_of(name, table) for name, table in tables.items()}
     devices = NO_DEVICES
@@ -161,7 +163,8 @@ def _check_topics(devices: Devices) -> Iterator[str]:
 
 
 def _check_outputs(devices: Devices) -> Iterator[str]:
-    """Refuses a lamp on the relay of a barrier, which it would hold open."""
+    """Check the relays and displays, and yield warnings. Refuses a lamp on the relay of a barrier,
+    which it would hold open."""
     users: dict[object, str] = {}
     for device in devices.endpoints():
         if isinstance(device, Display) and device.register in MANUAL_REGISTERS:

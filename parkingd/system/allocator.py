@@ -10,12 +10,14 @@ from contextlib import suppress
 from typing import Final
 
 LARGE_BYTES: Final = 512 * 1024
-"""Half: each buffer with which asyncio reads a socket needs a mapping of its own."""
+"""The size from which a block gets its own mapping, which returns to the kernel when it is freed.
+If halved, each buffer with which asyncio reads a socket needs a mapping of its own."""
 _M_TRIM_THRESHOLD, _M_MMAP_THRESHOLD = -1, -3
 
 
 def fix_allocator_thresholds() -> None:
-    """Does nothing with another C library, or in a Python without ctypes."""
+    """Set glibc's thresholds to constant values. Does nothing with another C library, or in a
+    Python without ctypes."""
     with suppress(ImportError, OSError, AttributeError):
         from ctypes import CDLL  # noqa: PLC0415
 

@@ -9,8 +9,8 @@ import resource
 from typing import Final
 
 WANTED: Final = 65_536
-"""200 members need 1,000 descriptors. Many systems have a soft limit of 1,024 and a far higher hard
-limit."""
+"""The descriptor limit that the daemon asks for. 200 members need 1,000 descriptors. Many systems
+have a soft limit of 1,024 and a far higher hard limit."""
 
 SPARE_MAX: Final = 128
 """Descriptors reserved for storage and peers; at most a quarter of the limit. With half, a node

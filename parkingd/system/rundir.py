@@ -159,8 +159,8 @@ def _check_parent(path: Path) -> None:
 
 
 def _make_private(path: Path) -> None:
-    """Version 0.1.0 left the mode to the umask, so a world-writable directory of this user is
-    changed to mode 0700."""
+    """Change a world-writable directory of this user to mode 0700. Version 0.1.0 left the mode to
+    the umask."""
     found = path.stat()
     is_open = found.st_mode & stat.S_IWOTH and not found.st_mode & stat.S_ISVTX
     if is_open and found.st_uid == os.geteuid():

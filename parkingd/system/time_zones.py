@@ -56,7 +56,7 @@ def use_zone(zone: str) -> None:
 
 
 def used_zone() -> str:
-    """The last argument of `use_zone`."""
+    """The stored zone that is the local time of this process; empty if the machine's zone is."""
     return _used
 
 
@@ -137,8 +137,9 @@ def _file_of(zone: str, environ: Mapping[str, str]) -> str | None:
 
 
 def _file_of_old_name(zone: str, environ: Mapping[str, str]) -> str | None:
-    """Browsers report old names such as ``Asia/Calcutta``, whose files Debian 13 has moved to
-    another package. The source text of the database still links them to the present names."""
+    """The zone file for an outdated name, if there is one. Browsers report old names such as
+    ``Asia/Calcutta``, whose files Debian 13 has moved to another package. The source text of the
+    database still links them to the present names."""
     if (source := _file_of("tzdata.zi", environ)) is not None:
         with suppress(OSError), open(source, encoding="latin-1") as file:
             if link := re.search(rf"^L (\S+) {re.escape(zone)}$", file.read(), re.MULTILINE):

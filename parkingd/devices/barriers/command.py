@@ -39,7 +39,7 @@ _log = logging.getLogger("parkingd")
 
 @dataclass(frozen=True, slots=True)
 class CommandRelay:
-    """The `drivers.Driver` of one gate's program. The exit status 0 confirms a pulse."""
+    """The driver of a relay that a local program pulses. The exit status 0 confirms the pulse."""
 
     gate: int
     command: tuple[str, ...]
@@ -90,7 +90,8 @@ class CommandRelay:
             raise DeviceError(BarrierFault.UNREACHABLE, detail) from None
 
     def _log_error_output(self, process: subprocess.Popen[bytes]) -> None:
-        """The output goes only to this node's log, because it may contain a secret."""
+        """Log the program's standard error. The output goes only to this node's log, because it may
+        contain a secret."""
         assert process.stderr is not None
         os.set_blocking(process.stderr.fileno(), False)
         output = (process.stderr.read(ERROR_BYTES_MAX) or b"").decode(errors="replace")

@@ -36,13 +36,14 @@ DELIVERY_MS: Final = 1_000
 """The kernel drops a request that the device has not acknowledged after this time."""
 
 CONNECT_MS: Final = 500
-"""Before TLS, the time for TCP. A new try is sooner than the kernel's retransmission."""
+"""The time for the TCP connection if a TLS handshake follows. After this time, a new attempt is
+faster than the kernel's retransmission."""
 
 RESPONSE_MS: Final = 1_500
 """The time for the whole response. A server may take 1 s to reject a password."""
 
 LOOKUP_INTERVAL_MS: Final = 10_000
-"""The age at which a request makes a host name resolve again."""
+"""How old a resolved address may be before the next request starts a new lookup."""
 
 _RESET_ON_CLOSE: Final = struct.pack("ii", 1, 0)
 
@@ -147,7 +148,8 @@ class Connector:
 
 
 class Connection:
-    """A connection that sends nothing after its deadline. Its methods raise OSError too."""
+    """A connection that sends nothing after its deadline. Its methods may raise OSError, in
+    addition to DeviceError."""
 
     def __init__(self, peer: socket.socket, not_after_ms: int, busy_ms: int) -> None:
         """``busy_ms``: until when the handshakes of other nodes may delay a response."""

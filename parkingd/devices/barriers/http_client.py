@@ -73,8 +73,8 @@ class HttpClient:
                 raise DeviceError(BarrierFault.NEEDS_TLS)
 
     def with_fingerprint(self, error: DeviceError, not_after_ms: int) -> DeviceError:
-        """The error of a read, with the device's fingerprint if that would correct it. This only
-        shakes hands, and only with the configured host."""
+        """Add the fingerprint of the device's certificate to the error of a read, if configuring it
+        would end the error. This makes only a TLS handshake, and only with the configured host."""
         relay, port = self._relay, self._https_port
         if port is None or (relay.tls and error.fault is not BarrierFault.UNTRUSTED):
             return error
@@ -90,7 +90,8 @@ class HttpClient:
     def _authenticated(
         self, request: HttpRequest, not_after_ms: int
     ) -> tuple[http.client.HTTPResponse, str]:
-        """Over TLS, a challenge is answered on its own connection, which saves a handshake."""
+        """Send a request, and repeat it with the login if the device demands one. Over TLS, the
+        same connection is used again, which saves a handshake."""
         relay = self._relay
         with self._connector.connect(not_after_ms) as connection:
             response, body = self._exchange(connection, request)

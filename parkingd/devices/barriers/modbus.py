@@ -26,11 +26,11 @@ HEADER: Final = struct.Struct(">HHH")
 REQUEST: Final = struct.Struct(">BBHH")
 
 _TRANSACTION: Final = 1
-"""A connection carries only one request."""
+"""The transaction id. It is constant, because a connection carries only one request."""
 
 
 class Request(NamedTuple):
-    """The fields of `REQUEST`."""
+    """One Modbus request, in the order of its fields on the wire."""
 
     unit: int
     function: int

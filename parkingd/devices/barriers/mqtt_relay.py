@@ -17,7 +17,8 @@ class MqttCommand(NamedTuple):
 
     topic: str
     payload: bytes | None
-    """None only tests the connection and the subscription to the topic."""
+    """The message. With None nothing is published: only the connection and the subscription to the
+    topic are tested."""
     not_after_ms: int
 
 
@@ -28,7 +29,7 @@ def without_broker(_: MqttCommand) -> None:
 
 @dataclass(frozen=True, slots=True)
 class MqttRelay:
-    """The `drivers.Driver` of the kind ``mqtt``."""
+    """The driver of a relay that takes its command from the MQTT broker."""
 
     relay: Relay
     send: Callable[[MqttCommand], None]

@@ -19,7 +19,7 @@ _ESCAPES: Final[Mapping[str, Callable[[str], str]]] = {
     "xml": html.escape,
     _FORM: partial(quote, safe=""),
 }
-"""By a part of the content type."""
+"""A part of a content type -> the function that escapes a value in such a body."""
 
 
 def lengths(length_ms: int) -> dict[str, str]:
@@ -28,7 +28,8 @@ def lengths(length_ms: int) -> dict[str, str]:
 
 
 def filled(text: str, values: Mapping[str, str], escape: Callable[[str], str] = str) -> str:
-    """All other braces stay, so JSON needs no quoting."""
+    """Replace each ``{name}`` that ``values`` has with its escaped value. All other braces stay, so
+    JSON needs no quoting."""
 
     def replacement(placeholder: re.Match[str]) -> str:
         name = placeholder["name"]

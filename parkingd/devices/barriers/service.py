@@ -31,7 +31,8 @@ from parkingd.protocol.api.facts import BarrierAnswered, EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
 READ_START_MS: Final = 500
-"""The time in which a read must be sent. A pulse has as much, so a read shows if it is enough."""
+"""The time in which a read must be sent. A pulse has the same time, so a read shows whether that is
+enough for the device."""
 
 HEAD_START_S: Final = 0.002
 """The event loop waits this long for a write while no other order is pending. Otherwise the thread

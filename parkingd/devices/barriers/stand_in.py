@@ -43,7 +43,8 @@ class Received:
 
 
 class StandInRelay(socketserver.ThreadingTCPServer):
-    """Listens from its construction, and serves on its own threads within a ``with`` block.
+    """A server that acts like a network relay. It listens from its construction, and serves on its
+    own threads within a ``with`` block.
 
     ``on_command`` is called for one command at a time, before the command is confirmed.
     """

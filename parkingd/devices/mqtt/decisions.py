@@ -16,7 +16,8 @@ from parkingd.system.clock import wall_ms
 
 
 class LastDecisions:
-    """One thread calls `on_message`, and any thread reads `by_gate`."""
+    """Remembers the last decision at each gate. One thread calls `on_message`, and any thread reads
+    `by_gate`."""
 
     def __init__(self) -> None:
         self.by_gate: dict[int, Document] = {}

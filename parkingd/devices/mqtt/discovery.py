@@ -21,7 +21,8 @@ from parkingd.formats.documents.document_values import Document
 def discovery_message(
     broker: Broker, topics: Topics, nodes: Iterable[str], gates: Iterable[int], *, had_plates: bool
 ) -> tuple[str, Document]:
-    """The topic and the content. ``had_plates``: sensors for plates may still exist."""
+    """The topic and the content of the discovery message. ``had_plates``: sensors for plates may
+    still exist."""
     name = topics.prefix.replace("/", " ")
     unique = hashlib.blake2b(topics.prefix.encode(), digest_size=4).hexdigest()
     device = f"{re.sub(r'[^A-Za-z0-9]', '_', name)}_{unique}"

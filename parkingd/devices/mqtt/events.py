@@ -22,13 +22,14 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 
 OWN_TYPES: Final = ("denied", "denials_summarized", "similar_plate")
-"""These are only in the journal of the node that dealt with the car."""
+"""The types of events that are only in the journal of the node that dealt with the car."""
 
 REMEMBERED_MAX: Final = 4_096
-"""The most pending events, and the most ids of published ones."""
+"""The maximum number of pending events, and of remembered ids of published events."""
 
 _BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", "barrier_failed", "barrier_reopened")
-"""Several nodes may record such an event for one reading."""
+"""The types of events that are identified by their request id, because several nodes may record one
+for the same reading."""
 
 _WITHOUT_PLATES: Final = frozenset(
     {"type", "time", "member", "dot", "matched", "what", "access", "owner", "key", "code"}
@@ -38,7 +39,8 @@ _CODED_REASONS: Final = ("denied", "barrier_failed", "member_suspect", "member_d
 
 
 class PendingEvents:
-    """Thread-safe."""
+    """The journal events that this node has not yet seen at the broker. The class is
+    thread-safe."""
 
     def __init__(self, *, has_plates: bool) -> None:
         self._has_plates = has_plates
@@ -73,7 +75,7 @@ class PendingEvents:
             }
 
     def confirm(self, id_: str) -> None:
-        """The broker has the event with this id."""
+        """Record that the broker has the event with this id."""
         with self._lock:
             self._pending.pop(id_, None)
             self._published[id_] = None
@@ -107,7 +109,7 @@ def _is_without_plate(event: Document, key: str) -> bool:
 
 
 def _id(event: Document) -> str:
-    """Equal at every node for one event."""
+    """The id of an event, which is the same at every node."""
     request = event.get("request") if event["type"] in _BY_REQUEST else None
     cause = request or event.get("dot") or (event["time"], event["seq"])
     return hashlib.blake2b(json.dumps((event["type"], cause)).encode(), digest_size=16).hexdigest()

@@ -44,7 +44,8 @@ OWNER_POLL_S: Final = 0.2
 """How often a waiting message checks its own gate, while another gate has no owner either."""
 
 _ALL_GATES_SERVED: Final = {"conditions": [["gates", 1, True]]}
-"""A node that has deferred its replica id claims its gates when a request waits for them."""
+"""The arguments of a `wait` until all gates have an owner. A node that has deferred its replica id
+claims its gates when a request waits for them."""
 
 _AVAILABILITY: Final = {
     b"online": Content.ONLINE,
@@ -57,7 +58,8 @@ _NOT_OWNER: Final = PassedOver("the message has no id, so the owner of the gate 
 
 
 class CameraIntake:
-    """Has a thread of its own, so a car that waits for its decision delays no other camera."""
+    """Records the messages of one camera. It has a thread of its own, so a car that waits for its
+    decision delays no other camera."""
 
     def __init__(
         self,

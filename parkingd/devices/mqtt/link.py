@@ -82,11 +82,13 @@ class Received(NamedTuple):
     is_retained: bool
     """The broker had stored it before the subscription, so its age is unknown."""
     at_ms: int
-    """By `boot_ms`. If the message may have waited, the earliest time at which it can have come."""
+    """When the message arrived, by `boot_ms`. If it may have been delayed, this is the earliest
+    time at which it can have reached the broker."""
 
 
 class Link:
-    """One thread calls `open`, `poll` and `close`. Any thread may call the other methods."""
+    """One connection to the broker. One thread calls `open`, `poll` and `close`. Any thread may
+    call the other methods."""
 
     def __init__(self, broker: Broker, client_id: str, receive: Callable[[Received], None]) -> None:
         """``receive`` is called within `poll`."""
@@ -235,7 +237,8 @@ class Link:
         return connection
 
     def _exchange(self, awaited_ms: int | None) -> None:
-        """``awaited_ms``: since when a response is outstanding."""
+        """Send and receive once. Raises DeviceError if the connection has ended or a response is
+        overdue. ``awaited_ms`` is the time since which a response is awaited."""
         received_ms, is_tls = self._received_ms, self._broker.tls
         if self._client.loop(POLL_S):
             hint = "" if self.is_open or is_tls else "; check the port, and whether it needs tls"

@@ -33,11 +33,13 @@ from parkingd.system.clock import wall_ms
 
 PAGE_LINES: Final = 500
 PAUSE_S: Final = 0.1
-"""Between two rounds, so that a busy lot is published in batches."""
+"""The pause between two rounds, so that a busy lot is published in batches."""
 ANNOUNCEMENTS_MAX: Final = 5
-"""A broker that drops this many messages in a row that the node is online has forbidden them."""
+"""How often in a row a node announces that it is online. If the broker drops all these messages, it
+has forbidden them."""
 TAKEOVER_MS: Final = 60_000
-"""An able publisher is assumed to have published every event that is older."""
+"""The age above which an event is assumed to be published already, as long as there is an able
+publisher."""
 
 _LOT_FIELDS: Final = ("spaces", "inside", "free", "free_for_all", "overbooked", "state", "groups")
 _GATE_FIELDS: Final = ("gate", "name", "state", "mode", "owner")
@@ -147,8 +149,9 @@ class Publisher:
         self._events.add(page["items"])
 
     def _declare_offline(self, link: Link, living: set[str]) -> None:
-        """A broker that was down when a node died has not published its will. This is done once
-        for each death, because a node behind a partition contradicts."""
+        """Publish that the dead nodes are offline. A broker that was down when a node died has not
+        published its will. This is done once for each death, because a node behind a partition
+        would announce itself again."""
         dead = self._online - living
         for name in dead - self._declared_offline:
             link.publish(self._topics.nodes + name, OFFLINE, retain=True)

@@ -28,18 +28,23 @@ from parkingd.protocol.api.facts import EndpointChecked, Fact
 from parkingd.system.clock import boot_ms
 
 RETRY_S: Final = 1.0
-"""Readings are lost while no node is connected, so the delay grows only for a refused login."""
+"""The delay before the next attempt to connect. Readings are lost while no node is connected, so
+the delay grows only for a refused login."""
 REFUSED_RETRIES_S: Final = (15, 45, 120, 420)
-"""A broker that starts before its database of users refuses a valid login. The last delay
-repeats, because a node that gave up would not hear the cameras after the broker's repair."""
+"""The delays after consecutive refusals of the login. A broker that starts before its database of
+users refuses a valid login. The last delay repeats, because a node that gave up would not hear the
+cameras after the broker's repair."""
 ECHO_MS: Final = 10_000
-"""A broker drops a forbidden message silently. After this time a missing one is reported."""
+"""How long the node waits for the broker to send its own message back, before it reports a fault. A
+broker drops a forbidden message silently."""
 FRESH_MS: Final = 10_000
-"""Some brokers keep a user's rights for the whole connection, so a refused command ends it. A
-younger connection stays, because the node hears no camera while it connects."""
+"""The minimum age of a connection that is renewed after a refused command. Some brokers apply new
+rights only to a new connection. A younger connection stays, because the node hears no camera while
+it connects."""
 
 _REFUSALS: Final = (Fault.UNAUTHORIZED, Fault.REJECTED)
-"""The second is a forbidden publication, which stops no camera."""
+"""The faults that mean that the broker refuses something. `REJECTED` is a forbidden publication,
+which stops no camera."""
 _HOW_TO_RETRY: Final = (
     "after a change in the broker, run `systemctl reload parkingd` on each machine"
 )
@@ -52,11 +57,12 @@ class NodeAccess(NamedTuple):
     calls: NodeCalls
     observe: Callable[[Fact], None]
     pictures: Pictures | None = None
-    """Called on the event loop."""
+    """The store of pictures. Its methods and ``observe`` are called on the event loop."""
 
 
 class MqttService:
-    """Follows the device settings. Its methods, except `send`, run on the event loop."""
+    """Keeps a connection to the broker that the device settings name. Its methods, except `send`,
+    run on the event loop."""
 
     def __init__(self, node: NodeAccess) -> None:
         self._loop = asyncio.get_running_loop()
@@ -150,7 +156,8 @@ class _Session(threading.Thread):
         self._is_needed.set()
 
     def send(self, command: MqttCommand) -> None:
-        """See `MqttService.send`. Without a connection, the session tries to connect at once."""
+        """Publish a relay's command, and wait for its confirmation. Without a connection, the
+        session tries to connect at once."""
         if self.broker.password is None:
             raise DeviceError(Fault.UNAUTHORIZED, STILL_SEALED)
         link = self._link
@@ -230,7 +237,8 @@ class _Session(threading.Thread):
                 self._report(Fault.REJECTED, f"it may not write and read {publisher.will[0]}")
 
     def _receive(self, message: Received) -> None:
-        """No camera gets what the nodes publish, or each event would be another car."""
+        """Pass a message to the publisher or to the cameras. The cameras never get what the nodes
+        publish, because each event would then count as another car."""
         topic, discovery = message.topic, self.broker.discovery
         if self._publisher is not None and self._topics.is_published(topic):
             self._publisher.receive(message)

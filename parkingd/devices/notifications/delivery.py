@@ -25,10 +25,12 @@ from parkingd.devices.notifications.result import Result
 RETRIES: Final = 2
 RETRY_S: Final = 3
 RESPONSE_S: Final = 15
-"""A webhook that responds later has probably got the message, and gets it again."""
+"""How long to wait for the response of a service. A webhook that responds later has probably got
+the message, and gets it again."""
 
 _FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|(key|sub)file|pgp(key|pub|prv))[\s+]*=")
-"""With these options, a user of the office could send away the files of the machine."""
+"""Matches the options of a URL that name a file. With these options, a user of the office could
+send away the files of the machine."""
 _DISCORD_MARKUP: Final = re.compile(r"(?m)[\\*_~`|\[\]<>#]|^-")
 
 _Refused: TypeAlias = dict[str, tuple[int, bytes]]
@@ -36,7 +38,8 @@ _Refused: TypeAlias = dict[str, tuple[int, bytes]]
 
 
 class Delivery:
-    """It patches libraries, so a process has only one."""
+    """The delivery of one message. It patches libraries, so a process may create only one
+    instance."""
 
     def __init__(self, url: str, on_progress: Callable[[], None]) -> None:
         """``on_progress`` is called whenever a target has got a piece. Raises ValueError."""
@@ -78,7 +81,8 @@ class Delivery:
         return self._last_failure or self._failure()
 
     def _attempt(self, notify: Callable[..., bool], **message: object) -> bool:
-        """Apprise would retry after any failure."""
+        """Make one attempt to send. Apprise would retry after any failure. This wrapper allows a
+        retry only if the failure is temporary and some target already has the message."""
         if self._last_failure is not None:
             if self._failures.is_permanent or not self._has_arrived:
                 return False
@@ -98,7 +102,8 @@ class Delivery:
     def _mark_delivered(
         self, mark: Callable[[object, bool], None], target: object, per_message: bool = False
     ) -> None:
-        """``per_message``: it was only an accessory, such as an icon."""
+        """Record that a target has received a piece. ``per_message`` means that the piece was only
+        an extra, such as an icon, which does not count."""
         mark(target, per_message)
         if not per_message:
             self._has_arrived = True
@@ -107,7 +112,8 @@ class Delivery:
     def _send_mail(
         self, send: Callable[..., _Refused], sender: str, addresses: list[str], mail: str
     ) -> _Refused:
-        """Apprise tracks only ``to``, and sends ``cc`` and ``bcc`` a copy of every attempt."""
+        """Send a mail to the addresses that do not have it yet. Apprise tracks only ``to``, and
+        would send ``cc`` and ``bcc`` a copy at every attempt."""
         waiting = [it for it in addresses if not self._service.is_delivered((SMTP, it))]
         if not waiting:
             return {}

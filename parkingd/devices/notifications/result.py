@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 
 class Result(NamedTuple):
-    """The name of the service, and the fields of `Notified`."""
+    """The result of one delivery or one check of a URL. It has the name of the service, and the
+    fields of `Notified`."""
 
     service: str = ""
     error: str = ""

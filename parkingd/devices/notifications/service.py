@@ -30,7 +30,8 @@ from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
 TIMEOUT_S: Final = 25
 WORKERS_MAX: Final = 2
-"""Each takes about 55 MB. With one, a service that hangs would delay the others."""
+"""The maximum number of worker processes. Each takes about 55 MB. With one, a service that hangs
+would delay the others."""
 TITLE_LENGTH_MAX: Final = 120
 
 _EXAMPLES: Final = (
@@ -54,12 +55,13 @@ def message_of(order: Notify, car_park: str, node: str) -> dict[str, str]:
 
 
 def _plain(text: str) -> str:
-    """Apprise escapes HTML and Markdown. A zero-width space keeps a chat from seeing a mention."""
+    """Make a text safe to post in a chat. A zero-width space keeps the chat from seeing a mention.
+    Apprise itself escapes HTML and Markdown."""
     return re.sub(r"(?<!\w)@|@(?=everyone|here)|<(?=[!#])", "\\g<0>\u200b", printable(text))
 
 
 class NotificationService:
-    """Runs on the event loop."""
+    """Delivers notifications and checks new URLs, in worker processes. Runs on the event loop."""
 
     def __init__(
         self, node: str, title: Callable[[], str], feed: DeviceFeed, observe: Callable[[Fact], None]

@@ -40,7 +40,8 @@ def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], 
 
 
 def without_secrets(text: str, url: str) -> str:
-    """Any part of a URL may be a secret, even its host."""
+    """The text with every part of the URL replaced by asterisks. Any part of a URL may be a secret,
+    even its host."""
     rest = url.partition("://")[2] or url
     pieces = re.split("[/:@?&=,;]", rest)
     parts = {form for piece in pieces for form in (piece, unquote(piece)) if len(form) > 2}
@@ -53,7 +54,7 @@ def without_secrets(text: str, url: str) -> str:
 
 
 def main() -> None:
-    """A job without a message only checks its URL."""
+    """Run the job on standard input. A job without a message only checks its URL."""
     job = json.load(sys.stdin)
     output = sys.stdout
 
