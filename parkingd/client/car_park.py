@@ -705,6 +705,7 @@ class Requests:
 
     def _import(self, verb: str, batches: Iterable[list[SentRow]]) -> ImportResult:
         found = [self._ask(ImportResult, verb, rows=batch) for batch in batches]
+        remarks = {remark.text: remark for result in found for remark in result.remarks}
         return replace(
             found[-1],
             accepted=sum(result.accepted for result in found),
@@ -714,6 +715,7 @@ class Requests:
             failed=tuple(row for result in found for row in result.failed),
             failed_count=sum(result.failed_count for result in found),
             warnings=tuple(dict.fromkeys(line for result in found for line in result.warnings)),
+            remarks=tuple(remarks.values()),
         )
 
     def _perform(

@@ -24,6 +24,7 @@ from parkingd.client import answers, connections
 from parkingd.formats.control.control_wire import Reply, Request
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON_MS, RunningServer, running
 from tests.support.journal_fake import JournalDaemon, event, journal_daemon
@@ -397,3 +398,27 @@ def test_importing_parkingd_loads_nothing_else() -> None:
     assert set(parkingd.__all__) <= set(dir(parkingd))
     with pytest.raises(AttributeError, match="colour"):
         _ = parkingd.colour
+
+
+class RemarkingDaemon(StandIn):
+    """Answers each batch of an import with a common remark, and with one about its first line."""
+
+    def asked_for(self, link: bytes, request: Request) -> None:
+        first_line, *_ = request.args["rows"][0]
+        texts = ["every batch", f"line {first_line}"]
+        remarks = [{"code": "some_code", "text": text, "values": {}} for text in texts]
+        counts = {"accepted": 1, "skipped": 0, "failed": [], "failed_count": 0}
+        body = counts | {"warnings": texts, "remarks": remarks}
+        self.send(link, Reply(request.id, True, "ImportResult", "gary", NOON_MS, body))
+
+
+def test_a_long_import_has_the_remarks_of_all_its_batches(tmp_path: Path) -> None:
+    daemon = RemarkingDaemon(control_socket_path(tmp_path, "default", "gary"))
+    plates = [parkingd.KnownPlate(f"AB{number}") for number in range(IMPORT_ROWS_MAX + 1)]
+    try:
+        with parkingd.connect("gary", runtime_dir=str(tmp_path), timeout=TIMEOUT_S) as lot:
+            result = lot.list_plates(plates)
+    finally:
+        daemon.stop()
+    assert result.warnings == ("every batch", "line 1", f"line {IMPORT_ROWS_MAX + 1}")
+    assert tuple(remark.text for remark in result.remarks) == result.warnings
