@@ -18,7 +18,7 @@ from __future__ import annotations
 
 
 class ParkingdError(Exception):
-    """The root of the tree."""
+    """The base class of all exceptions that parkingd raises deliberately."""
 
 
 class LocalError(ParkingdError):

@@ -19,13 +19,14 @@ class Coded(str):
     values: dict[str, str | int]
 
     def __new__(cls, text: str, code: str = "", /, **values: str | int) -> Self:
-        """The code has a default only for `copy` and `pickle`, which restore it afterwards."""
+        """Attach a code and values to a text. The code has a default only for `copy` and `pickle`,
+        which restore it afterwards."""
         self = super().__new__(cls, text)
         self.code, self.values = code, values
         return self
 
     def __str__(self) -> str:
-        """Itself, so that ``str(error)`` keeps the code of an exception's message."""
+        """Return this object, so that ``str(error)`` keeps the code of an exception's message."""
         return self
 
 
@@ -40,5 +41,6 @@ def reworded(source: str, text: str, /, **more: str | int) -> str:
 
 
 def about_field(field: str, text: str) -> str:
-    """The refusal of a value, with the name of its argument or key as the value ``field``."""
+    """Attach the name of an argument or key to the sentence that refuses its value. The name
+    becomes the value ``field``, and a sentence without a code gets ``invalid_value``."""
     return reworded(text if code_of(text) else Coded(text, "invalid_value"), text, field=field)

@@ -70,8 +70,8 @@ def marks_of_origin(
 
 
 def hidden_by(stays: Stays, mark: Mark) -> dict[str, list[Dot]]:
-    """Plate -> the dots of the stays that this mark hides, and of the stays that would represent
-    the same car if those were removed."""
+    """The dots of the stays that this mark hides, by plate. The result includes the stays that
+    would represent the same car if the hidden ones were removed."""
     hidden: dict[str, dict[Dot, None]] = {}
     for stay in stays.stays_of(mark[PLATE]):
         if stay[TIME] <= mark[TIME]:

@@ -19,22 +19,24 @@ from parkingd.core.events.records import EXTRA_FLAGS, FLAGS_ONLY_EXTRAS, Record,
 from parkingd.core.time.ids import ReplicaId
 
 BUCKETS: Final = 8_192
-"""A power of two. If halved, buckets are twice as long, and inserts are slower in a lot of a
-million cars. If doubled, a lot of 100,000 cars needs 5 more bytes per car."""
+"""The number of buckets in the index by cause, a power of two. With half as many, buckets are twice
+as long, and inserts are slower in a lot of a million cars. With twice as many, a lot of 100,000
+cars needs 5 more bytes per car."""
 
 TAG_BYTES: Final = 5
-"""The length of the tag."""
+"""How many of the last bytes of a cause are stored in the index, as its tag."""
 _END: Final = b"\n"
 
 _GATE_BITS: Final = 10
 _FLAG_BITS: Final = 4
 ORIGINS_MAX: Final = 1 << 24 - _GATE_BITS - _FLAG_BITS
-"""The stays of any further replicas are not packed."""
+"""The number of origins that the packed format can name. The stays of any further replicas are not
+packed."""
 SEQ_MAX: Final = 2**32 - 1
 
 _fields: Final = struct.Struct(">Q16sIHB")
-"""Time, cause, seq, then 24 bits for the index of the origin, the gate and the flags. The time
-comes first, so that packed stays sort by time."""
+"""The layout of a packed stay: time, cause, seq, then 24 bits for the index of the origin, the gate
+and the flags. The time comes first, so that packed stays sort by time."""
 
 _pack: Final = _fields.pack
 
@@ -54,7 +56,8 @@ class PackedStays:
     """Packs and unpacks stays, and finds a packed stay by its cause."""
 
     def __init__(self, entries: Mapping[str, object]) -> None:
-        """``entries``: the slots by plate, some of which hold packed stays."""
+        """Begin with an empty index. ``entries`` are the table's slots by plate, some of which hold
+        packed stays."""
         self._entries = entries
         self._origins: list[ReplicaId] = []
         self._origin_indexes: dict[ReplicaId, int] = {}
@@ -82,13 +85,13 @@ class PackedStays:
         return _pack(time, cause, seq, rest >> 8, rest & 255)
 
     def unpack(self, plate: str, packed: bytes) -> Stay:
-        """The inverse of `put`."""
+        """Rebuild the tuple of a stay from its plate and the bytes that `put` returned."""
         time, cause, seq, high, low = _fields.unpack(packed)
         gate = (high & 63) << 4 | low >> 4  # Literals, because this is a hot path.
         return seq, self._origins[high >> 6], time, plate, gate, cause, _EXTRAS[low & 15]
 
     def unpack_all(self, plates: Sequence[str], packed: Sequence[bytes]) -> list[Stay]:
-        """`unpack` for many stays."""
+        """Rebuild the tuples of many packed stays. ``plates`` has the plate of each."""
         origins, extras = self._origins, _EXTRAS
         fields = _fields.iter_unpack(b"".join(packed))
         return [
@@ -129,7 +132,8 @@ class Cut:
         stays: Sequence[Stay | bytes],
         others: Sequence[Record],
     ) -> None:
-        """``plates``: the plate of each of ``stays``."""
+        """Combine the stays with the other records. ``plates`` has the plate of each of
+        ``stays``."""
         self._packed, self._plates, self._stays, self._others = packed, plates, stays, others
 
     def __len__(self) -> int:

@@ -129,19 +129,20 @@ class PlateList:
 
     def __init__(self, unsaved: UnsavedChanges) -> None:
         self.entries: dict[Dot, Listed] = {}
-        """Read only."""
+        """All entries by their dot; read only."""
         self._by_plate: dict[str, tuple[Listed, ...]] = {}
         """Bare key -> the entries of that text, of all regions."""
         self._similar, self._similar_denied = SimilarPlates(), SimilarPlates()
-        """The indexes of `similar_plates`. They are always current, so no car waits for a build."""
+        """Indexes of the listed and of the denied plates, for `similar_plates`. They are always
+        current, so no car waits while an index is built."""
         self.key_count = 0
         """The number of keys that have an entry; read only."""
         self.shared_count = 0
         """The number of entries that name a permit; read only."""
         self.checksum = 0
-        """Equal for equal lists; read only."""
+        """The checksum of all entries, which is equal for equal lists; read only."""
         self.level_4_checksum = 0
-        """See `core.state.checksums`; read only."""
+        """The checksum as nodes of level 4 compute it (see `core.state.checksums`); read only."""
         self._removed: OrderedDict[int, None] = OrderedDict()
         """The fingerprints of the entries that changes have covered, the oldest first."""
         self.returned: dict[Dot, Listed] = {}
@@ -245,7 +246,8 @@ class PlateList:
         return tuple(sorted(found, key=_recency, reverse=True))
 
     def periods(self, key: str, now_ms: int) -> Sequence[Listed]:
-        """The present and future periods of exactly this key, in order; or else its last one."""
+        """The present and future periods of exactly this key, in order. If all its periods have
+        ended, the result is the last one."""
         known = self.of(key)
         if len(known) < 2:
             return known
@@ -254,8 +256,8 @@ class PlateList:
         return found[outdated(list(map(ticket_of, found)), now_ms) :]
 
     def candidates(self, key: str, now_ms: int) -> list[Listed]:
-        """The first of the `periods` of each key that may be this car. The exact key comes first,
-        then the one that was written last."""
+        """The entries that may apply to this car: for each key that may be the car, the first of
+        its `periods`. The exact key comes first, then the key that was written last."""
         found = self._by_plate.get(without_region(key), ())
         if not found or (len(found) == 1 and found[0][PLATE] == key):  # The common cases.
             return list(found)
@@ -275,7 +277,8 @@ class PlateList:
         return found
 
     def counting(self, now_ms: int) -> list[Listed]:
-        """The first of the `periods` of each key, sorted by key."""
+        """One entry for each key, sorted by key: its present period, or else its next or last
+        one."""
         first: dict[str, Listed] = {}
         for entry in self.entries.values():
             key = entry[PLATE]

@@ -48,8 +48,11 @@ def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
 
 
 def next_visit(stays: StayTable, mark: Mark, latest: HybridTime) -> HybridTime | None:
-    """For an exit whose time is unknown: the time of the latest entry that the exit did not know,
-    and that follows the stay which it ended. Times after ``latest`` are in the future."""
+    """When the car came back after an exit whose time is unknown; None if it did not.
+
+    The result is the time of the latest entry that the exit did not know, and that follows the stay
+    which the exit ended. Entries after ``latest`` are in the future, and are ignored.
+    """
     began = from_ms(mark[SINCE] or 0)
     earliest = began if began <= latest else 0
     known = stays.stays_of(mark[PLATE])

@@ -23,7 +23,7 @@ from parkingd.core.events.terms import Phase, weekly_phase
 
 
 class Standing(StrEnum):
-    """How the list applies to a car, from the closest relation to none."""
+    """How the list applies to a car. The values are ordered from "in effect" to "not listed"."""
 
     VALID = "valid"
     BLOCKED = "blocked"
@@ -86,14 +86,16 @@ def rights_of(plates: PlateList, key: str, now_ms: int) -> Rights:
 
 
 def rights_span(plates: PlateList, key: str, now_ms: int) -> tuple[int, int]:
-    """The start and the end of a time around now in which `rights_of` this key cannot change."""
+    """The start and the end of a period around ``now_ms`` in which this key's rights cannot
+    change."""
     phases = [_phase_of(it, now_ms) for it in plates.entries_matching(key)]
     since_ms = max((it.since_ms for it in phases), default=0)
     return since_ms, min((it.until_ms for it in phases), default=NEVER_MS)
 
 
 def ticket_phase(plates: PlateList, key: str, now_ms: int) -> Phase:
-    """`Rights.has_ticket`, between the nearest starts or ends of the plate's periods."""
+    """Whether the car has a ticket, and the span of time for which that answer holds. The span lies
+    between the nearest starts or ends of the plate's periods."""
     changes_ms = [0, NEVER_MS]
     for period in map(ticket_of, plates.entries_matching(key)):
         changes_ms += (period.start, period.end)
@@ -104,8 +106,8 @@ def ticket_phase(plates: PlateList, key: str, now_ms: int) -> Phase:
 
 
 def ticket_end_ms(periods: Sequence[Ticket]) -> int | None:
-    """When the last of these periods that allows the plate ends, or a block takes its place. None
-    if it has no end, or if all periods are blocks."""
+    """When the ticket in these periods ends: at the end of the last period that allows the plate,
+    or when a block takes its place. None if it has no end, or if all periods are blocks."""
     next_start_ms = NEVER_MS
     for period in reversed(periods):
         if not period.is_denied:
@@ -116,7 +118,8 @@ def ticket_end_ms(periods: Sequence[Ticket]) -> int | None:
 
 
 def _distance(rights: Rights) -> tuple[bool, int]:
-    """Orders the entries that are not in effect: a ticket explains more than a block."""
+    """The sort key that selects which entry explains a car's standing when none is in effect. A
+    ticket comes before a block."""
     return rights.ticket is None, list(Standing).index(rights.standing)
 
 

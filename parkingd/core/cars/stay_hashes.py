@@ -19,10 +19,11 @@ SUM_MODULUS: Final = 1 << 128
 
 _pack_identity: Final = struct.Struct(">QQQH").pack
 _new_hash: Final = blake2b(digest_size=16).copy
-"""Copying a hash object takes two thirds as long as creating one with these parameters."""
+"""Creates an empty hash object. Copying a hash object takes two thirds as long as creating one with
+these parameters."""
 
 _ENCODED_EXTRAS: Final = {it: encode_stay_extra(it) for it in (None, *FLAGS_ONLY_EXTRAS)}
-"""The extras that most stays have."""
+"""The encodings of the extras that most stays have, computed in advance."""
 
 
 @dataclass(slots=True)
@@ -30,9 +31,9 @@ class StaySums:
     """Two sums of 128-bit hashes over a set of stays."""
 
     identities: int = 0
-    """Covers dot, time, gate and plate. The root of level 4 has only this sum."""
+    """The sum over dot, time, gate and plate. The root of level 4 has only this sum."""
     details: int = 0
-    """Covers the cause and the extra too."""
+    """The sum over the fields of `identities`, and also the cause and the extra."""
 
     def add(self, stays: Iterable[Stay]) -> None:
         """Add these stays to the set."""

@@ -68,7 +68,7 @@ def _all_records(slots: dict[str, _R | tuple[_R, ...]], count: int) -> Iterable[
 
 
 def slot_of(records: tuple[_R, ...]) -> _R | tuple[_R, ...]:
-    """The inverse of `slot_records`."""
+    """The content of a slot with these records: a single record is stored without a tuple."""
     return records[0] if len(records) == 1 else records
 
 
@@ -122,7 +122,7 @@ class StayTable:
         self._entries: dict[str, Stay | tuple[Stay, ...] | bytes] = {}
         """Slot key -> stays. Bytes are a packed stay, which `_entry` unpacks."""
         self._slots = cast("dict[str, Stay | tuple[Stay, ...]]", self._entries)
-        """The same dict, typed for slots that are known to be unpacked."""
+        """The same dict as `_entries`, typed for slots that are known to be unpacked."""
         self._packed = PackedStays(self._entries)
         self._unpacked: deque[str] = deque()
         """The keys of slots that are candidates for packing."""
@@ -141,7 +141,8 @@ class StayTable:
         self.unregistered: set[str] = set()
         """The keys of `erased` whose time is 0."""
         self.erasure_stamp = object()
-        """Replaced at each change of `erased`, so that readers need not compare its content."""
+        """An object that is replaced at each change of `erased`, so that readers notice a change
+        without comparing the content."""
         self.requests: dict[bytes, RequestEffect] = {}
         self.stay_count = 0
         self.mark_count = 0
@@ -172,7 +173,7 @@ class StayTable:
         return slot_records(entry)
 
     def dots_of_cause(self, cause: bytes) -> list[Dot]:
-        """The dots of `stays_of_cause`. A packed stay remains packed."""
+        """The dots of all stored stays with this cause. A packed stay remains packed."""
         entry = self._by_cause.get(cause)
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._packed.unpack(plate, cast("bytes", self._entries[plate]))
@@ -211,7 +212,8 @@ class StayTable:
         return key in self._entries or key in self._marks
 
     def bare_keys(self) -> Iterable[str]:
-        """The keys that have `spellings`."""
+        """The bare keys of the plates that are stored under another spelling: with a region, or as
+        version 0.1.0 normalised them."""
         return self._spellings.keys()
 
     def spellings(self, key: str) -> tuple[str, ...]:
@@ -219,7 +221,7 @@ class StayTable:
         return tuple(self._spellings.get(key, ()))
 
     def occupied(self, keys: Set[str]) -> Set[str]:
-        """Those of these slot keys whose slots have a stay, visible or hidden."""
+        """The subset of these slot keys that have a stay, visible or hidden."""
         return self._entries.keys() & keys
 
     # --- scans ---------------------------------------------------------------------------

@@ -187,7 +187,7 @@ class Stays(StayTable):
         self.visible_count = 0
         self.sums = StaySums()
         self.exit_count = self.unmatched_count = 0
-        """The marks of exits, and of those that matched no stay."""
+        """The number of marks that exits have left, and how many of those exits matched no stay."""
         self.watchers: set[Callable[[str], None]] = set()
         """Called with the key of each slot whose marks or visible stays may change."""
 
@@ -205,12 +205,12 @@ class Stays(StayTable):
         return self.open_after(slot_records(entry), self.latest_mark_time(plate))
 
     def open_after(self, stays: Iterable[Stay], left: HybridTime) -> tuple[Stay, ...]:
-        """Those of these stays that count as inside if their car last left at this time."""
+        """Select the stays that count as inside if their car last left at the time ``left``."""
         return tuple([s for s in stays if self._represents(s) and self._arrival_time(s) > left])
 
     def seen(self, plate: str) -> tuple[Stay, ...]:
-        """Like `visible`, but for scans: packed stays remain packed. So two calls may return equal
-        stays that are not the same object."""
+        """The visible stays of this plate, for use in scans. Unlike `visible`, this leaves packed
+        stays packed, so two calls may return equal stays that are not the same object."""
         packed = self._entries.get(plate)
         if type(packed) is not bytes or plate in self._marks:
             return self.visible(plate)
@@ -376,8 +376,11 @@ class Stays(StayTable):
             self.unsaved.requests.append((request, effect))
 
     def retention_start(self, request: bytes, effect: RequestEffect) -> HybridTime:
-        """The time from which the age of a request is measured. For an entry, that is the end of
-        its stay: the entry may have the time of a slow clock, which is no longer repaired then."""
+        """The time from which the age of a request is measured.
+
+        For an entry, that is the end of its stay. The entry's own time may come from a slow clock,
+        and is no longer corrected once the stay has ended.
+        """
         time = effect[EFFECT_TIME]
         if request in self._closed or request in self._removed:
             for mark in self.marks_of(effect[EFFECT_PLATE]):
@@ -471,8 +474,8 @@ class Stays(StayTable):
         self._note_ambiguity(stay, self.marks_of(plate))
 
     def add_stays(self, stays: Sequence[Stay], *, save: bool = True) -> None:
-        """`add_stay` for many stays, with a fast path for the common case: the car has no other
-        stay, and no exit that could hide this one."""
+        """Insert many stays as `add_stay` does, with a fast path for the common case: the car has
+        no other stay, and no exit that could hide this one."""
         entries, marks, by_cause = self._entries, self._marks, self._by_cause
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []

@@ -45,22 +45,23 @@ class Ticket(NamedTuple):
 
     @property
     def start(self) -> int:
-        """Wall milliseconds."""
+        """When the period begins, in wall milliseconds; 0 if it has no start."""
         return self.from_ms or 0
 
     @property
     def end(self) -> int:
-        """Wall milliseconds; not included."""
+        """The first wall millisecond after the period; `NEVER_MS` if it has no end."""
         return NEVER_MS if self.until_ms is None else self.until_ms
 
 
 class Losses(NamedTuple):
-    """What a write takes from a plate."""
+    """What a plate loses by a write to the list: time of access, time of denial, and field
+    values."""
 
     access_ms: int
-    """For how long the plate is no longer allowed. Over half of `NEVER_MS`: without end."""
+    """For how long the plate is no longer allowed. More than half of `NEVER_MS` means for ever."""
     denial_ms: int
-    """The same for a denial."""
+    """For how long the plate is no longer denied, in the same form as `access_ms`."""
     fields: dict[str, str]
     """The old value of each field that was emptied, or whose change can restrict the plate."""
 
@@ -100,10 +101,13 @@ def written(
     *,
     replaces_all: bool = False,
 ) -> list[Ticket]:
-    """The periods after a write. ``keeps``: the fields that the row does not mention; a row without
-    both dates changes every period. ``period_ms``: the row edits the period that governs then.
-    ``replaces_all``: only the periods that the row writes remain, and the earlier ones if the row
-    keeps its start. Raises ValueError."""
+    """The periods of a plate after ``row`` has been written. Raises ValueError.
+
+    ``keeps`` names the fields that the row does not mention. A row that mentions neither date
+    changes every period. With ``period_ms``, the row edits the period that governs at that time.
+    With ``replaces_all``, only the periods that the row writes remain, and the earlier ones if the
+    row keeps its start.
+    """
     found = [] if replaces_all else list(periods)
     if period_ms is not None and periods:
         edited = with_renewals(periods[governing(periods, period_ms) :])
@@ -148,7 +152,8 @@ def _is_renewed(period: Ticket, later: Ticket) -> bool:
 
 
 def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list[Ticket]:
-    """Drop each renewal whose ticket now ends before it. A block for some days drops none."""
+    """The periods ``after`` a write, without each renewal whose ticket now ends before the renewal
+    begins. A block for some days drops no renewal."""
     renewals = [later for period, later in pairwise(before) if _is_renewed(period, later)]
     found = after[:1]
     for period in after[1:]:
@@ -178,7 +183,8 @@ def _with(
 def losses(
     before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int, end_ms: int = NEVER_MS
 ) -> Losses:
-    """Compare two states of a plate from now until ``end_ms``, the start of some period."""
+    """What a plate loses when its periods change from ``before`` to ``after``. Only the time from
+    now until ``end_ms`` counts, which must be the start of some period."""
     lost_ms, fields = [0, 0], dict[str, str]()
     after = after or [Ticket(until_ms=0)]
     edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}

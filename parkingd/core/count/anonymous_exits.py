@@ -37,7 +37,7 @@ class Settlement(NamedTuple):
 
 
 class AnonymousExits:
-    """The choices for one horizon and one count by hand."""
+    """The assignment of anonymous exits to cars, for one horizon and one count by hand."""
 
     def __init__(self, history: History, rules: Rules) -> None:
         horizon, count_time = rules.horizon, rules.hand_count.time
@@ -54,7 +54,8 @@ class AnonymousExits:
         self.before_count = VisitStack(visitors[:earlier_visitors], exits[:earlier_exits])
         self.after_count = VisitStack(visitors[earlier_visitors:], exits[earlier_exits:])
         self._plateless_exits: list[HybridTime] = []
-        """The first free exits after the count, which its cars without a plate have taken."""
+        """The times of the exits that are assigned to the cars without a plate of the count by
+        hand. They are the first free exits after that count."""
         self.known_departures = self._departures(history.finished) + self._departures(replaced)
         """The number of cars of the count by hand that have left under a plate; read only."""
 
@@ -86,7 +87,7 @@ class AnonymousExits:
         return max(len(changed), undone) <= CHANGES_MAX
 
     def update(self, lost: Sequence[Evidence], gained: Sequence[Evidence]) -> None:
-        """Follow a change of the history."""
+        """Update the assignment after the history has lost and gained these items."""
         self.known_departures += self._departures(gained) - self._departures(lost)
         for item in lost:
             match item:
@@ -121,7 +122,8 @@ class AnonymousExits:
                 self._stack_at(time).add_exit(time)
 
     def set_plateless(self, cars: int, until: HybridTime) -> None:
-        """Give the first free exits after the count, up to this time, to this number of cars."""
+        """Assign exits to this number of cars without a plate. They get the first free exits after
+        the count by hand, up to the time ``until``."""
         free, stack, taken = self._claims.free, self.after_count, self._plateless_exits
         first = bisect(free, self._count_time)
         wanted = min(cars, bisect(free, until) - first)
@@ -137,8 +139,8 @@ class AnonymousExits:
             stack.remove_exit(taken[-1])
 
     def settlement(self, time: HybridTime, visitors_taken: int) -> Settlement:
-        """The settlement for a new horizon at this time. ``visitors_taken``: the visitors of the
-        count by hand that surplus exits have taken."""
+        """What must be recorded if the horizon advances to this time. ``visitors_taken`` is the
+        number of visitors of the count by hand that surplus exits have taken."""
         history = self._history
         before_count, after_count = self.before_count.until(time), self.after_count.until(time)
         paired = [visit for visit, exit_ in history.pairing.exit_of.items() if exit_.end <= time]
@@ -155,7 +157,8 @@ class AnonymousExits:
         return Settlement(Horizon(time, self._horizon.began, claimed), sorted(ended), departed)
 
     def _claim(self, visit: Visit) -> Claim | None:
-        """The claim of a replaced visit, unless the exit of its car is not in the history."""
+        """The claim of a replaced visit to an anonymous exit; None if the history cannot be
+        expected to contain the exit of its car."""
         start, end = visit.start, visit.end
         deadline = end
         if not visit.was_counted_by_hand:

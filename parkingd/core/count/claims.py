@@ -29,15 +29,17 @@ class ExitClaims:
     """A changing set of claims and exits."""
 
     def __init__(self, claims: list[Claim], exits: list[HybridTime], horizon: Horizon) -> None:
-        """Both lists are sorted."""
+        """Let each claim take its exit. Both lists must be sorted."""
         self.free: list[HybridTime] = []
         """The sorted exits that no claim has taken; read only, and valid after `update`."""
         self._claims = claims
         self._horizon = horizon.time
         self._early_exits = horizon.claimed_exits
-        """The exits before the horizon that no claim has taken. Each has the horizon's time."""
+        """The number of exits before the horizon that no claim has taken. Each has the horizon's
+        time."""
         self._taken: list[HybridTime | None] = []
-        """The exit of each claim that has chosen. Those are the first claims."""
+        """The exit that each claim has taken, or None, in the order of `_claims`. The claims beyond
+        the end of this list have not chosen yet."""
         self._changes: Counter[HybridTime] = Counter()
         added = 0
         for claim in claims:  # Later exits wait, because a long list is slow to delete from.

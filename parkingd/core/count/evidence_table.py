@@ -33,7 +33,7 @@ def _items(stored: Evidence | list[Evidence]) -> list[Evidence]:
 
 
 class EvidenceTable:
-    """The evidence of each slot."""
+    """The visits and exits that the records of each slot show."""
 
     def __init__(self, stays: Stays, plates: PlateList, reading: Reading) -> None:
         self._stays, self._plates, self._reading = stays, plates, reading
@@ -42,13 +42,15 @@ class EvidenceTable:
         """The validity of each known plate that is inside, by slot key; read only."""
         self._now_ms = 0
         self._evidence: dict[str, Evidence | list[Evidence]] = {}
-        """Most slots have one item, which is stored without a list to save memory."""
+        """Slot key -> its visits and exits. Most slots have one item, which is stored without a
+        list to save memory."""
         self._queue = deque(stays.plates())
-        """The marked slots in order. An erasure moves records, and marks their old slot first."""
+        """The slots that must be read again, in the order in which they were marked. An erasure
+        moves records, and marks their old slot first."""
         self._marked = set(self._queue)
         self._waiting_exits: dict[UnmatchedExit, None] = {}
-        """These enter the history after all visits, because a visit needs no search for similar
-        plates while there is no later exit."""
+        """The unmatched exits that are not in the history yet. They enter it after all visits,
+        because a visit needs no search for similar plates while there is no later exit."""
         stays.watchers.add(self._mark)
         plates.watchers.add(self._mark_text)
 

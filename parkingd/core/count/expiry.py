@@ -33,8 +33,9 @@ stays of which none has ended yet."""
 
 
 def _is_listed(visit: Visit | FinishedVisit) -> bool:
-    """Whether no plate shows when this stay has ended. The exit of an unreadable stay is a guess,
-    like any anonymous exit, and guesses are no part of the statistics."""
+    """Whether the statistics treat this stay as not finished: it is open, or its plate is
+    unreadable. The exit of an unreadable stay is a guess, like any anonymous exit, and the
+    statistics ignore guesses."""
     return not visit.end or is_unreadable(visit.plate)
 
 
@@ -43,10 +44,10 @@ class StayLengths:
 
     def __init__(self) -> None:
         self._lengths: list[HybridTime] = []
-        """Those of the finished stays, sorted."""
+        """The lengths of the finished stays, sorted."""
         self._came: Counter[int] = Counter()
         self._listed: Counter[int] = Counter()
-        """Both are by the day on which the stays began."""
+        """The number of all stays, and of the unfinished ones, by the day on which they began."""
 
     def add(self, visit: Visit | FinishedVisit) -> None:
         """Add an open or a finished visit."""
@@ -58,7 +59,7 @@ class StayLengths:
             insort(self._lengths, visit.end - visit.start)
 
     def remove(self, visit: Visit | FinishedVisit) -> None:
-        """The inverse of `add`."""
+        """Remove a visit that was added before."""
         day = visit.start // DAY
         self._came[day] -= 1
         if _is_listed(visit):

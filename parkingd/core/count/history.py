@@ -17,7 +17,7 @@ from parkingd.core.time.ids import HybridTime
 
 
 class History:
-    """The evidence of one lot. All attributes are read only, and all lists are sorted."""
+    """The visits and exits of one lot. All attributes are read only, and all lists are sorted."""
 
     def __init__(self) -> None:
         self.pairing = Pairing()
@@ -25,15 +25,16 @@ class History:
         self.unreadable: list[Visit] = []
         """The open visits whose plate could not be read."""
         self.replaced: list[tuple[HybridTime, Visit]] = []
-        """Each visit with its end."""
+        """(end, visit) for each visit that a later entry or a removal has replaced."""
         self.anonymous: list[UnmatchedExit] = []
         """The exits that have neither their own stay nor a similar one."""
         self.finished: list[FinishedVisit] = []
-        """A pair is among these, and its visit and its exit are in no other list."""
+        """The finished visits. A visit that is paired with the exit of a similar plate is among
+        them, and then neither the visit nor the exit is in any other list."""
         self.lengths = {kind: StayLengths() for kind in Kind}
         self.entry_times: list[HybridTime] = []
         self.exit_times: defaultdict[int, list[HybridTime]] = defaultdict(list)
-        """By gate."""
+        """Gate -> the times of its exits."""
         self._removed: set[Evidence] = set()
         self._added: set[Evidence] = set()
         """The changes since the last `commit`."""
@@ -69,7 +70,7 @@ class History:
         return lost, gained
 
     def ended(self) -> Iterator[Evidence]:
-        """Everything that a mark shows, in the order of the marks."""
+        """All exits and all visits that have ended, in the order of their ends."""
         replaced = (visit for _, visit in self.replaced)
         paired = sorted((it for it in self.pairing.exit_of if it.end), key=attrgetter("end"))
         return merge(self.finished, self.anonymous, replaced, paired, key=attrgetter("end"))

@@ -19,12 +19,15 @@ MARKS_KEPT: Final = 32
 """The earlier exit marks that a plate keeps: those of a month, for a car that leaves daily."""
 
 COUNTED_NOTE: Final = NOTE_PREFIX + b"hand count"
-"""Says that the removed stay was one of the cars of the last count by hand."""
+"""The note that the removed stay was one of the cars of the last count by hand."""
 
 LEFT_EARLIER_NOTE: Final = NOTE_PREFIX + b"left early"
-"""Says that a similar plate had left for the stay of the `since_note`, before an exit under its own
-plate ended it. A camera repeats its misreadings, so that exit belongs to a later visit. Without
-this note, the two visits would look like one stay of many days."""
+"""The note that a car with a similar plate had already left during a stay, before an exit under the
+stay's own plate ended it. A `since_note` identifies the stay.
+
+A camera repeats its misreadings, so the second exit belongs to a later visit. Without this note,
+the two visits would look like one stay of many days.
+"""
 
 _SINCE_NOTE: Final = NOTE_PREFIX + b"from"
 
@@ -42,15 +45,16 @@ def noted_start(cause: bytes) -> HybridTime | None:
 
 
 def earlier_marks(stays: Stays, plate: str, latest: HybridTime) -> list[Mark]:
-    """The marks that a new exit need not replace. A mark that hides a stay goes with that stay."""
+    """The exit marks of this plate that a new exit may leave in place, the oldest first. A mark
+    that hides a stay is not among them, because it is removed together with that stay."""
     before = min([latest + 1, *map(time_of, stays.stays_of(plate))])
     marks = (it for it in stays.marks_of(plate) if 0 < it[TIME] < before)
     return sorted(marks, key=time_of)
 
 
 def kept_marks(earlier: Sequence[Mark], count_time: HybridTime) -> set[Mark]:
-    """Those of the `earlier_marks` that the count needs: the latest, and those without which a car
-    would count again. ``count_time``: the time of the last count by hand."""
+    """Select the earlier marks that the count still needs: the latest ones, and those without which
+    a car would count again. ``count_time`` is the time of the last count by hand."""
     subtracting = [
         mark
         for mark in earlier

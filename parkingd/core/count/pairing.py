@@ -25,7 +25,7 @@ class Pairing:
 
     def __init__(self) -> None:
         self.exit_of: dict[Visit, UnmatchedExit] = {}
-        """Read only, and valid after `update`."""
+        """Visit -> the exit that is paired with it; read only, and valid after `update`."""
         self._visits, self._exits = CompactIndex[Visit](), CompactIndex[UnmatchedExit]()
         self._distances: dict[Visit | UnmatchedExit, dict[Visit | UnmatchedExit, int]] = {}
         """The graph of candidates. Each edge connects an exit and a visit."""

@@ -73,8 +73,8 @@ class Selection:
         return contains(self._not_ended(visit.kind, is_after_count), visit)
 
     def is_counted_by_hand(self, visit: Visit) -> bool:
-        """Whether this open visit is a car of the count by hand for which no other visit could
-        stand. The count then loses a car if the visit is replaced."""
+        """Whether this open visit is certainly one of the cars of the count by hand, because no
+        other visit could be that car. The count then loses a car if the visit is replaced."""
         earlier_exits = self.exits.before_count.exits
         may_have_left = bool(earlier_exits) and earlier_exits[-1] > visit.start
         is_certain = not (may_have_left or self._has_spare_plates)
@@ -93,8 +93,8 @@ class Selection:
         return merge(*(visits[first:end] for _, visits, first, end in self._spans))
 
     def differences(self, earlier: Selection) -> Iterator[Visit]:
-        """The visits that the bounds of the cohorts have passed since an earlier selection with
-        the same `exits`."""
+        """The visits that began or ceased to count since an earlier selection, because the oldest
+        counted visit of their cohort has changed. Both selections must have the same `exits`."""
         changed = {cohort for cohort, _ in self._oldest.items() ^ earlier._oldest.items()}
         for cohort in changed:
             kind, is_after_count, day = cohort
@@ -104,7 +104,7 @@ class Selection:
             yield from visits[first:end]
 
     def settlement(self, time: HybridTime) -> Settlement:
-        """The settlement for a new horizon at this time."""
+        """What must be recorded if the horizon advances to this time."""
         return self.exits.settlement(time, self._visitors_taken)
 
     def gone_before(self, time: HybridTime) -> Iterator[Visit]:
@@ -154,7 +154,8 @@ class Selection:
         return spans
 
     def _expired_until(self, kind: Kind, day: int | None, now: HybridTime) -> HybridTime:
-        """The latest start of an expired visit of this kind and day; None: a bound for all days."""
+        """The time up to which a visit of this kind and day must have begun to be expired now. If
+        ``day`` is None, the result is a lower bound for all days."""
         rules = self.rules
         if rules.is_stay_fixed:
             return now - rules.stay

@@ -22,13 +22,14 @@ GRACE: Final = 2 * HOUR
 
 LENGTH_MAX: Final = 3 * DAY
 LENGTH_STEP: Final = HOUR // 2
-"""A silence is compared at each of these lengths, so one that was unusual once stays so."""
+"""A silence is tested at each multiple of this length, so once it is unusual, it stays unusual."""
 
 DAYS_MIN: Final = 3
-"""Fewer earlier days show no habit."""
+"""The number of earlier days that are needed to show a habit."""
 
 EXITS_MIN: Final = 3
-"""The exits that three quarters of the earlier days had, in proportion to their entries."""
+"""A silence is unusual only if three quarters of the earlier days had at least this many exits in
+the same hours. The exits of a busier day are scaled down in proportion to its entries."""
 
 
 def is_silent(history: History, gate: int, now: HybridTime) -> bool:

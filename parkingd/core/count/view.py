@@ -57,9 +57,10 @@ class CountView:
         self.now: HybridTime = 0
         """The start of the current minute; read only."""
         self.is_behind = False
-        """Read only."""
+        """Whether changes are waiting for `catch_up`; read only."""
         self.last_corrections = Corrections()
-        """They apply while the view is behind. A starting node sets those that it has saved."""
+        """The corrections that were computed last, which apply while the view is behind. A starting
+        node sets them to its saved values."""
         self.watchers: set[Callable[[str], None]] = set()
         """Called with the slot key of each known plate whose `counted` stays may have changed."""
         self._configured = (-1, -1)
@@ -96,15 +97,19 @@ class CountView:
         return len(list(filter(selection.frees_a_space, self._open_visits(plate))))
 
     def is_counted_by_hand(self, stay: Stay) -> bool:
-        """See `Selection.is_counted_by_hand`."""
+        """Whether this stay is certainly one of the cars of the last count by hand: see
+        `Selection.is_counted_by_hand`."""
         if (selection := self.current()) is None:
             return False
         visits = self._open_visits(stay[PLATE])
         return any(it.dot == dot_of(stay) and selection.is_counted_by_hand(it) for it in visits)
 
     def unreadable_to_leave(self) -> str | None:
-        """The key of the stay that an unreadable exit ends: the oldest unreadable one. The estimate
-        takes the latest that counts, so that a surplus stay grows old and stops counting."""
+        """The key of the stay that an exit with an unreadable plate ends, if there is one.
+
+        Under `count listed` this is the oldest unreadable stay. Under `count likely` it is the
+        latest one that counts, so that a surplus stay grows old and stops counting.
+        """
         if (selection := self.current()) is not None:
             counted = filter(selection.counts, reversed(selection.history.unreadable))
             return next((it.plate for it in counted), None)
@@ -143,8 +148,8 @@ class CountView:
     # --- changes -------------------------------------------------------------------------
 
     def current(self) -> Selection | None:
-        """The selection, which is valid until the record changes; None under `count listed`, and
-        while the view is behind."""
+        """The visits that count now; None under `count listed`, and while the view is behind. The
+        result is valid until the record changes."""
         is_configured = self._configured == (self.now, self._metadata.settings_changed)
         if not is_configured:
             self._configure()

@@ -24,7 +24,7 @@ from parkingd.core.time.hybrid import HOUR, end_of_ms, from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
 
 NIGHT: Final = 12 * HOUR
-"""A longer stay makes its car an overnighter."""
+"""A stay that is longer than this makes its car an overnighter."""
 
 
 class Kind(IntEnum):
@@ -83,11 +83,12 @@ class Reading(NamedTuple):
     horizon: HybridTime
     reread: HybridTime
     has_kinds: bool
-    """False: every car is a visitor."""
+    """Whether cars are divided into kinds. If not, every car is a visitor."""
 
 
 def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) -> list[Evidence]:
-    """The open visits of this slot, and all that its marks after the horizon show."""
+    """The open visits of this slot, and the visits and exits that its marks after the horizon
+    show."""
     found: list[Evidence] = []
     first_night_end = HYBRID_MAX
 
@@ -128,7 +129,7 @@ def _distinct_exits(
     exits: Sequence[Mark], starts: Sequence[HybridTime], reread: HybridTime
 ) -> Iterator[tuple[Mark, HybridTime | None]]:
     """Each exit with the start of its stay, if it has one. An exit that two nodes have recorded
-    appears once. ``starts``: those of the plate's stored and removed stays."""
+    appears once. ``starts`` has the start times of the plate's stored and removed stays."""
     previous, previous_start = 0, None
     for mark in exits:
         time, since_ms = mark[TIME], mark[SINCE]
@@ -155,8 +156,8 @@ def _is_second_record(mark: Mark, exits: Sequence[Mark], reread: HybridTime) -> 
 
 
 def _exits_and_removals(marks: Sequence[Mark]) -> tuple[list[Mark], dict[HybridTime, Mark]]:
-    """The exits that no removal has withdrawn, in time order, and the first removal of each stay
-    by the start of that stay."""
+    """Split marks into exits and removals. Returns the exits that no removal has withdrawn, in time
+    order, and a dict from the start of each removed stay to its first removal."""
     marks = sorted(marks, key=lambda it: (marked_at(it), dot_of(it)))
     closed = {cause: it for it in reversed(marks) if is_of_removal(it) for cause in it[CAUSES]}
     if not closed:

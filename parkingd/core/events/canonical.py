@@ -38,21 +38,21 @@ METADATA_FIELDS: Final[dict[type, tuple[str, tuple[str, ...]]]] = {
 
 
 def encode_metadata_event(event: Event) -> bytes:
-    """An event of the lot metadata, with its dot and its time."""
+    """Encode an event of the lot metadata, with its dot and its time."""
     tag, names = METADATA_FIELDS[type(event.body)]
     fields = [getattr(event.body, name) for name in names]
     return _encode(tag, event.origin, event.seq, event.time, *fields)
 
 
 def encode_list_entry(entry: Listed) -> bytes:
-    """An entry of the list of known plates, without its dot."""
+    """Encode an entry of the list of known plates, without its dot."""
     _, _, time, plate, access, until, group, (reason, terms) = entry
     limits = terms.from_ms, terms.days, terms.hours, terms.zone
     return _encode(time, plate, access, until, group, reason, *limits, terms.permit, terms.holder)
 
 
 def encode_stay_extra(extra: StayExtra | None) -> bytes:
-    """The optional fields of a stay.
+    """Encode the optional fields of a stay.
 
     Two fields are left out, because intact replicas can differ in them. An erasure removes the
     plate as it was given from events that some nodes have yet to receive. Only version 0.2.0 has

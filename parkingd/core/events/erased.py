@@ -39,9 +39,10 @@ ERASED: Final = "ERASED"
 """The prefix of an erased key."""
 
 HASH_BYTES: Final = 6
-"""Among 400,000 plates, the chance of a collision with an erased plate is 1 in 700 million."""
+"""The length of the hash in an erased key. Among 400,000 plates, the chance of a collision with an
+erased plate is 1 in 700 million."""
 HASH_LETTERS: Final = 10
-"""6 bytes in base 32."""
+"""The number of base 32 letters that the hash takes in an erased key."""
 
 _LETTERS: Final = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
 _BASE32: Final = frozenset(_LETTERS)
@@ -68,7 +69,8 @@ class _Always(Mapping[str, HybridTime]):
 
 
 ALL_PLATES: Final = _Always()
-"""Erasing with this gives an event the same form whether or not its plate was erased before."""
+"""Cut-offs that erase every plate. They give an event the same form whether or not its plate was
+erased before."""
 
 
 @lru_cache(maxsize=4_096)
@@ -84,7 +86,8 @@ def erased_key(plate: str) -> str:
 
 
 _new_hash: Final = blake2b(digest_size=HASH_BYTES, person=b"erased plate").copy
-"""Copying a hash object takes half as long as creating one with these parameters."""
+"""Creates an empty hash object. Copying a hash object takes half as long as creating one with these
+parameters."""
 
 
 def _digest(plate: str) -> bytes:
@@ -124,7 +127,7 @@ def erasure_register(key: str) -> str:
 
 
 def erased_by(register: str) -> str | None:
-    """The inverse of `erasure_register`; None for any other register."""
+    """The erased key that this register marks as erased; None for any other register."""
     if register[:1] != _REGISTER:
         return None
     key = ERASED + register.removeprefix(_REGISTER)
@@ -166,7 +169,8 @@ def erased_event(event: Event, until: Until) -> Event:
 
 
 def _without_erased_reading(event: Event, body: Enter | Exit, until: Until) -> Event:
-    """The event without its reading, if that is an erased plate which counted as another one."""
+    """The event without its raw reading, if the camera read an erased plate and the car was
+    recorded under another plate. Otherwise the event itself."""
     reading = body.raw and misread_key(body.raw, body.plate)
     is_kept = not reading or plate_at(reading, event.time, until) == reading
     return event if is_kept else event._replace(body=body._replace(raw=None))
@@ -187,7 +191,7 @@ def is_entry_erased(entry: Listed, until: Until) -> bool:
 
 
 def erased_stay(stay: Stay, until: Until) -> Stay:
-    """As `erased_record`."""
+    """The stay with its erased plate replaced; the same object if its plate is not erased."""
     seq, origin, time, plate, gate, cause, extra = stay
     key = plate_at(plate, time, until)
     if key == plate:
@@ -199,7 +203,7 @@ def erased_stay(stay: Stay, until: Until) -> Stay:
 
 
 def erased_mark(mark: Mark, until: Until) -> Mark:
-    """As `erased_record`."""
+    """The mark with its erased plate replaced; the same object if its plate is not erased."""
     key = plate_at(mark[PLATE], marked_at(mark), until)
     return mark if key == mark[PLATE] else (*mark[:PLATE], key, *mark[GATE:])
 

@@ -77,11 +77,12 @@ class Enter(NamedTuple):
     """Wall milliseconds for display, when they differ from the event's own time."""
     flags: int = 0
     later: LaterFields = ()
-    """The first is the author, which version 0.2.0 takes for a field of a later version."""
+    """The fields that follow ``flags`` on the wire. The first is the author, which version 0.2.0
+    treats as an unknown field of a later version."""
 
     @property
     def by(self) -> str:
-        """See `Setting.by`."""
+        """The person or token that asked for the entry; empty if it is not known."""
         return self.later[0] if self.later and type(self.later[0]) is str else ""
 
 
@@ -102,7 +103,7 @@ class Exit(NamedTuple):
     raw: str | None = None
     flags: int = 0
     by: str = ""
-    """See `Setting.by`."""
+    """The person or token that asked for the exit; empty if it is not known."""
 
 
 class Removal(NamedTuple):
@@ -122,9 +123,9 @@ class Removal(NamedTuple):
     journal reads this field and the next two."""
     gate: int = 0
     since: int | None = None
-    """As in the withdrawn exit."""
+    """For a withdrawn exit: the wall milliseconds at which the stay that it had ended began."""
     by: str = ""
-    """See `Setting.by`."""
+    """The person or token that asked for the removal; empty if it is not known."""
 
     @property
     def is_bookkeeping(self) -> bool:
@@ -176,7 +177,7 @@ class Setting(NamedTuple):
     by: str = ""
     """The person or token that asked for the change; empty if it is not known."""
     secret: str = ""
-    """A hash, which no version shows: see `core.lot.access`."""
+    """The hash of a token or a password, which no version shows: see `core.lot.access`."""
 
 
 class Capacity(NamedTuple):
@@ -229,9 +230,9 @@ class Listing(NamedTuple):
     reason: str = ""
     """The operator's reason."""
     terms: Terms = NO_TERMS
-    """Versions up to 0.2.0 ignore them."""
+    """The further conditions of the entry. Versions up to 0.2.0 ignore them."""
     by: str = ""
-    """See `Setting.by`."""
+    """The person or token that asked for the change; empty if it is not known."""
 
 
 class Unknown(NamedTuple):
@@ -282,7 +283,7 @@ KIND_NAMES: Final[dict[type[Body | Unknown], str]] = {
 
 
 class Event(NamedTuple):
-    """One mutation."""
+    """One change of the replicated state, with its dot and its time."""
 
     origin: ReplicaId
     seq: int

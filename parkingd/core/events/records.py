@@ -45,7 +45,8 @@ Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str,
 Record: TypeAlias = Stay | Mark | UnknownRecord | Listed
 
 RequestEffect: TypeAlias = tuple[HybridTime, int, str, ReplicaId, int, int, int, int | None]
-"""(time, verb, plate, origin, seq, gate, matched, since)."""
+"""What a request did: (time, verb, plate, origin, seq, gate, matched, since). A request that wrote
+a register has the register's key, in upper case, in place of the plate."""
 
 # Every record.
 SEQ: Final = 0
@@ -104,8 +105,8 @@ EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
 NOTE_PREFIX: Final = b"\x00into\x00"
-"""Begins a *note*: a cause of a removal that no request has. It hides nothing, and every version
-stores it in the mark."""
+"""The prefix of a *note*: information that a removal carries among its causes. No request has such
+an id, so a note hides no stay. Every version stores it in the mark."""
 
 FLAGS_ONLY_EXTRAS: Final[dict[StayExtra | None, StayExtra]] = {
     extra: extra for extra in ((None, None, flags) for flags in range(1, 16))

@@ -18,7 +18,7 @@ from parkingd.core.time.zones import DAY_MS, offset_at, weekday, zone_name
 PERMIT_LENGTH_MAX: Final = 40
 HOLDER_LENGTH_MAX: Final = 100
 RANGES_MAX: Final = 4
-"""The number of ranges of hours in one entry."""
+"""The maximum number of ranges of hours in one entry."""
 
 DAY_MINUTES: Final = 24 * 60
 
@@ -49,9 +49,9 @@ class Terms(NamedTuple):
     from_ms: int | None = None
     """Wall milliseconds at which the entry begins."""
     days: str = ""
-    """As `parse_days` returns them."""
+    """The weekdays in canonical form, such as ``mon-wed,fri``: see `parse_days`."""
     hours: str = ""
-    """As `parse_hours` returns them."""
+    """The hours in canonical form, such as ``06:00-09:00``: see `parse_hours`."""
     zone: str = ""
     """The time zone of the days and hours: as typed in a request, and with its rule in a node."""
     permit: str = ""
@@ -61,7 +61,8 @@ class Terms(NamedTuple):
 
     @property
     def packed(self) -> tuple[object, ...]:
-        """The array in events and records. Without a holder it is that of version 0.3.0."""
+        """The terms as they are encoded in events and records. An empty holder is omitted, which
+        gives the format of version 0.3.0."""
         return self[:] if self.holder else self[:-1]
 
     @property
@@ -84,7 +85,7 @@ class Phase(NamedTuple):
     applies: bool
     since_ms: int
     until_ms: int
-    """Not included."""
+    """The first millisecond after the period."""
 
 
 def weekly_phase(terms: Terms, now_ms: int) -> Phase:
@@ -170,14 +171,15 @@ def _items(text: str) -> list[str]:
 
 
 def _weekday(word: str) -> int:
-    """-1 unless the word is at least two letters of a day's English or German name."""
+    """The weekday that this word names, with 0 for Monday, or else -1. The word must be the first
+    two or more letters of the English or German name."""
     names = enumerate(_DAYS + _GERMAN_DAYS)
     named = (day % 7 for day, name in names if len(word) > 1 and name.startswith(word))
     return next(named, -1)
 
 
 def _minute(word: str) -> int:
-    """-1 unless the word is a time of day from 0 to 24:00."""
+    """The minutes after midnight for a time of day from 0 to 24:00; -1 for any other word."""
     found = _CLOCK.fullmatch(word)
     minute = -1 if found is None else int(found[1]) * 60 + int(found[2] or 0)
     return minute if minute <= DAY_MINUTES else -1

@@ -41,7 +41,8 @@ TERMINAL: Final = "terminal"
 
 NAME_LENGTH_MAX: Final = 40
 IDS_MAX: Final = 2_000
-"""The tokens and accounts that a lot may ever create. Their registers are never deleted."""
+"""The number of tokens and accounts that a lot may ever create. Their registers are never
+deleted."""
 ID_BYTES: Final = 8
 LINK_MS: Final = 3_600_000
 """How long the link that sets a password is valid."""
@@ -70,7 +71,7 @@ class Grant:
     stamp: str = ""
     created_ms: int | None = None
     by: str = ""
-    """The name of its author."""
+    """The name of the person or token that created this grant."""
 
 
 class Access:
@@ -86,7 +87,7 @@ class Access:
         by_age = sorted((it.time, key) for key, it in registers.items())
         found = (_grant(key, physical_ms(time), settings) for time, key in by_age)
         self.grants = {it.id: it for it in found if it is not None and it.id not in self.removed}
-        """By id, oldest first; read only."""
+        """The tokens and accounts by id, oldest first; read only."""
 
     @property
     def lacks_secrets(self) -> bool:
@@ -127,13 +128,13 @@ def _grant(key: str, created_ms: int, settings: Mapping[str, Setting]) -> Grant 
 
 
 def register_of(grant: Grant) -> Setting:
-    """The write that creates this token or account."""
+    """The register write that creates this token or account."""
     key = (ACCOUNT if grant.is_account else TOKEN) + grant.id
     return Setting(key, f"{grant.role} {grant.name}", None, secret=grant.secret)
 
 
 def named(grants: Iterable[Grant], name: str) -> list[Grant]:
-    """Those with this name, in any case."""
+    """The grants with this name, ignoring upper and lower case."""
     return [it for it in grants if it.name.casefold() == name.casefold()]
 
 
@@ -148,7 +149,7 @@ def is_name(text: str) -> bool:
 
 
 def digest_of(token: str) -> bytes:
-    """What is stored and compared in place of a token."""
+    """The SHA-256 of a token, which is stored and compared in place of the token."""
     return sha256(token.encode("utf-8", "replace")).digest()
 
 
@@ -158,5 +159,5 @@ def id_of(source: bytes) -> str:
 
 
 def token_grant(digest: bytes, name: str, role: str) -> Grant:
-    """The token with this digest."""
+    """Build the grant for a token with this digest, name and role."""
     return Grant(id_of(digest), name, role, secret=digest.hex())

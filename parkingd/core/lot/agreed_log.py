@@ -47,7 +47,7 @@ EMPTY: Final = Head(0, "")
 
 
 def head_of(text: str) -> Head | None:
-    """The inverse of `str`; None for any other text."""
+    """Parse the text that `str` gives for a head; None for any other text."""
     position, _, digest = text.partition(" ")
     is_hex = len(digest) == 2 * DIGEST_BYTES and set(digest) <= set("0123456789abcdef")
     if not (position.isascii() and position.isdecimal() and len(position) < 16 and is_hex):

@@ -81,7 +81,8 @@ def text_of(table: Table) -> str:
 
 
 def tables_in(texts: Mapping[str, str]) -> dict[str, dict[str, object]]:
-    """Fresh copies of the valid tables among the texts of a lot, gates by their number."""
+    """Parse the valid device tables among the texts of a lot. Gates are sorted by number. The
+    caller may modify the result."""
     tables = {}
     for name in sorted(texts, key=lambda it: (it.partition(".")[0], len(it), it)):
         with suppress(UsageError, ValueError, RecursionError):

@@ -51,7 +51,7 @@ class Endpoint:
     secret: str = ""
     """The name of the text with its sealed password; empty if it has no password."""
     password: str | None = field(default="", repr=False)
-    """None if it has a password that is not unsealed, as always in the pure node."""
+    """The password in clear text. None if it is still sealed, which inside `Node` it always is."""
     tls: bool = False
     ca: str = ""
     """The trusted certificates in PEM; empty: those of the system."""
@@ -71,7 +71,7 @@ class Endpoint:
 
     @property
     def login(self) -> tuple[str, str, int, str]:
-        """What a password is bound to."""
+        """The kind, host, port and user. A stored password is valid only for these."""
         return self.kind, self.host, self.port, self.user
 
 
@@ -93,12 +93,13 @@ class HttpCommand:
     """A pattern that the body of the response must contain. Many devices report an error with the
     status 200."""
     status: int = 0
-    """The status of that response; 0: any that means success."""
+    """The HTTP status that confirms a pulse; 0: any status that means success."""
     read: HttpRequest | None
     state: str = ""
     """The pattern for the response to ``read``."""
     login: str = ""
-    """The end of each target, if the device takes its password there."""
+    """The text that is appended to each request target, if the device takes its password in the
+    URL."""
     login_rejected: str | None = None
     """The pattern of a body that rejects this login."""
 
@@ -108,19 +109,25 @@ class Relay(Endpoint):
     """The relay of a barrier or of a lamp."""
 
     relay: int | str = ""
-    """For a preset: its number as the device counts, or the name of an ESPHome switch."""
+    """Which relay of a preset device to switch: its number as the device counts, or the name of an
+    ESPHome switch."""
     pulse_ms: int = PULSE_MS
     http: HttpCommand | None = None
-    """For the kind `HTTP`."""
+    """The requests of a relay of the kind `HTTP`; None for other kinds."""
     topic: str = ""
     payload: str = ""
     broker: Broker | None = None
-    """The kind `MQTT` has these three, and no host. `Devices.barrier` fills in the broker."""
+    """The broker of a relay of the kind `MQTT`, which has a topic and a payload but no host.
+    `Devices.barrier` fills it in."""
 
     @property
     def greeting(self) -> HttpRequest | None:
-        """The read that precedes each command. The kernel of a stalled hub accepts requests, which
-        the hub executes when it resumes. With TLS, the handshake shows that the hub runs."""
+        """The request that checks, before each command, that the device is running; None if there
+        is no such check.
+
+        The kernel of a stalled hub accepts requests, which the hub would execute when it resumes.
+        With TLS, the handshake already shows that the hub runs.
+        """
         return self.http.read if self.http and not self.tls else None
 
     @property
@@ -131,7 +138,7 @@ class Relay(Endpoint):
 
     @property
     def texts(self) -> tuple[str, ...]:
-        """The parts of the command that the table has given."""
+        """The configured texts of the command, which may contain placeholders."""
         if self.http is None:
             return (self.payload,)
         _, target, body, headers = self.http.pulse
@@ -139,7 +146,7 @@ class Relay(Endpoint):
         return target, body, check, *map(": ".join, headers)
 
     def uses(self, placeholder: str) -> bool:
-        """Whether the `texts` have the placeholder of this name."""
+        """Whether the command contains the placeholder of this name, such as ``{ms}``."""
         return any(f"{{{placeholder}}}" in text for text in self.texts)
 
 
@@ -156,7 +163,7 @@ class Broker(Endpoint):
     """The MQTT broker."""
 
     prefix: str = ""
-    """Empty: the default."""
+    """The start of every published topic; empty for the default."""
     publish: bool = True
     plates: bool = False
     discovery: str = ""
@@ -187,7 +194,7 @@ class CameraPlace(NamedTuple):
     """Which cars depend on a camera, and how its messages travel."""
 
     gate: int = 0
-    """0: each message names its gate."""
+    """The gate of the camera; 0 if each message names its gate."""
     admits: bool = False
     lets_out: bool = False
     uses_broker: bool = False
@@ -216,9 +223,9 @@ class Devices:
     """Name -> a complete camera table. The plate sources of gates are here too."""
     mqtt: Broker | None = None
     signs: Mapping[str, Display | Relay] = field(default_factory=dict)
-    """A relay drives a FULL lamp."""
+    """The signs by name. A sign that is a relay drives a FULL lamp."""
     recipients: tuple[Recipient, ...] = ()
-    """They are not part of the file: see `recipients`."""
+    """The recipients of notifications. They are not part of the devices file: see `recipients`."""
 
     @property
     def has_cameras(self) -> bool:
@@ -227,7 +234,8 @@ class Devices:
 
     @property
     def sees_exits(self) -> bool:
-        """False if there are cameras, and all cameras and lanes lead in."""
+        """Whether exits can be recorded. False only if there are cameras, and all cameras and lanes
+        lead in."""
         directions = [it.get("direction") for it in self.cameras.values()]
         directions += [it.direction for it in self.gates.values()]
         return not self.cameras or any(it != IN for it in directions)

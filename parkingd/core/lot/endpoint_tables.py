@@ -37,7 +37,8 @@ _ADDRESS: Final = re.compile(
 )
 _OCTET: Final = r"(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])"
 _MISTYPED_IP: Final = re.compile(rf"(?!{_OCTET}(?:\.{_OCTET}){{3}}$)[0-9.]+")
-"""The resolver would take 10.0.21 for 10.0.0.21, and 10.0.0.021 for 10.0.0.17."""
+"""Matches digits and dots that are not a well-formed IPv4 address. The resolver would read 10.0.21
+as 10.0.0.21, and 10.0.0.021 as 10.0.0.17."""
 
 
 class EndpointFields(TypedDict):
@@ -64,8 +65,11 @@ def has_tls(given: CheckedTable) -> bool:
 def endpoint_fields(
     given: CheckedTable, kind: str, key: str, port: int, user: str = "", *, address: str = ""
 ) -> EndpointFields:
-    """``port`` and ``user`` are defaults. ``address``: the part of the value of ``key`` that has
-    the host, if that is not the whole. Raises UsageError."""
+    """Read the address, the login and the TLS settings of a device from its table.
+
+    ``key`` names the value with the address. If the address is only a part of that value, as in a
+    URL, ``address`` is that part. ``port`` and ``user`` are defaults. Raises UsageError.
+    """
     text = (address or given.text(key)).lower()
     found = _ADDRESS.fullmatch(text)
     if found is None or not 1 <= int(found[3] or port) <= 65_535:
@@ -106,7 +110,8 @@ def _check_trust(given: CheckedTable) -> None:
 
 
 def _fingerprint(given: CheckedTable) -> str:
-    """Browsers and openssl write colons or spaces between the bytes."""
+    """The certificate fingerprint of the table as plain hexadecimal digits, without the colons or
+    spaces that browsers and openssl write between the bytes. Raises UsageError."""
     digits = re.sub(r"^sha256:|[: ]", "", given.text("fingerprint").lower())
     if "fingerprint" in given.values and not re.fullmatch(r"[0-9a-f]{64}", digits):
         hint = "give the 64 hexadecimal digits of SHA-256; with tls = true, `devices` shows them"

@@ -29,12 +29,12 @@ SCORE_MAX: Final = 2**64 - 1
 
 
 class FencingToken(NamedTuple):
-    """Accompanies every action at a gate. A barrier refuses a token below the highest it has
-    seen."""
+    """The proof of ownership that accompanies every action at a gate. A barrier refuses a token
+    below the highest it has seen."""
 
     epoch: int
     score: int
-    """0 to `SCORE_MAX`."""
+    """A hash that breaks ties between claims of one epoch, from 0 to `SCORE_MAX`."""
     owner: str
 
 

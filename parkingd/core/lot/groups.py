@@ -105,18 +105,21 @@ class KeptSpaces(NamedTuple):
 
 
 class GroupSpaces:
-    """The spaces of all groups and their use. Only `rows` depends on the number of groups."""
+    """The reserved spaces of all groups and their use. Only `rows` gets slower with the number of
+    groups."""
 
     def __init__(self, groups: Mapping[str, tuple[str, int]], inside: Mapping[str, int]) -> None:
-        """``groups``: the name and spaces of each group. ``inside``: its cars inside. Both are by
-        `group_key`."""
+        """Begin with the name and spaces of each group (``groups``), and the number of its cars
+        that are ``inside``. The keys of both are `group_key`."""
         self._groups = dict(groups)
         self.inside = dict(inside)
-        """Read only. It includes the groups without reserved spaces."""
+        """The number of cars inside by group key, also for groups without reserved spaces; read
+        only."""
         self.free = 0
-        """The free spaces of the whole lot, which the owner keeps current."""
+        """The free spaces of the whole lot. `LotState.group_spaces` sets this number."""
         self.plateless = 0
-        """The cars that only a count by hand has found, which the owner keeps current."""
+        """The cars that only a count by hand has found. `LotState.group_spaces` sets this
+        number."""
         self.reserved = sum(spaces for _, spaces in groups.values())
         self._left: dict[str, int] = {}
         """The free spaces of the groups that have any."""

@@ -23,8 +23,9 @@ from parkingd.core.time.ids import HybridTime
 COUNTED: Final = "counted"
 REMAINING: Final = "countedleft"
 ESTIMATING: Final = "estimating"
-"""Written once, when the lot has `count likely` and every node has the view. Until then the lot
-counts as version 0.3.0 does. The value is the count that the view takes over, if any."""
+"""The register that turns the estimate on. It is written once, when the lot has `count likely` and
+every node has `CountView`. Until then the lot counts as version 0.3.0 does. The value is the count
+that the view takes over, if any."""
 HAND_COUNT_KEYS: Final = (COUNTED, REMAINING, ESTIMATING)
 
 
@@ -32,7 +33,7 @@ _VALUE: Final = re.compile(r"([0-9]{1,8})/([0-9]{1,20})/(-?[0-9]{1,8})/(-?[0-9]{
 
 
 class HandCount(NamedTuple):
-    """The value of each register."""
+    """A count by hand, as each of the registers in `HAND_COUNT_KEYS` stores it."""
 
     cars: int = 0
     time: HybridTime = 0
@@ -50,11 +51,12 @@ class HandCount(NamedTuple):
 
     @property
     def value(self) -> str:
-        """The form in a register."""
+        """This count as the text that its register stores."""
         return "/".join(map(str, self))
 
     def updated_by(self, remaining: HandCount) -> HandCount:
-        """This count with the difference of the second register, if that belongs to it."""
+        """This count with the difference from the register `REMAINING`, if that register refers to
+        this count. Otherwise this count unchanged."""
         return remaining if remaining[:-1] == self[:-1] else self
 
     def adjusted(self, change: int) -> Setting | None:
@@ -68,7 +70,8 @@ class HandCount(NamedTuple):
         return Setting(REMAINING, value, None, old=self.difference)
 
     def floor(self, recorded: int) -> Setting | None:
-        """The write that keeps the number of cars from falling below zero, where it would swallow
-        the next entries; None if there is no need."""
+        """The register write that raises the difference so that the number of cars is not below
+        zero; None if there is no need. Below zero, the next entries would not raise the displayed
+        number."""
         deficit = -recorded - self.difference
         return self.adjusted(deficit) if deficit > 0 else None

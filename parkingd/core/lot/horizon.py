@@ -22,13 +22,13 @@ HISTORY: Final = 28 * DAY
 
 
 class Horizon(NamedTuple):
-    """The value of the register `HORIZON`."""
+    """The time before which the count ignores all marks, as the register `HORIZON` stores it."""
 
     time: HybridTime
     began: HybridTime
     """When the lot got its first horizon."""
     claimed_exits: int = 0
-    """The exits before ``time`` that belong to stays which were replaced after it."""
+    """The number of exits before ``time`` that belong to stays which were replaced after it."""
 
     @classmethod
     def first(cls, now: HybridTime) -> Horizon:
@@ -45,7 +45,7 @@ class Horizon(NamedTuple):
         return max(self.time, self.began) > now + DAY
 
     def setting(self) -> Setting:
-        """The write of this value."""
+        """The register write that stores this horizon."""
         return Setting(HORIZON, "/".join(map(str, self)), None)
 
 
@@ -68,8 +68,11 @@ def departed_cars(metadata: LotMetadata, count_time: HybridTime) -> int:
 
 
 def departed_setting(count_time: HybridTime, cars: int) -> Setting:
-    """The write that `departed_cars` reads. It is not part of the horizon, because an isolated node
-    that has seen no exit advances the horizon too, and must not overwrite this number."""
+    """The register write that stores how many cars of a count by hand left before the horizon.
+
+    The number has a register of its own, because an isolated node that has seen no exit advances
+    the horizon too, and must not overwrite this number.
+    """
     return Setting(DEPARTED, f"{count_time}/{cars}", None)
 
 

@@ -28,9 +28,9 @@ LEVEL_MIN: Final = 4
 FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, which neither sends nor records one."""
 LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
-"""Nodes of a lower level compute other checksums: see `core.state.checksums`."""
+"""The first level whose checksums hash the canonical encoding: see `core.state.checksums`."""
 LEVEL_OF_HORIZON: Final = 5
-"""Nodes of a lower level do not advance the horizon of the count: see `horizon`."""
+"""The first level whose nodes advance the horizon of the count: see `horizon`."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 4_096

@@ -105,8 +105,8 @@ class LotMetadata:
         self.events: dict[Key, Event] = {}
         self.names: dict[ReplicaId, Join] = {}
         self.seals: dict[ReplicaId, Seal] = {}
-        """Made by nodes of version 0.1.0 only. Events of a sealed replica that no node held are
-        void."""
+        """The seal of each sealed replica. Only nodes of version 0.1.0 create seals. Events of a
+        sealed replica that no node held are void."""
         self.released: frozenset[ReplicaId] = frozenset()
         """The replicas that have left the roster: `members forget` removed them, or a newer replica
         has joined under the same name."""
@@ -129,20 +129,21 @@ class LotMetadata:
         self.hand_count = HandCount()
         self.texts = Texts()
         self.notified: dict[str, str] = {}
-        """The registers of `recipients.NOTIFIED`; read only."""
+        """The registers that record notifications, with the prefix `recipients.NOTIFIED`; read
+        only."""
         self.access: dict[str, Event] = {}
         """The registers of tokens and accounts; read only."""
         self.access_changed = 0
-        """Counts how often one of them was written."""
+        """Counts how often a register of a token or an account was written."""
         self._devices = (self.texts.whole(), NO_DEVICES)
         """A cache: the texts, and the devices in them."""
         self.first_estimate = HandCount()
         self.is_likely = False
-        """The number of cars inside follows `registers.LIKELY`."""
+        """Whether the number of cars inside is the estimate of `count likely`."""
         self.spaces = 0
-        """0 without a lot."""
+        """The number of spaces; 0 without a lot."""
         self.gates = 0
-        """0 without a lot."""
+        """The number of gates; 0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
         self.admits_only_known = False
@@ -393,7 +394,7 @@ class LotMetadata:
         return self.word_of(self.fullness(inside))
 
     def word_of(self, fullness: tuple[bool, bool]) -> str:
-        """Like `state_word`, for a given (almost full, full)."""
+        """``open``, ``almost_full``, ``full`` or ``closed`` for the given (almost full, full)."""
         if self.is_closed():
             return "closed"
         almost_full, full = fullness
@@ -505,6 +506,7 @@ def _wins(event: Event, held: Event) -> bool:
 
 
 def _completeness(event: Event) -> tuple[int, bytes]:
-    """The number of fields that are set. The encoding breaks a tie."""
+    """The sort key among copies of one event: the number of fields that are set, then the
+    encoding."""
     fields = [value for value in event.body if value not in (None, "")]
     return len(fields), encode_metadata_event(event)

@@ -14,7 +14,7 @@ from parkingd.core.lot.devices import Recipient
 
 NOTIFY: Final = "notify."
 NOTIFIED: Final = "N"
-"""The key prefix of `context.alarm_registers`."""
+"""The key prefix of the registers that record notifications: see `context.alarm_registers`."""
 HEARTBEAT: Final = "heartbeat"
 """The kind of a recipient that gets a periodic HTTP request, and no messages."""
 RECIPIENTS_MAX: Final = 12
@@ -24,7 +24,7 @@ _FIELDS: Final = {"kind": str, "secret": str, "warnings": bool, "blocked": bool,
 
 
 def stored_form(recipient: Recipient) -> str:
-    """The text of a recipient."""
+    """The JSON text in which a recipient is stored."""
     return json.dumps({key: getattr(recipient, key) for key in _FIELDS})
 
 

@@ -31,7 +31,8 @@ SPACES_MAX: Final = 10_000_000
 GATES_MAX: Final = 1_000
 PERCENT_MAX: Final = 100
 STAY_HOURS_MAX: Final = 30 * 24
-"""The count needs the exit marks of that time, and those are kept for 30 days."""
+"""The upper limit of `stay-hours`. The count needs the exit marks of that period, and marks are
+kept for 30 days."""
 
 KEY_LENGTH_MAX: Final = 16
 """Length of a register's key, which has ASCII letters and digits only. A request that set a
@@ -40,13 +41,15 @@ register is remembered under this key, in the place where other requests have th
 ALMOST_FULL: Final = "almostfull"
 FULL: Final = "full"
 THRESHOLD_KEYS: Final = ("almostfull", "almostfullclear", "full", "fullclear")
-"""Percent of the spaces, in the order of `Thresholds`."""
+"""The registers of the thresholds, in the order of `Thresholds`. Each is a percentage of the
+spaces."""
 HELD_KEYS: Final = ("almostfullheld", "fullheld")
-"""1 from the moment when the lot is almost full (or full) until it is clear again, else 0. Only
-nodes write these registers."""
+"""The registers of the hysteresis state. Each is 1 from the moment when the lot is almost full (or
+full) until it is clear again, else 0. Only nodes write these registers."""
 ACTION: Final = "action"
-"""Written for its journal line: see `protocol.access.actions`. With an empty value it only names
-the author of the next event, a correction, which has no room for that field."""
+"""A register that is written only to create a journal line: see `protocol.access.actions`. With an
+empty value, the write names the author of the next event. That event is a correction, which has no
+field for its author."""
 
 
 ADDRESS: Final = "address"
@@ -75,7 +78,7 @@ class Rule(NamedTuple):
     name: str
     """The name that operators type and see."""
     about: str
-    """Completes the sentence "Set ..."."""
+    """The help text, which completes the sentence "Set ..."."""
     values: range | Mapping[str, str] | HostAddresses | NamedZones | None
     """The valid numbers, or the valid words with their meaning. None: any name."""
     default: int | str
@@ -91,7 +94,7 @@ class Rule(NamedTuple):
 
     @property
     def is_always_listed(self) -> bool:
-        """Whether `settings` has a row for it even if it was never set."""
+        """Whether `settings` shows this setting even if it was never set."""
         is_optional = self.key in (ADMIT, NEAR_MATCH, STAY_HOURS, PICTURES)
         return isinstance(self.values, range | dict) and not is_optional
 
@@ -200,7 +203,8 @@ class Band(NamedTuple):
 
 
 class Thresholds(NamedTuple):
-    """Percent of the spaces."""
+    """When a lot becomes almost full or full, and when it ceases to be, in percent of the
+    spaces."""
 
     almost_full: int = 90
     almost_full_clear: int = 88
@@ -304,7 +308,7 @@ def dismissal_key(gate: int) -> str:
 
 
 def pulsed_gate_of(key: str) -> int | None:
-    """The inverse of `pulse_key`; None for every other register."""
+    """The gate whose pulses this register records; None for every other register."""
     return _gate_in(_PULSE_KEY.fullmatch(key))
 
 

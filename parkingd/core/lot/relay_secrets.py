@@ -21,6 +21,7 @@ def may_be_secret(key: str) -> bool:
 
 
 def without_commands(reason: str) -> str:
-    """The reason of a setting, up to the first command. Version 0.4.0 has stored commands there,
-    and has cut long ones, so the end of a command cannot be recognised."""
+    """The reason of a setting, with everything from the first relay command onwards hidden. Version
+    0.4.0 stored commands in the reason and truncated long ones, so the end of a command cannot be
+    recognised."""
     return _KEY_WITH_VALUE.sub(rf"\1 = {HIDDEN}, ...", reason)

@@ -1,4 +1,5 @@
-"""The tables of relays: the presets, and the general kinds whose table has the command."""
+"""Reads the tables that configure relays. A relay is a preset for a known make, or of a general
+kind whose table spells out the command."""
 
 from __future__ import annotations
 
@@ -29,7 +30,7 @@ class RelayKind(NamedTuple):
     """The number of the device's first relay; None if its relays have names."""
     port: int = HTTP_PORT
     user: str | None = "admin"
-    """None if the device has neither authentication nor TLS."""
+    """The default user; None if the device has neither authentication nor TLS."""
     takes_time: bool = False
     """Whether a command says how long the relay stays closed, and replaces the time of the last
     one. A lamp needs that."""

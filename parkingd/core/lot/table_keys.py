@@ -55,7 +55,7 @@ class CheckedTable:
     may be a password."""
 
     def __init__(self, table: object, keys: Mapping[str, Key], where: str) -> None:
-        """Raises UsageError."""
+        """Check the table against these keys. ``where`` names it in errors. Raises UsageError."""
         if not isinstance(table, dict):
             raise UsageError(f"{where} is not a table", f"its keys are {', '.join(keys)}")
         self.values: Table = table
@@ -90,7 +90,7 @@ class CheckedTable:
         return UsageError(about_field(name, reason), hint)
 
     def missing(self, name: str, hint: str) -> UsageError:
-        """The error for a required key."""
+        """The error for a required key that is missing."""
         return UsageError(
             Coded(f"{self.where}: {name} is missing", "missing_value", field=name), hint
         )

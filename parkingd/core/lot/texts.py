@@ -21,7 +21,7 @@ from parkingd.core.time.ids import ReplicaId
 PIECE_LENGTH: Final = 200
 """The longest value of a register."""
 LENGTH_MAX: Final = 100 * PIECE_LENGTH
-"""The key of a piece has room for two digits."""
+"""The maximum length of a text. It has at most 100 pieces, because their keys have two digits."""
 
 _HEAD: Final = "D"
 _PIECE: Final = "P"
@@ -66,7 +66,7 @@ class Texts:
         self._is_stale = False
 
     def absorb(self, key: str, value: int | str) -> None:
-        """Take the winning value of a register for which `is_text_key` holds."""
+        """Store the winning value of a register that is a head or a piece."""
         self._registers[key] = str(value)
         if (head := head_of(key, value)) is not None:
             self._heads[head.name] = head
@@ -82,7 +82,8 @@ class Texts:
         return self._whole
 
     def writes(self, name: str, text: str, replica: ReplicaId) -> list[tuple[str, str]]:
-        """The registers, in order, by which this replica sets a text. An empty one is removed."""
+        """The (key, value) pairs that this replica must write, in order, to set a text. An empty
+        ``text`` removes it."""
         held = self._heads.get(name)
         places = (_hash(f"{name} {replica} {number}") for number in (0, 1))
         place = next(it for it in places if held is None or it != held.place)
@@ -91,7 +92,7 @@ class Texts:
         return [*((_piece_key(place, index), it) for index, it in enumerate(pieces)), head]
 
     def erasures(self, name: str) -> list[tuple[str, str]]:
-        """The registers that overwrite the present pieces of a text."""
+        """The (key, value) pairs that overwrite the present pieces of a text."""
         head = self._heads[name]
         return [(_piece_key(head.place, index), "-") for index in range(head.pieces)]
 

@@ -40,7 +40,8 @@ TAG: Final = "RFID"
 _TAG_NUMBER: Final = re.compile(r"(?:0x)?([0-9a-f][0-9a-f :-]*)h?", re.ASCII | re.IGNORECASE)
 _ZEROS: Final = re.compile(r"(?:0x)?0[0 :.-]*h?", re.IGNORECASE)
 _LONG_TAG: Final = re.compile(f"{TAG}[0-9A-F]+|[0-9A-F]{{24}}")
-"""The 96 bits of a UHF tag need no prefix, because no plate is as long."""
+"""Matches the text of a radio tag that may be too long for a key. The 96 bits of a UHF tag need no
+prefix, because no plate is as long."""
 
 NO_READING: Final = "no-plate"
 """The text with which a push button or a person counts a car. Unlike the placeholder of a camera,
@@ -59,8 +60,8 @@ _ASCII_SEPARATORS: Final = bytes(
 _UNREAD: Final = frozenset("?*\N{REPLACEMENT CHARACTER}")
 """Cameras send these for a character that they could not read. Such a text is not a plate."""
 _PASSES_MAX: Final = 8
-"""Normalisation repeats because upper-casing can undo a composition, and dropping a character can
-allow one. Two passes suffice for all known text."""
+"""The maximum number of passes over a text. Normalisation repeats because upper-casing can undo a
+composition, and dropping a character can allow one. Two passes suffice for all known text."""
 
 
 def _pairs(ours: str, others: str) -> dict[int, str]:
@@ -216,7 +217,8 @@ def differs_from_key(text: str, plate: str) -> bool:
 
 
 def misread_key(text: str, plate: str) -> str | None:
-    """The key of a reading that was recorded under another plate; None if it is that plate."""
+    """The key of the reading ``text``, if its car was recorded under a different ``plate``. None if
+    the reading is that plate, or if one of the two is unreadable."""
     key = normalise_plate(text)
     return None if key is None or may_be_same_car(key, plate) or is_unreadable(plate) else key
 

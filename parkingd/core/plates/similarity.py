@@ -22,7 +22,7 @@ from typing import Final, Generic, Protocol, TypeAlias, TypeVar
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX, TAG, is_tag
 
 CLASSES: Final = ("0ODQ", "1I", "2Z", "5S", "8B", "6G")
-"""Look-alikes, the digit first."""
+"""The classes of characters that look alike. Each begins with its digit."""
 
 EDIT_COST: Final = 2 * PLATE_LENGTH_MAX
 """The cost of one edit, which exceeds that of any number of look-alikes."""
@@ -56,7 +56,7 @@ def folded(plate: str) -> str:
 
 
 def folded_text(text: str) -> str:
-    """The text with the digit of its class for each look-alike."""
+    """The text with each look-alike letter replaced by the digit of its class."""
     return text.encode().translate(_FOLDED_BYTES).decode()
 
 
@@ -109,8 +109,9 @@ def plate_distance(one: str, other: str) -> int | None:
 
 
 def may_be_misreadings(one: str, other: str) -> bool:
-    """Whether the Levenshtein distance of the folded forms is at most a third of the longer one.
-    That is evidence of one car only where no other car can be."""
+    """Whether two plates may be readings of one car: the Levenshtein distance of their folded forms
+    is at most a third of the longer one. This test is loose, so use it only where no other car can
+    be."""
     if is_tag(one) or is_tag(other):
         return one == other
     one, other = fold((one, other))
@@ -176,8 +177,9 @@ class SimilarPlates:
 
 
 class CompactIndex(Generic[_T]):
-    """Items by plate. Unlike `SimilarPlates` it has one key for a plate, and a lookup tries every
-    edit. That suits many plates that change often and are rarely searched."""
+    """An index that finds items by a similar plate, and needs little memory. Unlike `SimilarPlates`
+    it stores one key for each plate, and a lookup tries every edit. That suits many plates that
+    change often and are rarely searched."""
 
     def __init__(self) -> None:
         self._items: dict[str, tuple[_T, ...]] = {}

@@ -15,7 +15,8 @@ from typing import Final
 from parkingd.core.plates.normalization import is_tag
 
 SHARED_MIN: Final = 10
-"""The number of plates that make a beginning common. In a short list, half of them do."""
+"""A beginning is common if this many listed plates share it. In a short list, half of the plates
+are enough."""
 
 
 def strangers(listed: Set[str], count: int) -> Iterator[str]:

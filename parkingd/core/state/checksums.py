@@ -43,7 +43,8 @@ class _MetadataSummary:
 
     @cached_property
     def without_joins(self) -> bytes:
-        """Also without the reserved kinds, which no version writes."""
+        """The hash of the metadata events, except joins and the reserved kinds, which no version
+        writes."""
         return self._hash_events_of(Found, Setting, Claim, Freeze, Seal)
 
     def _hash_events_of(self, *kinds: type) -> bytes:
@@ -101,7 +102,8 @@ class Checksums:
         return plates.checksum if self._is_explicit else plates.level_4_checksum
 
     def combined(self, root: bytes, list_checksum: int | None) -> bytes:
-        """The one checksum that `status` and `digest` show for a node with these two."""
+        """Combine a node's root and list checksum into the one checksum that `status` and `digest`
+        show."""
         if list_checksum is None or not self._is_explicit:
             return root
         return _hash([root, list_checksum.to_bytes(8, "big")])

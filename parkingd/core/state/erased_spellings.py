@@ -37,8 +37,9 @@ def covered_until(state: LotState, plate: str) -> HybridTime:
 
 
 def lacks_register(state: LotState, plate: str) -> bool:
-    """Whether an erasure covers this spelling further than the spelling's own register does.
-    That register counts with its whole time, although a slow clock has not applied all of it."""
+    """Whether this spelling needs an erasure register of its own, or a later one, because the
+    erasure of its bare key reaches further. An existing register counts with its full time, even if
+    a slow clock has not reached that time yet."""
     if not (until := covered_until(state, plate)):
         return False
     own = state.metadata.setting_event(erasure_register(erased_key(plate)))

@@ -35,7 +35,8 @@ STALE_EXPIRIES_MAX: Final = 1_024
 
 READ_SLOTS_MAX: Final = 2_000
 SLICE_SLOTS: Final = 300
-"""The slots that a read and a `catch_up` recount. One takes about 30 microseconds."""
+"""How many slots a read may recount, and how many one `catch_up` recounts. A slot takes about 30
+microseconds."""
 
 
 class _User(NamedTuple):
@@ -44,7 +45,7 @@ class _User(NamedTuple):
     came: HybridTime
     plate: str
     group: str | None
-    """None: its entry is not in effect."""
+    """The group of the car's entry; None if the entry is not in effect."""
 
 
 class GroupCounts:
@@ -72,13 +73,13 @@ class GroupCounts:
         self._expiries: list[tuple[int, str]] = []
         """A heap of (wall milliseconds, slot key)."""
         self._scheduled: set[tuple[int, str]] = set()
-        """The items of that heap."""
+        """The items of `_expiries` as a set, so that none is added twice."""
         self._valid_from_ms = 0
         """The latest beginning or end of an entry that the counts include."""
         self._is_estimate = False
         """Whether the counts were last complete under `count likely`."""
         self.is_behind = False
-        """Read only."""
+        """Whether marked slots are waiting for `catch_up`; read only."""
 
     def current(self, now_ms: int) -> GroupSpaces:
         """The spaces of the groups and their use at these wall milliseconds."""

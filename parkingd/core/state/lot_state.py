@@ -120,7 +120,7 @@ class LotState:
 
     @property
     def recorded(self) -> int:
-        """The visible stays, with the corrections that an older version has stored."""
+        """The number of visible stays, with the corrections that an older version has stored."""
         return max(0, self.stays.visible_count + self.metadata.recount)
 
     @property
@@ -171,7 +171,7 @@ class LotState:
         return rights_of(self.plate_list, key, now_ms)
 
     def permit_users(self, permit: str, now_ms: int) -> list[str]:
-        """See `GroupCounts.permit_users`."""
+        """The plates inside that have the permit with this key, in the order of their arrival."""
         return self._group_counts.permit_users(permit, now_ms)
 
     # --- events --------------------------------------------------------------------------
@@ -377,7 +377,8 @@ class LotState:
         return self.metadata.has_groups or self.metadata.is_likely
 
     def fullness(self) -> tuple[bool, bool]:
-        """(almost full, full); the values of the registers if `is_fullness_polled`."""
+        """Whether the lot is (almost full, full). If `is_fullness_polled`, these are the values
+        that the registers last stored."""
         return (
             self.metadata.held if self.is_fullness_polled else self.metadata.fullness(self.inside)
         )
@@ -540,8 +541,8 @@ class LotState:
                 stays.restore(record)
 
     def complete_records(self, copies: Iterable[Record]) -> None:
-        """Take from another node's copies the holders that an older version has dropped here. No
-        record is added or removed."""
+        """Restore the holders that an older version has dropped from local list entries, using
+        another node's copies. No record is added or removed."""
         for copy in copies:
             if len(copy) == LISTED_FIELDS:
                 self.plate_list.take_holder(copy)
@@ -551,8 +552,7 @@ class LotState:
         self.join_metadata(it for it in copies if self.context.contains(it.origin, it.seq))
 
     def with_known_holder(self, record: Record) -> Record:
-        """The local copy of another node's record if only the local copy has the holder; otherwise
-        that record."""
+        """Another node's record, or its local copy if that differs only by having a holder."""
         own = self.plate_list.entries.get(dot_of(record))
         return own if own is not None and record == without_holder(own) else record
 
@@ -599,7 +599,7 @@ class LotState:
         self._erase(events)
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
-        """`add_record` for many records."""
+        """Insert many records unconditionally, with a fast path for stays."""
         erased = self.stays.erased
         stays: list[Stay] = []
         others: list[Record] = []

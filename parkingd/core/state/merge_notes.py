@@ -47,7 +47,7 @@ operator has chosen this value, so its loss needs no warning."""
 
 CONFIGURED_REASON: Final = "configured"
 _CONFIGURED_REASONS: Final = (CONFIGURED_REASON, "founded")
-"""Version 0.1.0 wrote the second."""
+"""The reasons that mark a value as configured. Version 0.1.0 wrote ``founded``."""
 
 _KEPT: Final = {
     "default kept": Source.DEFAULT,
@@ -76,7 +76,7 @@ class Note(NamedTuple):
     source: Source
     why: str = ""
     behind: Weight | None = None
-    """None unless a merge wrote the value."""
+    """The weight of the lot whose value was kept; None unless a merge wrote the value."""
     dropped: tuple[Dropped, ...] = ()
     set_ms: int = 0
     """Wall milliseconds at which the value was first written, if a merge has rewritten it."""

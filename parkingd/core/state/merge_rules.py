@@ -40,7 +40,7 @@ class Weight(NamedTuple):
     """Whether cars were recorded, or an operator has changed a setting."""
 
     def is_heavier(self, other: Weight) -> bool:
-        """Compare by names, then by events."""
+        """Whether this lot has more node names than the other, or as many and more events."""
         return (self.names, self.events) > (other.names, other.events)
 
     def outweighs(self, other: Weight) -> bool:

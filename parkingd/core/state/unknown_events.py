@@ -25,10 +25,10 @@ class UnknownEvents:
 
     def __init__(self, unsaved: UnsavedChanges) -> None:
         self.events: dict[Dot, UnknownRecord] = {}
-        """Read only."""
+        """The events by their dot; read only."""
         self._unsaved = unsaved
         self._in_root = 0
-        """How many of them have a kind below `KIND_OUTSIDE_ROOT_MIN`."""
+        """The number of stored events with a kind below `KIND_OUTSIDE_ROOT_MIN`."""
 
     @property
     def is_root_complete(self) -> bool:

@@ -178,7 +178,8 @@ class CausalContext:
 
     @classmethod
     def from_parts(cls, parts: Iterable[Part]) -> CausalContext:
-        """The inverse of `parts`. Raises ValueError if the parts break an invariant."""
+        """Build a context from the plain data that `parts` returns. Raises ValueError if the parts
+        break an invariant."""
         context = cls()
         vector = context.vector
         before = -1

@@ -17,7 +17,8 @@ from typing import Final
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime
 
 COUNTER_BITS: Final = 16
-"""65,536 events a millisecond before the time runs ahead of the wall clock."""
+"""The width of the counter. It allows 65,536 events a millisecond before the time runs ahead of the
+wall clock."""
 
 MINUTE: Final = 60_000 << COUNTER_BITS
 HOUR: Final = 60 * MINUTE

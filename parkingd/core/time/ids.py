@@ -69,7 +69,7 @@ def replica_base32(replica: ReplicaId) -> str:
 
 
 def replica_of_base32(text: str) -> ReplicaId | None:
-    """The inverse of `replica_base32`; None for any text that it cannot return."""
+    """Parse a replica id in base 32; None for any text that `replica_base32` cannot return."""
     if len(text) != BASE32_LENGTH or not set(text) <= _BASE32:
         return None
     replica = int.from_bytes(b32decode(text + "==="), "big")

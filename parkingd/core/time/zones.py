@@ -34,7 +34,7 @@ class Offset(NamedTuple):
     ms: int
     since_ms: int
     until_ms: int
-    """Not included."""
+    """The first millisecond after the period."""
 
 
 class NamedZones:
@@ -89,7 +89,7 @@ def local_text(zone: str, at_ms: int) -> str:
 
 @lru_cache(maxsize=64)
 def _offsets(rule: str, year: int) -> tuple[Offset, ...]:
-    """The periods around this year, in order."""
+    """The UTC offsets that this rule gives around this year, each with its period, in order."""
     found = re.fullmatch(_RULE, rule)
     if found is None:
         raise ValueError(f"{rule[:40]!r} is not a rule for a time zone")
