@@ -20,8 +20,9 @@ CLOCK_LOWER_AFTER_MS: Final = 3_000
 CLOCK_STEP_MS: Final = 250
 """A sample that differs from the previous ones by more than this is not just jitter."""
 BACKLOG_READ_MS: Final = 400
-"""A node reads the messages that queued up during a pause or a partition within this time. Half:
-old requests in a long backlog count as new. Double: two attempts fail after a clock is set back."""
+"""A node reads the messages that queued up during a pause or a partition within this time. If
+halved, old requests in a long backlog count as new. If doubled, two attempts fail after a clock is
+set back."""
 
 
 class MemberState(Enum):
@@ -59,7 +60,8 @@ class Reach:
     route: Route | None = None
     """The connection on which its last request came."""
     return_route: Route | None = None
-    """That connection, while it replaces the member's address."""
+    """The connection of the member's last request, while messages go there instead of to its
+    address."""
     fault_ms: int | None = None
     """Since when one of its ports has not worked."""
     renew_ms: int = 0
@@ -91,29 +93,30 @@ class Member:
     lot: bytes | None
     ephemeral: bool
     last_heard_ms: int
-    """Local monotonic milliseconds."""
+    """When the member's last message arrived, in local monotonic milliseconds."""
     clock_offset_ms: int
     """The member's wall clock minus our monotonic clock, as `sample_clock` estimates it."""
     level: int = FIRST_LEVEL
     """The feature level of its software: see `core.lot.levels`."""
     process: int = 0
-    """See `Hello.process`."""
+    """The random number of the member's process, which distinguishes it from a clone."""
     is_clock_wrong: bool = False
     """The member does not trust its own wall clock."""
     correction_s: int = 0
-    """See `Heartbeat.correction_s`."""
+    """The member's cluster time minus its wall clock, in seconds: see `Heartbeat.correction_s`."""
     state: MemberState = ALIVE
     beat: int = 0
     head: int = 0
     """The highest seq of its own events that the member reports as durable."""
     announced_seq: int = 0
-    """The same, as announced by its hellos and by earlier processes of this replica."""
+    """The highest seq of its own events that the member has announced in a hello, or that an
+    earlier process of this replica has announced."""
     rtt_ms: float | None = None
     root: bytes | None = None
     leaving: bool = False
     is_disk_failing: bool = False
     is_commit_overdue: bool = False
-    """See `Heartbeat.is_commit_overdue`."""
+    """The member reports that one of its events has waited long for its disk."""
     final_seq: int | None = None
     refutation: int = 0
     """The highest refutation number sent by this member, or by a member that suspects it."""
@@ -151,14 +154,14 @@ class Member:
     suspicions: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
     """The nodes that its last heartbeat suspects, by name and incarnation."""
     accused_ms: dict[tuple[str, int], int] = field(default_factory=dict)
-    """Since when this member has suspected each of these nodes."""
+    """Since when this member has suspected each node in `suspicions`."""
     refused_ms: int | None = None
     """When its machine refused a connection, if nothing was heard from the member since."""
     probed_ms: int | None = None
     every: int = 1
-    """It publishes at least one in this many heartbeats."""
+    """The member publishes at least one in this many heartbeats."""
     advertised: Address | None = None
-    """The address that it was configured to advertise."""
+    """The address that the member was configured to advertise."""
     dials_out_only: bool = False
     reach: Reach = field(default_factory=Reach)
     predecessors: tuple[tuple[int, int], ...] = ()
@@ -172,7 +175,7 @@ class Member:
     _set_back_from_ms: int | None = None
     """The offset before its clock was last set back."""
     _corrected: tuple[int, int] | None = None
-    """When its clock was last set forward by more than `AHEAD_MS_MAX`, and the offset before."""
+    """The last time that the member's clock was set forward by more than `AHEAD_MS_MAX`."""
 
     @property
     def link(self) -> Address | Route:
@@ -241,8 +244,12 @@ class Member:
         self._lower_since_ms = None
 
     def possible_offsets_ms(self, resumed_ms: int | None) -> tuple[int, ...]:
-        """`clock_offset_ms`, and a lower offset that is not yet accepted. The latter counts only if
-        the member was heard after the backlog of this node's pause that ended at ``resumed_ms``."""
+        """The clock offsets that the member may have: the accepted one, and a lower one that is not
+        accepted yet.
+
+        The lower one counts only if the member was heard after this node had read the backlog of
+        its pause, which ended at ``resumed_ms``.
+        """
         is_stale = resumed_ms is not None and self._sampled_ms - resumed_ms < BACKLOG_READ_MS
         lower_ms = () if self._lower_since_ms is None or is_stale else (self._lower_offset_ms,)
         return self.clock_offset_ms, *lower_ms
@@ -258,8 +265,9 @@ class Member:
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
         have been set back since, the lower estimate is returned. A backlog of old heartbeats does
-        not lower the estimate, because it is read faster than that takes. A time that
-        the clock has yet to reach was stamped before the clock was set back."""
+        not lower the estimate, because a lower offset must last for `BACKLOG_READ_MS`, and a
+        backlog is read sooner. A time that the clock has yet to reach was stamped before the clock
+        was set back."""
         since_ms = self._lower_since_ms
         is_lower = since_ms is not None and self._sampled_ms - since_ms >= BACKLOG_READ_MS
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms

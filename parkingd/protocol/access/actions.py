@@ -18,20 +18,20 @@ from parkingd.protocol.api.facts import ActionTaken
 from parkingd.protocol.context.node_context import NodeContext
 
 IMPORT_MS: Final = 60_000
-"""An import comes in many requests. One line stands for those within this time."""
+"""The requests of an import within this time share one journal line."""
 
 
 def record_action(
     shared: NodeContext, verb: str, by: str, now: Now, name: str = "", reason: str = ""
 ) -> None:
-    """Mint the event, unless the request has no author."""
+    """Mint the event that records who performed this verb. Does nothing if ``by`` is empty."""
     if by:
         body = Setting(ACTION, f"{verb} {name}".strip(), None, reason, by=by)
         shared.replica.mint(body, shared.event_time_ms(now))
 
 
 def record_import(shared: NodeContext, by: str, now: Now) -> None:
-    """`record_action` for one request of an import."""
+    """Record who is importing, unless an earlier request has done so within `IMPORT_MS`."""
     last = shared.replica.state.metadata.setting_event(ACTION)
     is_same = last is not None and last.body == Setting(ACTION, "import_rows", None, by=by)
     if not (last and is_same and shared.event_time_ms(now) - physical_ms(last.time) < IMPORT_MS):
@@ -39,7 +39,8 @@ def record_import(shared: NodeContext, by: str, now: Now) -> None:
 
 
 class LocalActions:
-    """The actions that do not wait until this node may mint. They are logged at once."""
+    """Records the actions that are performed even while this node may not mint. Each goes to the
+    service log at once, and to the journal when the node may mint."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared

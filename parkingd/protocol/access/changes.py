@@ -59,7 +59,7 @@ class AccessChanges:
         self._confirmation = confirmation
 
     def perform(self, command: commands.AccessChange, now: Now) -> Outcome:
-        """Validate and mint."""
+        """Validate a change of tokens or accounts, and mint its register writes."""
         held = Access(self._shared.replica.state.metadata.access)
         match command:
             case commands.AddToken(name=name, role=role, token=token):
@@ -100,7 +100,8 @@ class AccessChanges:
     def _add_account(
         self, held: Access, command: commands.AddUser | commands.LinkUser, now: Now
     ) -> Outcome:
-        """A reset replaces every account of the name by one without a password."""
+        """Create an account without a password, and return the link that sets one. `user link`
+        replaces every existing account of that name in this way."""
         old = named(_accounts(held), command.name) if isinstance(command, commands.LinkUser) else []
         name = old[0].name if old else command.name
         role = command.role or (old[0].role if old else access.ATTENDANT)
@@ -179,7 +180,8 @@ def _tombstones(grants: Iterable[Grant]) -> list[Setting]:
 
 
 def _name_refusal(held: Access, name: str, in_file: Iterable[Grant]) -> Failure | None:
-    """Tokens and accounts share their names, because the journal shows only the name."""
+    """The failure for a name that is already taken; None if it is free. Tokens and accounts share
+    one set of names, because the journal shows only the name."""
     if not (found := named(_accounts(held) + _tokens(held, in_file), name)):
         return None
     kind = "user" if found[0].is_account else "token"
@@ -190,6 +192,7 @@ def _name_refusal(held: Access, name: str, in_file: Iterable[Grant]) -> Failure 
 
 
 def _unused_name(held: Access, name: str) -> str:
-    """The name, with a number if the file of another machine has brought it before."""
+    """This name, with a number appended if it is taken, as by a token from another machine's
+    file."""
     numbered = (f"{name[: access.NAME_LENGTH_MAX - 5]}-{number}" for number in count(2))
     return next(it for it in chain((name,), numbered) if not named(held.grants.values(), it))

@@ -28,7 +28,8 @@ from parkingd.protocol.wire.messages import ContextWire, Hello, Sender
 
 
 class Confirmation:
-    """The mark of one node."""
+    """Sets and clears the mark which says that this node may lack removals of tokens or
+    accounts."""
 
     def __init__(self, shared: NodeContext, send_hellos: Callable[[Now], None]) -> None:
         self._shared = shared
@@ -43,7 +44,8 @@ class Confirmation:
         return self._shared.replica.saved_values[META_UNCONFIRMED]
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """Must be called before any event from the sender is applied."""
+        """Note whether the sender is marked, and take over its mark if necessary. Call this before
+        any event from the sender is applied."""
         self._unmarked.pop(sender.name, None)
         if hello.unconfirmed is None:
             self._unmarked[sender.name] = hello.context

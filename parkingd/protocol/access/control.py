@@ -21,7 +21,8 @@ FETCH_MS: Final = 5_000
 
 
 class AccessControl:
-    """Creates the parts, and drives their timers."""
+    """Provides the current tokens and accounts. It creates the other parts of this package, and
+    drives their timers."""
 
     def __init__(
         self,
@@ -45,8 +46,8 @@ class AccessControl:
         self._fetch_ms, self._fetch_pause_ms = 0, FETCH_MS
 
     def current(self) -> Access:
-        """What this node accepts. It is unconfirmed until the node has caught up after its start,
-        because a removal may be among the events that it lacks."""
+        """The tokens and accounts that this node accepts. They are unconfirmed until the node has
+        caught up after its start, because a removal may be among the events that it lacks."""
         metadata = self._shared.replica.state.metadata
         if not metadata.access:
             return NO_ACCESS

@@ -15,7 +15,8 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
 
 WAIT_MS: Final = 2_000
-"""Half: a member with a slow disk is named. Double: a client with the usual timeout may give up."""
+"""How long a response waits for the members' disks. With half this time, a member whose disk is
+only slow would be named. With twice this time, a client with the usual timeout might give up."""
 ASK_MS: Final = 100
 """How often the members are asked what their disks have."""
 
@@ -29,13 +30,13 @@ class _Waiting(NamedTuple):
 
 
 class Revocations:
-    """The responses that wait."""
+    """The responses to removals of tokens or accounts that wait for the members' disks."""
 
     def __init__(self, shared: NodeContext, replication: Replication) -> None:
         self._shared = shared
         self._replication = replication
         self.waiting: list[_Waiting] = []
-        """Read only."""
+        """The responses that have not been sent yet; read only."""
         self._due_ms = 0
 
     def answer(self, handle: int, revocation: Revocation, deadline_ms: int, now: Now) -> None:

@@ -1,8 +1,9 @@
-"""Tells a new car from the one that already waits at the barrier, for `enter`.
+"""Decides whether an `enter` is about a new car, or about the car that already waits at the
+barrier.
 
-The waiting car takes no second space, but the rules judge each of its readings. When its passage
-corrects the plate to one that is denied, the record follows, because the barrier has opened.
-The response is the denial, with the warning `corrected`.
+The waiting car takes no second space, but the rules judge each of its readings. If a later message
+of its passage corrects the plate to a denied one, the record takes the new plate, because the
+barrier has already opened. The response is then the denial, with the warning `corrected`.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ class _Denied(NamedTuple):
     passage: bytes
     mono_ms: int
     shown: str | None
-    """The plate in its line of the journal, which may be that of an earlier reading."""
+    """The plate in the journal line of this denial, which may be that of an earlier reading."""
 
 
 class Arrivals:
@@ -57,8 +58,12 @@ class Arrivals:
         """Gate -> its last car, if a rule has denied it."""
 
     def identify(self, car: PendingEnter, now: Now) -> Failure | bool:
-        """Set ``car.placed`` and ``car.waiting``, and the plate by which the car is judged. False:
-        a withdrawal was drafted, and the quorum has to confirm it first."""
+        """Find out whether this car is new, or the one that waits at the barrier.
+
+        Sets ``car.placed``, ``car.waiting``, and the list entry by which the car is judged. Returns
+        True if the car can be judged now, False if a withdrawal was drafted that the quorum must
+        confirm first, or the failure of an invalid message.
+        """
         shared = self._shared
         car.waiting = None
         if car.passage is not None:
@@ -100,7 +105,8 @@ class Arrivals:
             car.key = unreadable_key(placed.next_id)
 
     def _just_denied(self, car: PendingEnter, now: Now) -> str | None:
-        """The denied plate of which this is a worse reading."""
+        """The blocked plate that was just denied at this gate, if this request is probably a worse
+        reading of the same car; otherwise None."""
         denied = self._denied.get(car.gate)
         if denied is None or denied.reason is not Denial.PLATE_DENIED:
             return None
@@ -169,7 +175,8 @@ class Arrivals:
         self._shared.replies.when_decided(note)
 
     def is_new_denial(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
-        """Note a denial by the state of the lot. False if the gate still shows it for this car."""
+        """Remember a denial that follows from the state of the lot. Returns whether it needs a
+        journal line: it does not if the gate still shows the same denial for this car."""
         if reason is Denial.PASSAGE_ENDED:
             return False
         passage = car.request if car.passage is None else car.passage.id

@@ -79,7 +79,8 @@ READ_FROM_STATE: Final = (
 """Denials that depend on the replica's state. They are returned once that state is on disk."""
 
 UNDECIDED: Final = (NOT_OWNER, ErrorCode.STORAGE_FAILED, Denial.DRAINING)
-"""The reasons of a node that does not serve the gate, or is about to lose it."""
+"""The reasons in a response that mean "ask again": the responding node does not serve the gate, or
+is about to lose it."""
 
 CARS_MAX: Final = 4_096
 """Maximum number of pending requests at one node. Further requests are refused at once."""
@@ -98,7 +99,7 @@ class Entering:
         arrivals: Arrivals,
         lanes: LaneRequests,
     ) -> None:
-        """``modes``: the admission modes that this version supports, by name."""
+        """Begin without pending requests. ``modes`` has the supported admission modes by name."""
         assert tuple(modes) == ADMISSION_MODES, "`status` warns of modes outside this list"
         self._shared = shared
         self._gates = gates
@@ -117,8 +118,8 @@ class Entering:
     # --- requests -------------------------------------------------------------------------
 
     def with_denied_guess(self, command: AskToEnter, now: Now) -> AskToEnter:
-        """The request under the camera's guess, if the list denies that plate. A doubtful reading
-        earns no rights, but it does not escape a denial."""
+        """Replace the plate of the request with the camera's guess, if the list denies the guessed
+        plate. A doubtful reading earns no rights, but it does not escape a denial."""
         shared, guess = self._shared, command.guess
         if guess is None or (key := key_of(shared, guess)) is None:
             return command
@@ -236,7 +237,8 @@ class Entering:
         return self._try_respond_new(car, now, is_served=is_served)
 
     def _try_respond_new(self, car: PendingEnter, now: Now, *, is_served: bool) -> bool:
-        """The part of `_try_respond` for a request id that has had no effect yet."""
+        """Decide, refuse or forward a request whose id has had no effect yet. Returns False if it
+        stays pending."""
         shared = self._shared
         if now.mono_ms > car.deadline_ms + LATE_MS:
             # The process stalled. The car may have entered at another gate since then.
@@ -258,7 +260,8 @@ class Entering:
         return self._await_owner(car, now)
 
     def _await_owner(self, car: PendingEnter, now: Now) -> bool:
-        """The part of `_try_respond` for a client's request at a gate that is not served here."""
+        """Forward a client's request for a gate that is not served here, and take the gate over if
+        its owner does not respond. Returns False if the request stays pending."""
         shared = self._shared
         is_due = now.mono_ms >= car.deadline_ms
         if not is_due:
@@ -357,7 +360,8 @@ class Entering:
         return True
 
     def _judge(self, car: PendingEnter, mode: AdmissionMode, now: Now) -> bool:
-        """The part of `_decide` for a car that is known to be new, or the one that waits."""
+        """Admit or deny a car, once it is known whether it is new or the one that waits. Returns
+        False if the request stays pending."""
         state, arrivals = self._shared.replica.state, self._arrivals
         now_ms = self._shared.clock.cluster_time_ms(now)
         refusal = arrivals.refusal(car, now) or refusal_of(state, car, now_ms)
@@ -384,7 +388,7 @@ class Entering:
         return True
 
     def _list_warnings(self, car: PendingEnter, now: Now, *, is_new: bool) -> tuple[str, ...]:
-        """What the list of known plates has to say about an admitted car."""
+        """The warnings that the list of known plates gives for an admitted car."""
         shared, gate = self._shared, car.gate if is_new else None
         return (
             *near_match_warnings(shared.replica.state, car.plate, car.key, car.request),
@@ -393,9 +397,12 @@ class Entering:
         )
 
     def _propose(self, car: PendingEnter, now: Now) -> bool:
-        """In the mode `strong` every node decides for every gate, because the etcd quorum orders
-        the decisions. The owner of the gate only supplies a fencing token that the barrier accepts.
-        Returns False while the request waits for such a token."""
+        """Submit the request to a consensus round, in the mode `strong`.
+
+        In that mode every node decides for every gate, because the etcd quorum orders the
+        decisions. The owner of the gate only supplies a fencing token that the barrier accepts.
+        Returns False while the request waits for such a token.
+        """
         failure = self._consensus.refusal() or self._refusal()
         if failure is not None:
             self._respond(car, failure)
@@ -473,7 +480,8 @@ class Entering:
         self._shared.replies.when_durable(decision, partial(self._respond, car))
 
     def _deny_in_unknown_mode(self, car: PendingEnter, now: Now) -> bool:
-        """No other node serves the gate, and this node may not (`NodeContext.knows_admission`)."""
+        """Deny a car because this version does not know the lot's admission mode, and no other node
+        serves the gate: see `NodeContext.knows_admission`."""
         hint = (
             f"{self._shared.settings.name} does not know the admission mode"
             f" '{self._shared.replica.state.metadata.admission}' of this lot,"
@@ -557,7 +565,8 @@ class Entering:
             self._send_answer(car, outcome.decision, outcome.reason, outcome)
 
     def _open_barrier(self, car: PendingEnter, decision: Decision) -> None:
-        """The owner does not wait for the node that has the client."""
+        """Tell the lane that this car is admitted. For a forwarded request the owner does this at
+        once, without waiting for the node that has the client."""
         if car.handle is not None:
             self._lanes.on_outcome(car.handle, decision, is_repeated=car.is_repeated)
         elif (read_ms := car.sent_ms if car.read_ms is None else car.read_ms) is not None:

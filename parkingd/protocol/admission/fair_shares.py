@@ -38,7 +38,8 @@ EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
 until this node knows which cars the member has admitted meanwhile."""
 SHARE_WAIT_MS: Final = 3_000
-"""A node that reaches a member has its share well within this time of its start."""
+"""How long after its start a node waits for its share before it warns. A node that reaches a member
+has its share well within this time."""
 
 
 class FairShares:
@@ -51,8 +52,8 @@ class FairShares:
         unconfirmed: Callable[[Member], int],
         own_goodbye: OwnGoodbye,
     ) -> None:
-        """``exchange`` starts an anti-entropy exchange with a member. ``unconfirmed`` returns how
-        many of this node's admissions a member has not acknowledged."""
+        """Load the saved reservations. ``exchange`` starts an anti-entropy exchange with a member.
+        ``unconfirmed`` returns how many of this node's admissions a member has not acknowledged."""
         self._shared = shared
         self._exchange = exchange
         self._sizes = ShareSizes(shared, unconfirmed)
@@ -63,7 +64,8 @@ class FairShares:
         self._shares: dict[str, int] = {}
         """Reachable member -> the share to reserve if it fell silent now."""
         self._divisions: dict[str, Division] = {}
-        """For each member that may still take a part of the spaces that this side frees."""
+        """Member -> how it divides the free spaces, for each member that may still take a part of
+        the spaces that this side frees."""
         self._waiting_ms: dict[str, int] = {}
         """Member with a reservation -> since when its release has been waiting for exchanges."""
         self._missed: dict[str, Dot] = {}
@@ -87,7 +89,7 @@ class FairShares:
         return tuple((name, spaces) for name, spaces in sorted(self._reserved.items()) if spaces)
 
     def warnings(self, uptime_ms: int) -> Iterator[NodeWarning]:
-        """The reservations on which an operator has to act."""
+        """A warning for each reservation on which an operator has to act."""
         if self._own_goodbye.is_in_force:
             if self._reserved and uptime_ms >= SHARE_WAIT_MS:
                 yield WarningKind.AWAITING_SHARE.of(names=", ".join(sorted(self._reserved)))
@@ -243,9 +245,12 @@ class FairShares:
     # --- while this node has no share ------------------------------------------------------
 
     def _await_share(self) -> None:
-        """Leave all free spaces to the members that may have received this node's share. If all
-        members said goodbye or have no share, that is the one that said it last. The wait ends when
-        this node has exchanged with all of them, or with one that has a share (`on_report`)."""
+        """Reserve all free spaces for the members that may have received this node's share.
+
+        If all members said goodbye or have no share, the member that said goodbye last has it. The
+        wait ends when this node has exchanged with all of these members, or with one that has a
+        share (`on_report`).
+        """
         shared = self._shared
         goodbyes = shared.goodbyes()
         met = {m.name for m in shared.peers_in_lot() if m.synced_ms is not None}
@@ -265,8 +270,11 @@ class FairShares:
     # --- reports -------------------------------------------------------------------------
 
     def may_answer(self, theirs: Shares | None) -> bool:
-        """Whether to answer a pull with these shares. The reply gives a node that has returned its
-        share, so the address book must have the return on disk first. That node retries."""
+        """Whether this node may answer a pull that reports these shares.
+
+        The reply gives a returning node its share, so the address book must first have the return
+        on disk. Until then the returning node repeats its pull.
+        """
         replica = self._shared.replica
         if theirs is None or theirs.has_share or not self.is_on:
             return True
@@ -319,8 +327,12 @@ class FairShares:
         return [m for m in self._shared.peers_in_lot() if m.name not in self._reserved]
 
     def _division_for(self, member: Member) -> Division:
-        """The division that gives the member more. It may hear nodes that are silent here: it then
-        shares with them, and knows nothing of their reservations."""
+        """How to divide the free spaces for this member: by this node's view or by the member's,
+        whichever gives the member more.
+
+        The views differ if the member hears nodes that are silent here. It then shares with them,
+        and knows nothing of their reservations.
+        """
         reachable = self._reachable()
         division = self._sizes.division(member, self.total, reachable)
         silent = filter(None, map(self._shared.members.get, self._reserved))
@@ -355,7 +367,7 @@ class FairShares:
 
 
 def _is_heard_by(member: Member, other: Member) -> bool:
-    """Whether the last heartbeat of this member did not suspect a node that may be running."""
+    """Whether ``other`` may be running, and the last heartbeat of ``member`` did not suspect it."""
     return other.state not in GONE and (other.name, other.incarnation) not in member.suspicions
 
 

@@ -105,8 +105,9 @@ class Forwarding:
         return car
 
     def retry_soon(self, car: PendingEnter, now: Now) -> None:
-        """The latest attempt has found no node that may decide. An owner that has responded is
-        reachable, so it is asked again; a relay is a dead end, so the next one gets its turn."""
+        """Schedule a retry, because the latest attempt has found no node that may decide. An owner
+        that has responded is reachable, so it is asked again; a relay is a dead end, so the next
+        one gets its turn."""
         is_direct = car.tried[-1:] == [self._gates.owner_of(car.gate, now)]
         if is_direct:
             car.tried.pop()
@@ -193,8 +194,11 @@ class Forwarding:
         return owner, self._hops(owner, ())
 
     def _hops(self, owner: str, visited: Collection[str]) -> list[Member]:
-        """The owner if the link to it works, then the relays that hear it, then the other relays,
-        and last an owner that may not hear this node."""
+        """The members to which a request for this owner can be sent, the best one first.
+
+        The order is: the owner if the link to it works, the relays that hear the owner, the other
+        relays, and last an owner that may not hear this node.
+        """
         shared = self._shared
         peers = [m for m in shared.peers_in_lot() if m.name != owner and m.name not in visited]
         relays = sorted(filter(shared.is_linked, peers), key=lambda it: _suspects(it, owner))

@@ -35,7 +35,7 @@ QUERY_DELAY_MS = 15
 admission in transit, and the query must then be retried."""
 RESPONSE_MS_MIN = 100
 """The least time that an owner has to acknowledge an admission once it is on the local disk, and so
-can be replicated. It is what a commit of 0.15 s (P13) leaves of ``owner_ack_ms``."""
+can be replicated. It equals ``owner_ack_ms`` minus a commit of 0.15 s (P13)."""
 
 
 class LocalAdmission:
@@ -48,8 +48,9 @@ class LocalAdmission:
         claimants: Callable[[], set[str]],
         own_goodbye: OwnGoodbye,
     ) -> None:
-        """``exchange`` starts an anti-entropy exchange: the member reports what it holds and sends
-        what this node lacks. ``claimants``: the nodes that own a gate or are about to."""
+        """Begin with no unacknowledged admissions. ``exchange`` starts an anti-entropy exchange:
+        the member reports what it holds and sends what this node lacks. ``claimants``: the nodes
+        that own a gate or are about to."""
         self._shared = shared
         self._exchange = exchange
         self._claimants = claimants
@@ -137,7 +138,8 @@ class LocalAdmission:
         return ack
 
     def _owners_in_time(self, car: PendingEnter, now: Now) -> list[Member]:
-        """The other owners that have not timed out for this request. The rest fall silent."""
+        """The other owners that have not timed out for this request. An owner that has timed out is
+        reported to `fair_shares` as silent."""
         in_time = []
         for member in self._other_owners():
             self._accept_ack(member)

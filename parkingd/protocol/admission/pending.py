@@ -20,7 +20,7 @@ class Refusal(NamedTuple):
     reason: Denial
     hint: str = ""
     cause: str = ""
-    """For the journal, why the plate is unknown."""
+    """Why the plate counts as unknown, such as ``expired``. The journal shows it."""
 
 
 @dataclass(slots=True)
@@ -60,7 +60,8 @@ class PendingEnter:
     """When the car was read, in monotonic milliseconds. Older versions do not forward that."""
     by: str = ""
     earlier: Earlier = NEW_CAR
-    """See `AskToEnter`."""
+    """What the node that has the client knows about earlier readings of this car: see
+    `AskToEnter`."""
     is_repeated: bool = False
     """The request id had an effect before, perhaps by an earlier attempt of this node."""
     forward_nonce: int | None = None

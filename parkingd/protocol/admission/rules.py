@@ -25,8 +25,11 @@ from parkingd.protocol.api.other_plates import permit_in_use
 def look_up(
     state: LotState, key: str, now_ms: int, waiting: Stay | None = None
 ) -> tuple[Listed | None, Refusal | None]:
-    """The entry that applies to a car, or else why its entry does not. ``waiting``: the car's own
-    stay, which may have another plate."""
+    """Look a car up in the list of known plates. Returns the entry that applies, and the reason why
+    the car's entry does not apply; at most one of them is set.
+
+    ``waiting`` is the car's own stay if it waits at the barrier. That stay may have another plate.
+    """
     if not state.plate_list.entries:
         return None, None
     rights = state.rights_of(key, now_ms)

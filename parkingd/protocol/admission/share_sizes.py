@@ -1,7 +1,8 @@
-"""The size of a member's fair share: its part of the most free spaces that it may know of.
+"""Computes a member's fair share, from the highest number of free spaces that it may see.
 
 A member may lack this side's latest entries, because it has not received or not committed them. It
-may also lack a node that has just joined or returned. Either makes it take more in a partition.
+may also not know a node that has just joined or returned. In both cases it takes more spaces in a
+partition.
 """
 
 from __future__ import annotations
@@ -34,14 +35,16 @@ class ShareSizes:
     """Computes the shares that one node leaves to its members."""
 
     def __init__(self, shared: NodeContext, unconfirmed: Callable[[Member], int]) -> None:
-        """``unconfirmed`` returns how many local admissions a member has not acknowledged."""
+        """Begin without a history of the free spaces. ``unconfirmed`` returns how many local
+        admissions a member has not acknowledged."""
         self._shared = shared
         self._unconfirmed = unconfirmed
         self._peaks: deque[tuple[int, int]] = deque()
         """The recent numbers of free spaces, descending, each with the time it was last seen."""
 
     def tick(self, now: Now) -> None:
-        """Remember the free spaces for as long as a member may fail to hear this side unnoticed."""
+        """Record the present number of free spaces. Earlier numbers are kept for as long as it may
+        take to notice that a member no longer hears this side."""
         free, peaks = self._shared.replica.state.free, self._peaks
         while peaks and peaks[-1][0] <= free:
             peaks.pop()
@@ -50,7 +53,8 @@ class ShareSizes:
             peaks.popleft()
 
     def division(self, member: Member, reserved: int, reachable: Iterable[Member]) -> Division:
-        """The present division. It counts only the nodes that the member has on disk."""
+        """How this member would divide the free spaces now. Only the nodes whose joins the member
+        has on disk take part."""
         metadata = self._shared.replica.state.metadata
         known = present_names(metadata, self._shared.durable_at(member))
         others = sum(m is not member and m.name in known for m in reachable)

@@ -19,14 +19,14 @@ from parkingd.protocol.clock.selection import EARLIEST_MS, Clock, select_clock
 from parkingd.protocol.members import Members
 
 STEADY_MS: Final = DAY_MS
-"""An unconfirmed clock is trusted when it has not jumped for this long. Half: a machine that runs
-with a wrong date over a weekend expires new data. Double: a node that is always alone keeps exit
-marks for a day longer after its clock was set."""
+"""An unconfirmed clock is trusted when it has not jumped for this long. If halved, a machine that
+runs with a wrong date over a weekend expires new data. If doubled, a node that is always alone
+keeps exit marks for a day longer after its clock was set."""
 
 LASTING_MS: Final = 3_600_000
-"""Data may expire by a time on which clocks have agreed for this long. Half: two machines that
-start with the same wrong date expire exit marks sooner. Double: a new node keeps old data for an
-hour longer."""
+"""Data may expire by a time on which clocks have agreed for this long. If halved, two machines that
+start with the same wrong date expire exit marks sooner. If doubled, a new node keeps old data for
+an hour longer."""
 
 RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS
 """A saved time that is further ahead of the clock than this was written by a wrong clock."""
@@ -43,8 +43,8 @@ class ClusterClock:
         recorded_ms: int,
         recorded_at_ms: int | None = None,
     ) -> None:
-        """``recorded_ms``: the latest time on disk when the machine booted; 0: there was none.
-        ``recorded_at_ms``: the monotonic time of that moment; None: now."""
+        """Start from the time on disk. ``recorded_ms`` is the latest time on disk when the machine
+        booted, or 0. ``recorded_at_ms`` is the monotonic time of that moment; None means now."""
         self._name = settings.name
         self._spread_ms_max = settings.clock_spread_ms_max
         self._heartbeat_ms = settings.heartbeat_ms
@@ -66,7 +66,8 @@ class ClusterClock:
         self._consensus: tuple[int, int] | None = None
         """The offset on which clocks agree, and the monotonic time since when they do."""
         self._has_lasted = False
-        """Whether some time has been confirmed by lasting since this node started."""
+        """Whether, since this node started, some time has remained stable for long enough to be
+        trusted."""
 
     # --- cluster time --------------------------------------------------------------------
 

@@ -20,11 +20,12 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
 
 LEAP_MS_MAX: Final = 7 * DAY_MS
-"""The longest unconfirmed leap. Half: a machine that was off for a long weekend keeps old journal
-lines a day longer. Double: a wrong clock may expire half of the journal."""
+"""The longest unconfirmed leap. If halved, a machine that was off for a long weekend keeps old
+journal lines a day longer. If doubled, a wrong clock may expire half of the journal."""
 
 DOUBT_MS: Final = DAY_MS
-"""Summed over restarts, so a lone machine that is off each night trusts its clock again."""
+"""How long a node must run with a doubtful time before it trusts that time. The uptime is summed
+over restarts, so a lone machine that is off each night trusts its clock again."""
 
 YOUNG_MS: Final = DAY_MS // 2
 """The greatest assumed age of a lot during probation. It is less than every retention time."""
@@ -39,7 +40,7 @@ class TimeLowerBound:
     """The trusted time of one node. A change is saved with the next batch."""
 
     def __init__(self, replica: Replica, recorded_ms: int) -> None:
-        """``recorded_ms``: the latest event time on disk; 0: there is none."""
+        """Load the saved bound. ``recorded_ms`` is the latest event time on disk, or 0."""
         self._replica = replica
         self._trusted_ms, self._doubted_ms = 0, 0
         self._probation_ms = 0 if recorded_ms else DOUBT_MS

@@ -37,11 +37,12 @@ STEP_MS_MIN: Final = 1_000
 """A new period begins when the wall clock moves by more than this against the monotonic clock."""
 
 REPAIR_DELAY_MS: Final = 10_000
-"""No journal line expires for this long after the cluster time has jumped. Half: a line stamped in
-1970 may expire before it is repaired. Double: old lines stay longer."""
+"""No journal line expires for this long after the cluster time has jumped. If halved, a line
+stamped in 1970 may expire before it is repaired. If doubled, old lines stay longer."""
 
 PERIODS_MAX: Final = 256
-"""Older periods are dropped, and their events keep their times."""
+"""The number of periods that are kept. Older periods are dropped, and their events keep their
+times."""
 
 
 class Period(NamedTuple):
@@ -63,7 +64,8 @@ class ClockOffsets:
     """The periods of one node."""
 
     def __init__(self, replica: Replica, boot: str) -> None:
-        """``boot``: the machine's boot id; empty: unknown."""
+        """Load the periods of this boot. ``boot`` is the machine's boot id; empty if it is
+        unknown."""
         self._replica = replica
         self._boot = boot
         self.recorded_ms = physical_ms(replica.state.clock.last)
@@ -134,9 +136,12 @@ class ClockOffsets:
         self.save()
 
     def renewed(self, before: ReplicaId, head: int) -> None:
-        """The node has taken a new id, and ``head`` was its last event under the id ``before``.
-        The periods after that event pass to the new id: a disk that was rolled back receives later
-        events of the old id from members, and no clock since this boot has stamped those."""
+        """Move the latest periods to the node's new replica id. ``head`` is the seq of its last
+        event under the old id, ``before``.
+
+        The periods after that event pass to the new id. A disk that was rolled back receives later
+        events of the old id from members, and no clock since this boot has stamped those.
+        """
         self.periods = [
             it._replace(replica=self._replica.id, first=1)
             if it.replica == before and it.first > head and it not in self.moved
@@ -195,7 +200,7 @@ class ClockOffsets:
                     self.delayed.add(corrected)  # It is older than its period, as that entry was.
 
     def made_here(self, records: Iterable[Record]) -> list[Stay | Mark]:
-        """The stays and marks among these records for which `of` may find a period."""
+        """Select the stays and marks that this node may have stamped since the machine booted."""
         first: dict[ReplicaId, int] = {}
         for period in reversed(self.periods):
             first[period.replica] = period.first

@@ -25,7 +25,7 @@ class Clock(NamedTuple):
     running_ms: int
     """The uptime of its node."""
     is_distrusted: bool = False
-    """Whether its own node distrusts it."""
+    """Whether the node that has this clock distrusts it."""
 
 
 def select_clock(

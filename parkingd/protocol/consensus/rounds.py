@@ -115,7 +115,8 @@ class Consensus:
         is_available: Callable[[], bool],
         now: Now,
     ) -> None:
-        """``is_available``: whether the state can be read and changed now."""
+        """Begin without a round. ``is_available`` says whether the state can be read and
+        changed."""
         self._shared = shared
         self._founding = founding
         self._replication = replication

@@ -1,4 +1,4 @@
-"""The replicated registers in which the alarm keeps what a restart must not lose.
+"""The replicated registers that keep the state of notifications and open faults across restarts.
 
 A node reads its own writes at once, and mints them when it can. So a node whose disk has failed
 still has them in memory.

@@ -15,12 +15,12 @@ from typing import Final
 from parkingd.core.time.ids import Now, ReplicaId
 
 RANGES_MAX: Final = 200
-"""The oldest range is forgotten beyond this number. Half: after a bad hour on the network, older
-events in the dashboard have no path. Double: 20 KB more in each response of `replicas`."""
+"""The number of ranges that are kept. If halved, older events in the dashboard have no path after a
+bad hour on the network. If doubled, each response of `replicas` has 20 KB more."""
 
 
 class DeliveryPath(StrEnum):
-    """See docs/internals/replication.md."""
+    """The ways by which an event can reach a node: see docs/internals/replication.md."""
 
     PUSH = "push"
     GAP_REPAIR = "gap_repair"
@@ -48,7 +48,7 @@ class Deliveries:
     def __init__(self) -> None:
         self.counts: Counter[DeliveryPath] = Counter()
         self.ranges: deque[DeliveredRange] = deque(maxlen=RANGES_MAX)
-        """In the order of ``mono_ms``; read only."""
+        """The latest ranges, in the order of their arrival; read only."""
 
     def note(self, origin: ReplicaId, first: int, last: int, path: DeliveryPath, now: Now) -> None:
         """Record that these events, which were all new here, have arrived."""

@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from typing import Final
 
 BURST: Final = 60
-"""Denials that are shared at once. Half: the queue at a full car park loses plates. Double: a flood
-writes 60 more lines on every node."""
+"""The size of the bucket: this many denials in a row are shared. If halved, the queue at a full car
+park loses plates. If doubled, a flood writes 60 more lines on every node."""
 REFILL_MS: Final = 15_000
-"""One further denial is shared in this time, which a real car needs to turn round."""
+"""The bucket gains one denial in this time, which is what a real car needs to turn round."""
 SUMMARY_MS: Final = 60_000
 """The shortest interval between two summaries of a gate, and the longest delay of one."""
 QUIET_MS: Final = 1_000
@@ -32,7 +32,7 @@ UNSAVED_LINES_MAX: Final = 1_000
 
 @dataclass(slots=True)
 class _Bucket:
-    """All times are monotonic milliseconds."""
+    """The token bucket of one gate. All times are monotonic milliseconds."""
 
     full_ms: int
     """When the whole burst is available again."""
@@ -47,7 +47,8 @@ class _Bucket:
 
 
 class DenialBudget:
-    """The budgets of one node. All gates that the lot does not have share the budget of None."""
+    """The denial budgets of one node, by gate. All gates that the lot does not have share one
+    budget, under the key None."""
 
     def __init__(self) -> None:
         self._buckets: dict[int | None, _Bucket] = {}
@@ -75,7 +76,8 @@ class DenialBudget:
         return flood_ms is not None and now_ms - flood_ms >= LASTING_MS
 
     def take_summaries(self, now_ms: int, *, is_final: bool) -> list[tuple[int | None, int]]:
-        """(gate, denials) of each summary that is due. ``is_final``: the node stops, so all are."""
+        """Take the summaries that are due, as (gate, number of denials). With ``is_final`` the node
+        is stopping, so all are due."""
         summaries = []
         for gate, bucket in self._buckets.items():
             due_ms = min(bucket.last_ms + QUIET_MS, bucket.first_ms + SUMMARY_MS)

@@ -27,7 +27,7 @@ _TYPES: Final = frozenset({*AT_GATE, "barrier_reopened"})
 
 
 class GateCars:
-    """One node's view. Times are cluster times in milliseconds."""
+    """The last car at each gate, as one node knows it. Times are cluster times in milliseconds."""
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
@@ -80,7 +80,8 @@ class GateCars:
 
 
 def _replaces(line: Occurrence, held: Occurrence) -> bool:
-    """Of the lines that several nodes have written for one request, the first one counts."""
+    """Whether this line replaces the stored line of its gate. The later line wins, except among the
+    lines that several nodes have written for one request, where the first one wins."""
     if line.request is not None and (line.request, line.type) == (held.request, held.type):
         return line.at_ms < held.at_ms
     return line.at_ms >= held.at_ms

@@ -163,8 +163,11 @@ class Journal:
         wall_ms: Callable[[Now], int],
         is_time_agreed: Callable[[], bool],
     ) -> None:
-        """``own``: the name of this node. ``last_seq``: the highest seq on disk, or 0. ``wall_ms``:
-        returns the cluster time, and ``is_time_agreed`` whether several clocks show it."""
+        """Continue the journal after ``last_seq``, the highest seq on disk, or 0.
+
+        ``own`` is the name of this node. ``wall_ms`` returns the cluster time, and
+        ``is_time_agreed`` whether several clocks agree on it.
+        """
         self._replica = replica
         self._own = own
         self.used_seq = last_seq
@@ -317,8 +320,9 @@ class Journal:
     def _entries(
         self, stays: Sequence[Stay], wall_ms: int, latest_ms: int, repeats: set[Dot]
     ) -> int:
-        """Add the lines of plain entries of one origin, each as `_line` makes it, and collect the
-        ``repeats``. Returns the number of lines."""
+        """Add the lines of plain entries of one origin, as a fast path of `_line`. An entry whose
+        request another event has recorded is added to ``repeats`` instead. Returns the number of
+        lines."""
         origin = stays[0][ORIGIN]
         name = self._replica.state.metadata.name_of(origin)
         add, number = self._new.append, self.used_seq
@@ -400,7 +404,8 @@ class Journal:
         return request is not None and self._has_other_event(request, dot, type(body) is Enter)
 
     def _has_other_event(self, request: bytes, dot: Dot, in_stays: bool) -> bool:
-        """``in_stays``: whether to search the stays too."""
+        """Whether an event other than ``dot`` has recorded this request. The request effects are
+        always searched, and the stays only with ``in_stays``."""
         stays = self._replica.state.stays
         if in_stays and any(other != dot for other in stays.dots_of_cause(request)):
             return True
@@ -549,11 +554,12 @@ class Journal:
         return (erasures(self._replica.state, new, self.used_seq),) if new else ()
 
     def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
-        """The line of a late event, whose spelling of an erased plate has no register yet, or any
-        other line that a different clock has dated before the erasure.
+        """The line without the plates that an erasure covers.
 
-        A second plate is erased with the margin of `erasures`, as at a node that had the line
-        first, because the exchange of lines does not compare readings.
+        This matters for a late event whose spelling of an erased plate has no register yet, and for
+        a line that a different clock has dated before the erasure. A second plate in a line is
+        erased with the margin of `erasures`, as at a node that had the line first, because the
+        exchange of lines does not compare readings.
         """
         state, until = self._replica.state, {}
         if line.plate is not None:
@@ -584,7 +590,8 @@ class Journal:
 
 
 def erasures(state: LotState, keys: Collection[str], upto: int) -> ErasedLines:
-    """The erasure of these erased keys from the lines up to this seq."""
+    """The order to erase the plates with these erased keys from the lines up to the seq
+    ``upto``."""
     until = tuple((key, physical_ms(state.stays.erased[key]) + CLOCKS_DIFFER_MS) for key in keys)
     all_regions = tuple(
         (key, physical_ms(time) + CLOCKS_DIFFER_MS)

@@ -26,12 +26,14 @@ from parkingd.protocol.api.commands import (
 )
 
 UNATTENDED_MS: Final = 2_000
-"""The limit of rule 3. Half: a busy node refuses clients that still wait. Double: a car that asked
-through a proxy is admitted although other nodes have taken the gate over and denied it."""
+"""How long a change without a deadline may wait before it is late (rule 3 above). If halved, a busy
+node refuses clients that still wait. If doubled, a car that asked through a proxy is admitted
+although other nodes have taken the gate over and denied it."""
 
 RECORD_MS: Final = 60_000
-"""How long a late reading waits for the node to become ready. Half: a node that needs a snapshot
-after a pause loses the reading. Double: late readings fill the request queue for longer."""
+"""How long a late reading waits for the node to become ready. If halved, a node that needs a
+snapshot after a pause loses the reading. If doubled, late readings fill the request queue for
+longer."""
 
 UNTIMED_MAX: Final = 4_096
 """When this many requests without a deadline are tracked, the expired ones are dropped."""
@@ -73,8 +75,8 @@ class LateRequests:
         return deadline_ms
 
     def after_pause(self, gap_ms: int, now: Now) -> IsLate:
-        """The test for the pending requests after a pause of this length. A request that is not a
-        reading expires at its deadline anyway."""
+        """A function that says which pending requests are late after a pause of this length. A
+        request that is not a reading expires at its deadline anyway."""
 
         def is_late(handle: int, command: Command, deadline_ms: int) -> bool:
             if now.mono_ms >= deadline_ms:

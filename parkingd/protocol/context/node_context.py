@@ -39,7 +39,7 @@ class NodeContext:
         rng: Random,
         journal_seq: int = 0,
     ) -> None:
-        """``journal_seq``: the highest seq of the journal on disk."""
+        """Create the shared parts. ``journal_seq`` is the highest seq of the journal on disk."""
         self.settings = settings
         self.replica = replica
         self.incarnation = incarnation
@@ -66,7 +66,7 @@ class NodeContext:
         self.resumed_ms: int | None = None
         """When the last pause of this process ended, in monotonic milliseconds."""
         self.paused_for_ms = 0
-        """How long that pause lasted."""
+        """How long the last pause lasted."""
         self.is_quorum_lost = False
         """The quorum has been unreachable for so long that this node must not serve gates."""
         self.quorum_confirmed_ms = 0
@@ -84,7 +84,8 @@ class NodeContext:
         """The replica id is unconfirmed, and nobody waits for an event yet: see `own_id`. A part
         that gets a request which needs an event or the owner of a gate clears this."""
         self.process = 0
-        """See `Hello.process`."""
+        """A number that distinguishes this process from others with its name: see
+        `Hello.process`."""
         self.whereabouts: dict[str, Whereabouts] = {}
         """The entries of `AddressBook`, which alone changes them."""
         self.heard_by_others: set[str] = set()
@@ -154,7 +155,8 @@ class NodeContext:
         }
 
     def attributed_to(self, by: str) -> AbstractContextManager[None]:
-        """`Replica.acting` for a reading. What the node derives from a reading has no author."""
+        """A context in which minted entries, exits and removals have the author ``by``. Other
+        events that the node derives from a reading have no author."""
         return self.replica.acting(by, (Enter, Exit, Removal))
 
     def goodbyes(self) -> dict[str, RecordedGoodbye]:
@@ -206,7 +208,7 @@ class NodeContext:
         return warning
 
     def none_alive(self, names: Collection[str]) -> Callable[[Now], bool]:
-        """The ``is_over`` of a warning about these members: none of them is alive any more."""
+        """A test for `warn` that ends a warning when none of these members is alive any more."""
         return lambda _: not any(member.name in names for member in self.members.alive())
 
     def expire_warnings(self, now: Now) -> None:

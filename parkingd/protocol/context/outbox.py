@@ -164,8 +164,8 @@ class Replies:
         self._outbox = outbox
         self._held: deque[_Held] = deque()
         self.acts: list[Callable[[], None]] | None = None
-        """While a request that needs a quorum is decided: the actions deferred until it commits.
-        None: actions run at once."""
+        """The actions that are deferred until the quorum commits the request that is being decided.
+        None outside such a decision: actions then run at once."""
         self.is_agreed = False
         """True while the replies to committed requests are delivered."""
 

@@ -36,7 +36,8 @@ from parkingd.protocol.wire.codec import (
 from parkingd.protocol.wire.messages import Handover, HandoverAck, Route, Sender
 
 ITEMS_MAX: Final = 100
-"""The records or events in one message. With the longest plates and reasons they fit a frame."""
+"""The most records or events in one message. With the longest plates and reasons they fit a
+frame."""
 
 CLOCK_ERROR_MS: Final = 5_000
 """The times in a handover are corrected if its sender's clock is off by more than this. A smaller

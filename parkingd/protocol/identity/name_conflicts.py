@@ -44,11 +44,12 @@ IN_FLIGHT_MS: Final = 500
 
 TENTATIVE_MS: Final = 1_200
 """A refusal on behalf of a holder that may have died expires after this long, which allows for two
-retries. Double: a node that restarts at another address and is then cut off misses the time of P5.
-"""
+retries. If doubled, a node that restarts at another address and is then cut off serves its gates
+later than P5 promises."""
 
 RIVAL_LINKS_MAX: Final = 16
-"""Each clone has two links to a member, and a new one after each reconnection."""
+"""How many links of refused clones are remembered for a member. Each clone has two links, and a new
+one after each reconnection."""
 
 
 class Defeat(NamedTuple):
@@ -67,7 +68,8 @@ class NameConflicts:
     def __init__(
         self, shared: NodeContext, dial: Callable[[Address, str, Now], None], now: Now
     ) -> None:
-        """``dial`` schedules a hello to an address that the named node has reported."""
+        """Begin without conflicts. ``dial`` schedules a hello to an address that the named node has
+        reported."""
         self._shared = shared
         self._dial = dial
         self._started_ms = now.mono_ms
@@ -75,7 +77,8 @@ class NameConflicts:
         self._refusers: dict[Address, tuple[str, int]] = {}
         """The nodes to which this node yields: their names, and when their refusals expire."""
         self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
-        """Name and incarnation of the processes that were refused here: the first and last time."""
+        """(name, incarnation) of each process that was refused here -> when that first and last
+        happened."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
         """The nodes that are known to run beside the holder of their name, and as of when."""
         self.is_welcomed = False
@@ -182,7 +185,8 @@ class NameConflicts:
             self._dial(Address(host, port), sender.name, now)
 
     def _yield(self, sender: Sender, defeat: Defeat, now: Now, *, is_final: bool) -> None:
-        """``is_final``: the holder is known to be running."""
+        """Stop recording and serving, because the sender refuses this node's name. ``is_final``:
+        the holder of the name is known to be running, so this node may have to exit."""
         shared = self._shared
         if not self._refusers:
             self._yielding_since_ms = now.mono_ms

@@ -50,14 +50,17 @@ MOVED = "this replica was last seen on another machine, which may still be runni
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
 
 DEFER_FROM_IDS: Final = 8
-"""With fewer old ids, starts are rare at this site, and owners for the gates matter more."""
+"""A node defers a new id only if the record has this many old ids. With fewer, starts are rare at
+this site, and it matters more that the gates get owners soon."""
 DEFER_MS: Final = 180_000
-"""Half: three machines that start a minute apart take new ids. Double: if a machine stays off and
-no car comes, gates lack an owner and background repairs wait for longer."""
+"""The longest time for which a node defers a new id. If halved, three machines that start a minute
+apart take new ids. If doubled, if a machine stays off and no car comes, gates lack an owner and
+background repairs wait for longer."""
 
 _NOBODY = ""
-"""Stands for the member that objected to the id before a restart, or that may have joined with this
-id under another name. It never confirms."""
+"""A placeholder among the members that must confirm the id, which never confirms. It stands for a
+member that objected to the id before a restart, or that may have joined with this id under another
+name."""
 
 
 class OwnId:
@@ -90,7 +93,7 @@ class OwnId:
         """A reachable node that the disk does not name may know later events of this id."""
         self._known_ids = frozenset(shared.replica.state.context.vector)
         self._stable_seq = shared.replica.own_seq
-        """A member that holds fewer events of this id cannot confirm it."""
+        """The seq of this id that a member must hold at least, in order to confirm the id."""
         head = shared.replica_id, shared.replica.own_seq
         if shared.replica.saved_values[META_CLEAN_STOP] == pack_dot(head):
             self._stable_seq = shared.replica.log.floors().get(shared.replica_id, self._stable_seq)
@@ -102,7 +105,8 @@ class OwnId:
         shared.may_defer_id = is_confirmable and has_many_ids and not shared.is_strong
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """A new id is taken as soon as the disk has what was recorded under the old one."""
+        """The present time if a new id is due and the disk has all events of the old id; otherwise
+        None."""
         is_needed = self.has_deferred and self._unconfirmed and not self._shared.may_defer_id
         is_due = is_needed or self._given_up is not None
         return now_ms if is_due and self._shared.replica.is_all_durable else None
@@ -194,7 +198,8 @@ class OwnId:
         return True
 
     def _limit_deferral(self, now: Now) -> None:
-        """Beside a member that serves gates, wait only for the replies that are on their way."""
+        """End the deferral of a new id when its time is up. If a member already serves gates, this
+        node waits only for the replies that are on their way."""
         shared = self._shared
         is_any_serving = any(member.gates is not None for member in shared.members.alive())
         until_ms = now.mono_ms + (shared.settings.amnesia_check_ms if is_any_serving else DEFER_MS)

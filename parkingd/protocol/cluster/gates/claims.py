@@ -119,7 +119,7 @@ class Claims:
         return owned
 
     def up(self) -> Iterator[Member]:
-        """Members of the lot that are not known to be dead."""
+        """The members of the lot that are alive or suspect."""
         lot = self._shared.lot
         if lot is None:
             return
@@ -136,8 +136,8 @@ class Claims:
         return has_ended
 
     def watch_owners(self, now: Now) -> list[int]:
-        """Let the failure detector track every owner about which the membership table is silent.
-        Returns since when each is tracked."""
+        """Let the failure detector track every gate owner whose state the membership table does not
+        know. Returns since when each is tracked."""
         return [
             self._failure_detector.watch_owner(*claimant(claim), now)
             for claim in filter(None, map(self.greatest, self.gates()))
@@ -145,7 +145,8 @@ class Claims:
         ]
 
     def _has_ended(self, claim: Claim) -> bool | None:
-        """What the membership table says about the claimant; None if it does not know it."""
+        """Whether the claimant's incarnation has ended, according to the membership table; None if
+        the table cannot tell."""
         shared = self._shared
         if claim.owner == shared.settings.name and not shared.has_name_conflict:
             return claim.incarnation != shared.incarnation

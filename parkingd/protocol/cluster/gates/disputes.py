@@ -20,7 +20,7 @@ MEMORY_MS: Final = 3_600_000
 """The counter ``gates_contested`` counts a gate once, until it is undisputed for this long."""
 ANNOUNCE_MS: Final = 10_000
 """How long heartbeats announce a dispute that this node has detected: links recover within seconds
-of each other. Half: a node that reconnects late may miss it."""
+of each other. If halved, a node that reconnects late may miss it."""
 RECURRENCE_MS: Final = 30_000
 """A dispute that is seen again after this long is a new one, with a new journal line. This is three
 times `ANNOUNCE_MS`, so that a late announcement is not mistaken for a new dispute."""

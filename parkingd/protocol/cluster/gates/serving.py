@@ -49,26 +49,28 @@ from parkingd.protocol.members import ALIVE
 
 GIVEN_UP_MS: Final = 2_000
 """A live owner whose heartbeats have not named its gate for this long has given it up, for example
-because of a name conflict. An owner that reports a failing disk loses its gates at once. Half: an
-owner that is only resynchronising loses gates."""
+because of a name conflict. An owner that reports a failing disk loses its gates at once. If halved,
+an owner that is only resynchronising loses gates."""
 BACK_OFF_MS: Final = 60_000
-"""Half: two nodes that take each other for dead swap a gate more often. Double: when the other node
-has died after all, the gate waits longer for a claim, unless a car asks."""
+"""How long this node leaves a gate to an owner that counts as dead but has outbid it twice. If
+halved, two nodes that take each other for dead swap a gate more often. If doubled, when the other
+node has died after all, the gate waits longer for a claim, unless a car asks."""
 UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
 UNCLAIMED_MS: Final = 500
-"""How long orphans wait for the claims of silent suspects. Half: a suspect behind a broken link
-claims the same gate more often. Double: the gates of a dead node lack an owner for longer."""
+"""How long orphans wait for the claims of silent suspects. If halved, a suspect behind a broken
+link claims the same gate more often. If doubled, the gates of a dead node lack an owner for
+longer."""
 RETRY_MS: Final = 100
 """How often the plan is checked while a release or an orphan waits, and during `POLL_FOR_MS`."""
 POLL_FOR_MS: Final = 3_000
-"""The waits of a starting node, and the wait for a silent unknown owner, end without any input. So
-the plan is checked often for this long after they begin."""
+"""For how long the plan is checked often after a wait begins. The waits of a starting node, and the
+wait for a silent unknown owner, end without any input."""
 CHECK_INTERVAL_MS: Final = 400
 """How often the plan is checked when nothing happens, because time alone may allow a move."""
 STEADY_CHECK_INTERVAL_MS: Final = 1_000
-"""The same interval while every gate has a live owner and the gates are balanced."""
+"""How often the plan is checked while every gate has a live owner and the gates are balanced."""
 
 
 class Gates:
@@ -82,7 +84,8 @@ class Gates:
         may_mint: Callable[[Now], bool],
         may_claim: Callable[[Now], bool],
     ) -> None:
-        """``may_claim`` is true once this node has exchanged with a member or is surely alone."""
+        """Begin without gates. ``may_claim`` is true once this node has exchanged with a member or
+        is surely alone."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._claims = claims
@@ -301,7 +304,7 @@ class Gates:
         return live
 
     def _owner(self, gate: int, live: dict[str, int], now: Now) -> tuple[str | None, bool]:
-        """(the node that has the gate or is about to get it, whether the gate is an orphan)."""
+        """The node that has the gate or is about to get it, and whether the gate is an orphan."""
         if gate in self._claims.unseen:
             return self._claims.unseen.owner(gate), False
         claim = self._claims.greatest(gate)
@@ -492,7 +495,8 @@ class Gates:
         )
 
     def _has_quorum(self, now: Now) -> bool:
-        """In the mode `strong`, whether the missing owners are partitioned away, not this node.
+        """Whether this node still reaches the etcd quorum, which shows that the missing owners are
+        cut off, and not this node. Always true outside the mode `strong`.
 
         A quorum must respond after the owners have disappeared. If the quorum itself was lost for a
         while, the owners may regain it at the same moment and keep serving their gates.

@@ -23,8 +23,8 @@ from parkingd.protocol.members import Member
 
 UNNAMED_MS: Final = 2_000
 """A live member with an unseen claim has given the gate up if its heartbeats have not named the
-gate for this long. Half: a claim that waits for a slow disk is overtaken. Double: the gate or its
-barrier stays shut for 4 s."""
+gate for this long. If halved, a claim that waits for a slow disk is overtaken. If doubled, the gate
+or its barrier stays shut for 4 s."""
 
 
 @dataclass(slots=True)
@@ -44,8 +44,8 @@ class UnseenClaims:
     def __init__(
         self, claim: Callable[[int], Claim | None], up: Callable[[], Iterator[Member]]
     ) -> None:
-        """``claim`` returns the greatest local claim to a gate, and ``up`` the members that are not
-        known to be dead."""
+        """Begin without unseen claims. ``claim`` returns the greatest local claim to a gate, and
+        ``up`` the members that are not known to be dead."""
         self._claim = claim
         self._up = up
         self._named: dict[int, NamedClaim] = {}

@@ -13,7 +13,8 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
 
 PAUSE_MAX: Final = 2 * DAY
-"""If the horizon has stood still for longer under `count listed`, later marks may be gone."""
+"""How far the horizon may have fallen behind under `count listed` and still be used. If it has
+stood still for longer, marks after it may be gone."""
 
 
 def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) -> None:
@@ -41,8 +42,8 @@ def before_first_loop(shared: NodeContext, now: Now) -> None:
 
 
 def after_upgrade(shared: NodeContext, now: Now) -> list[Setting]:
-    """The migration of a lot that had `count likely` under version 0.3.0. For a day, its count has
-    the effect of a count by hand."""
+    """The register write that starts the estimate in a lot that had `count likely` under version
+    0.3.0; empty for any other lot. For a day, the old count acts as a count by hand."""
     state = shared.replica.state
     if state.metadata.rule(COUNT) != LIKELY or not _may_start(shared):
         return []

@@ -32,13 +32,14 @@ from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.protocol.wire.messages import Address, Hello, Sender
 
 HANDSHAKE_WAIT_FACTOR = 2
-"""A candidate in handshake delays the founding by at most this many windows in all."""
+"""A candidate in handshake extends the wait before a founding to at most this many windows."""
 
 SEARCH_MS_MIN = 3_000
 """No request ends the search sooner than this after the node's start."""
 
 REQUEST_MARGIN_MS = 1_750
-"""The time that a waiting request is left for the founding, the gate claims and its own commit."""
+"""The search ends this long before the deadline of a waiting request. That leaves time for the
+founding, the gate claims and the request's own commit."""
 
 CONTACT_MS = 500
 """The time for a node to respond to a hello, or to announce the lot that it has founded."""
@@ -159,8 +160,9 @@ class Founding:
         return at_ms >= earliest_ms and any(at_ms >= it - REQUEST_MARGIN_MS for it in deadlines_ms)
 
     def on_pause(self, gap_ms: int) -> None:
-        """Extend both waits by the pause, in which this node could hear nobody. Its first part
-        counts, so that the waits end even on a machine that stalls all the time."""
+        """Extend the search for a lot, and the wait for its state, by a pause in which this node
+        could hear nobody. The first part of the pause still counts as waiting, so that the waits
+        end even on a machine that stalls all the time."""
         gap_ms -= self._shared.settings.pause_guard_ms
         if self._orphan_ms is not None:
             self._orphan_ms += gap_ms

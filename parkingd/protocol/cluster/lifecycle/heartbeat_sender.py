@@ -26,8 +26,8 @@ learns which gates this node serves."""
 CLOCK_MOVED_MS: Final = 500
 """A wall clock step greater than this counts as an update."""
 COMMIT_OVERDUE_MS: Final = 1_000
-"""Members are told of events that have waited this long for the disk. Half: a slow memory card
-makes them restamp second readings. Double: a car can leave and return before they are told."""
+"""Members are told of events that have waited this long for the disk. If halved, a slow memory card
+makes them restamp second readings. If doubled, a car can leave and return before they are told."""
 
 
 class HeartbeatSender:
@@ -52,11 +52,11 @@ class HeartbeatSender:
         self._published: Heartbeat | None = None
         """The last heartbeat that was published."""
         self._clock_ms = 0
-        """The wall clock minus the monotonic clock at that time."""
+        """The wall clock minus the monotonic clock when the last heartbeat was published."""
         self._repeats_left = 0
         """The number of upcoming heartbeats that are published regardless of their content."""
         self._uncommitted: deque[tuple[ReplicaId, int, int]] = deque()
-        """The dots of own events that heartbeats found uncommitted, each with that time."""
+        """The own events that were not committed when a heartbeat was sent, the oldest first."""
 
     def tick(self, now: Now) -> None:
         """Send a heartbeat if one is due."""

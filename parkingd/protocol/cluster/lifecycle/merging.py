@@ -48,20 +48,20 @@ from parkingd.protocol.wire.messages import Hello, Sender
 
 TOGETHER_MS: Final = 600_000
 """Lots that merge within this time, as when a switch comes back, are compared as they were before
-the first merge. Half: when three lanes start in turn, the last, which had to check its disk, is
-compared with the merged lot of the other two. Double: two spare machines that arrive in turn are
-treated as one merge for longer."""
+the first merge. If halved, when three lanes start in turn, the last, which had to check its disk,
+is compared with the merged lot of the other two. If doubled, two spare machines that arrive in turn
+are treated as one merge for longer."""
 
 
 UNSURE_MS: Final = 5_000
 """How long a node keeps its pre-merge state after a member names an unknown replica. That replica
 may have joined this lot through that member, or may bring its own lot, which this node will hear of
-shortly. Half: a slow exchange takes longer than this. Double: events that were recorded in the
-meantime are ignored for longer."""
+shortly. If halved, a slow exchange takes longer than this. If doubled, events that were recorded in
+the meantime are ignored for longer."""
 
 JOINS_MS: Final = 1_000
-"""How long a merge waits for the joins of the other lot. Half: more merges weigh the lots without
-them. Double: a value of the lighter lot may be in force for longer."""
+"""How long a merge waits for the joins of the other lot. If halved, more merges weigh the lots
+without them. If doubled, a value of the lighter lot may be in force for longer."""
 
 
 class NewReplica(NamedTuple):
@@ -251,12 +251,13 @@ class LotMerge:
         self._shared = shared
         self._may_write = may_write
         self._before: PreMergeState | None = None
-        """None unless another lot or an unknown replica appeared recently."""
+        """The lot as it was before a merge; None unless another lot or an unknown replica appeared
+        recently."""
         self._is_postponed = False
         self._first_lot: bytes | None = None
         self._neutral_until_ms = 0
-        """A node that meets two lots before it has a record belongs to neither, and its first
-        snapshot may mix their members. It leaves the merge to the others."""
+        """Until when this node leaves merges to the others. A node that meets two lots before it
+        has a record belongs to neither, and its first snapshot may mix their members."""
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Handle a hello. Must be called before any event from its sender is applied."""
@@ -319,7 +320,7 @@ class LotMerge:
         self._warn_of_access(before, now)
 
     def tick(self, now: Now) -> None:
-        """Reconcile if that has waited for the joins of the other lot."""
+        """Run `reconcile` again if it was postponed until the joins of the other lot arrive."""
         if self._is_postponed:
             self.reconcile(now)
 

@@ -18,7 +18,8 @@ class OwnGoodbye:
     """Keeps this node's goodbye in the record up to date."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
-        """``may_mint`` must be false while the node is leaving."""
+        """Find out whether this process starts without a share. ``may_mint`` must be false while
+        the node is leaving."""
         self._shared = shared
         self._may_mint = may_mint
         is_waiting = bool(shared.replica.saved_values[META_AWAITS_SHARE])

@@ -11,7 +11,7 @@ from parkingd.protocol.context.node_context import NodeContext
 
 
 class OwnLevel:
-    """Keeps the register of this replica id up to date."""
+    """Keeps the level register of this node's replica id up to date."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared

@@ -30,7 +30,7 @@ SOURCE: Final = "memory"
 """The source name of the address book in the candidate list, like ``mdns`` and ``static``."""
 
 ADDRESSES_MAX: Final = HELLO_PEERS_MAX
-"""One address for each member of the largest cluster."""
+"""The size of the book: one address for each member of the largest cluster."""
 
 
 class AddressBook:
@@ -41,7 +41,7 @@ class AddressBook:
         self._entries = shared.whereabouts
         self._entries |= unpack_address_book(shared.replica.saved_values[META_ADDRESS_BOOK])
         self._released: frozenset[ReplicaId] = frozenset()
-        """The replicas that were not being waited for at the last `tick`."""
+        """The value of `LotMetadata.released` at the last `tick`."""
 
     def candidates(self) -> Iterator[Candidate]:
         """Every address, as a discovery source would propose it."""

@@ -21,12 +21,13 @@ from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, Member
 from parkingd.protocol.wire.messages import Whereabouts
 
 CONNECT_MS: Final = 10_000
-"""Nodes that start together need a few seconds to connect. Half: a member that boots a little
-later, or whose cable is moved to another port, causes a warning."""
+"""How long a member may be silent before it counts as missing. Nodes that start together need a few
+seconds to connect. If halved, a member that boots a little later, or whose cable is moved to
+another port, causes a warning."""
 
 STOPPED_MS: Final = 3_600_000
 """A member that was stopped cleanly and stays away for this long is missing: a UPS also stops a
-machine cleanly. Half: the replacement of a machine causes a warning."""
+machine cleanly. If halved, the replacement of a machine causes a warning."""
 
 
 class Unreached(NamedTuple):

@@ -29,9 +29,9 @@ _SILENT = (SUSPECT, DEAD)
 _UNREACHED = (STATE_TRYING, LinkFailure.REFUSED.value, LinkFailure.TIMEOUT.value)
 
 TURN_HELLOS: Final = 5
-"""The hellos that a candidate gets in its turn while others are queued; they take 8 s. Half: 2 s,
-and a node that starts slowly is missed until its next turn. Double: a turn takes 30 s, because of
-the backoff."""
+"""The hellos that a candidate gets in its turn while others are queued; they take 8 s. If halved, a
+turn takes 2 s, and a node that starts slowly is missed until its next turn. If doubled, a turn
+takes 30 s, because of the backoff."""
 
 
 @dataclass(slots=True)
@@ -50,7 +50,8 @@ class CandidateEntry:
     last_hello_ms: int = 0
     """When the last hello was sent, in monotonic milliseconds."""
     dialled: bool = True
-    """False if the source reports that the node has another cluster, cookie or version."""
+    """Whether hellos are sent to this address. They are not if the source reports that the node has
+    another cluster, cookie or version."""
     origin: str = ""
     """The source's query and its result."""
 
@@ -61,7 +62,7 @@ class Candidates:
     def __init__(
         self, shared: NodeContext, book: AddressBook, send_hello: Callable[[Address, Now], None]
     ) -> None:
-        """``send_hello`` sends a hello to an address."""
+        """Begin with an empty table. ``send_hello`` sends a hello to an address."""
         self._shared = shared
         self._book = book
         self._send_hello = send_hello
@@ -74,7 +75,7 @@ class Candidates:
         self._has_changed = False
         """The table or a member has changed since the last scan by `send_due_hellos`."""
         self._lot = shared.lot
-        """This node's lot at that scan."""
+        """This node's lot at the last scan."""
 
     # --- input from discovery and gossip -------------------------------------------------
 
@@ -200,7 +201,8 @@ class Candidates:
 
     @property
     def is_any_unreached(self) -> bool:
-        """Whether an address may hide a node of this cluster that is not a member."""
+        """Whether an address that has not responded may belong to a node of this cluster that is
+        not a member."""
         get, name = self._shared.members.get, self._shared.settings.name
         return any(
             it.dialled and it.state in _UNREACHED and it.name != name and not get(it.name or "")

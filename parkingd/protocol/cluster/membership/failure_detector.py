@@ -50,8 +50,8 @@ REFUSAL_FRESH_MS: Final = 1_000
 PROBE_INTERVAL_MS: Final = 200
 """The interval between probes of a member that is reported to refuse connections."""
 ROLL_CALL_TIMEOUT_MS: Final = 500
-"""A member that has not responded to a roll call within this time is suspected. Half: a busy node
-is suspected and has to refute. Double: no time is left to refute."""
+"""A member that has not responded to a roll call within this time is suspected. If halved, a busy
+node is suspected and has to refute. If doubled, no time is left to refute."""
 
 
 class FailureDetector:
@@ -65,7 +65,7 @@ class FailureDetector:
         self.calls = 0
         """The greatest roll call number that this node has issued or received."""
         self._roll_call_ms = 0
-        """When that roll call began here."""
+        """When the latest roll call began at this node."""
         self._deaths: dict[str, list[int]] = {}
         self._claimants: set[str] = set()
         """The dead members of which a claim has arrived since the last check."""

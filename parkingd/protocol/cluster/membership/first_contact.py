@@ -20,8 +20,8 @@ from parkingd.protocol.context.node_context import NodeContext
 
 ALONE_MS: Final = 10_000
 """A node that finds only itself at the configured addresses for this long is meant to run alone.
-Less: a source may still be in its first round, or the first of several nodes may conclude that it
-is the only one."""
+With a shorter time, a source may still be in its first round, or the first of several nodes may
+conclude that it is the only one."""
 
 _CONFIGURED_SOURCES: Final = ("static", "srv")
 """The sources whose addresses the operator has configured."""

@@ -19,7 +19,7 @@ from parkingd.protocol.values.limits import BEATS_EVERY_MAX
 
 WATCHER_EXCLUSION_MS: Final = 30_000
 """How long a watcher that has wrongly suspected this node is replaced: the link to it may work in
-one direction only. Half: such a watcher causes two false suspicions a minute."""
+one direction only. If halved, such a watcher causes two false suspicions a minute."""
 
 
 class HeartbeatThinning:

@@ -45,7 +45,7 @@ class OutdatedNodes:
         self.tick(now)
 
     def tick(self, now: Now) -> None:
-        """Update the warnings. One ends when its node is silent, or has become a member."""
+        """Update the warnings. A warning ends when its node is silent, or has become a member."""
         if not self._heard:
             return
         admitted_ms = {it.name: it.alive_since_ms for it in self._shared.members.alive()}

@@ -43,8 +43,8 @@ from parkingd.protocol.wire.messages import (
 GOSSIP_INTERVAL_MS: Final = 10_000
 """How often a node gossips its member list to one random member. The first hellos carry the list
 too, but they may be lost, and two members that join at the same moment are not in each other's
-list. Half: two members that only a third one knows connect after 5 s instead of 10 s. Double: half
-as many hellos between nodes that already know each other."""
+list. If halved, two members that only a third one knows connect after 5 s instead of 10 s. If
+doubled, nodes that already know each other exchange half as many hellos."""
 REFUSED_BY_MEMBERS = "a member of version 0.1.0 has decommissioned this replica"
 
 PREDECESSORS_MAX: Final = 8
@@ -82,7 +82,7 @@ class Peering:
         self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
         self.outdated = OutdatedNodes(shared, self.table)
         self._shared_ids: set[ReplicaId] = set()
-        """See `Hello.is_id_shared`."""
+        """The replica ids that this node has seen on two machines: see `Hello.is_id_shared`."""
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
@@ -166,8 +166,8 @@ class Peering:
                 self._shared.outbox.send(member.link, hello)
 
     def greet_stranger(self, route: Route, name: str, now: Now) -> None:
-        """Answer a pull with a hello if no address of its sender is known. The sender takes this
-        process for a predecessor with the same incarnation, and so sends no hello by itself."""
+        """Answer a pull with a hello if no address of its sender is known. The sender mistakes this
+        process for an earlier one with the same incarnation, and so sends no hello by itself."""
         is_known = any(it.address.host == route.host for it in self.table.entries)
         if not is_known and name != self._shared.settings.name:
             hello = self._hello(now, answer=False, to=Address(route.host, 0), name=name)
@@ -259,7 +259,8 @@ class Peering:
             self._shared_ids.add(sender.replica)
 
     def _is_one_machine(self, host: str, other: str) -> bool:
-        """Discovery finds a node of this machine both on loopback and at the machine's address."""
+        """Whether two hosts are known to be the same machine. Discovery finds a node of this
+        machine both on loopback and at the machine's address."""
         own, _ = host_and_port(self._shared.advertised or "")
         return host == other or {host, other} <= {own, "127.0.0.1", "::1"}
 

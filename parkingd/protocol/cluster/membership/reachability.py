@@ -29,12 +29,12 @@ from parkingd.protocol.wire.messages import Address, Route, Unreachable
 
 CHECK_MS: Final = 100
 SUBSCRIBE_MS: Final = 500
-"""The time for the first publication of a new member. Half: most subscriptions over a mobile
-network take longer. Double: the member is suspected first."""
+"""The time for the first publication of a new member. If halved, most subscriptions over a mobile
+network take longer. If doubled, the member is suspected first."""
 RENEW_MS: Final = 500
 LEASE_MS: Final = 3_000
-"""How long an `Unreachable` counts, and how long after its last message a member counts as
-heard."""
+"""How long an `Unreachable` report stays valid. A member also counts as heard for this long after
+its last message."""
 REDIAL_MS: Final = 5_000
 """The interval of the hellos to an address that cannot be reached."""
 WARN_MS: Final = 5_000
@@ -132,8 +132,9 @@ class Reachability:
         return warning._replace(witnesses=(member.name,))
 
     def _with_others(self, report: Unreachable, member: Member, now: Now) -> Unreachable:
-        """Add the members to which the receiver may have no link. It could never discard a
-        tombstone without knowing what they have on disk."""
+        """Add to the report the members to which its receiver may have no link, and the durable
+        vector of one of them in turn. The receiver could never discard a tombstone without knowing
+        what they have on disk."""
         shared = self._shared
         others = [m for m in shared.members.alive() if m.reach.return_route and m is not member]
         report = report._replace(others=tuple(m.name for m in others[:HELLO_PEERS_MAX]))

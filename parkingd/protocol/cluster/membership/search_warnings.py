@@ -23,7 +23,8 @@ from parkingd.protocol.cluster.membership.first_contact import FirstContact
 from parkingd.protocol.context.node_context import NodeContext
 
 WARN_AFTER_MS: Final = 10_000
-"""Nodes that start together, and a member that restarts, need a few seconds to connect."""
+"""How long a cause must last before its warning is raised. Nodes that start together, and a member
+that restarts, need a few seconds to connect."""
 CHECK_INTERVAL_MS: Final = 1_000
 NAMES_MAX: Final = 3
 """The number of names that a warning lists. The rest are only counted."""

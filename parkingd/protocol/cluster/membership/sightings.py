@@ -19,8 +19,9 @@ from parkingd.protocol.values.limits import SIGHTINGS_MAX
 from parkingd.protocol.wire.messages import Sighting
 
 FRESH_MS: Final = 1_750
-"""How long a heartbeat shows that its sender runs. Each link adds up to one heartbeat interval to
-its age. Half: the ends of a chain of five take each other for dead. Double: P5 is missed."""
+"""For how long a heartbeat proves that its sender runs. Each link adds up to one heartbeat interval
+to its age. If halved, the ends of a chain of five nodes declare each other dead. If doubled, a
+failover takes longer than P5 promises."""
 
 
 class Sightings:

@@ -29,8 +29,8 @@ off periods of this length. Without the gaps, two nodes would keep each other's 
 ever."""
 HEARD_MS: Final = 5_000
 """An unknown node counts as alive for this long after a message from it. Only its requests arrive
-here, not its heartbeats: in a lot of two nodes, up to 2.4 s apart. Half: the node is declared dead
-after one lost request."""
+here, not its heartbeats: in a lot of two nodes, up to 2.4 s apart. If halved, the node is declared
+dead after one lost request."""
 EXPIRY_MS: Final = 15_000
 """An unknown node is dropped when no claim or suspicion has named it for this long."""
 
