@@ -78,7 +78,8 @@ class CarRepairs:
         self._shared = shared
 
     def perform(self, command: Correct | CorrectToExit | Remove, now: Now) -> Outcome:
-        """As `Recording.perform`."""
+        """Validate a correction or a removal, and mint its events. The caller sends the returned
+        response once they are on disk."""
         match command:
             case Correct():
                 return self._correct(command, now)

@@ -62,7 +62,7 @@ WARNING_TOO_OLD: Final = "too_old"
 """Entries were skipped because the exit marks of their period have been collected."""
 WARNING_FUTURE_EXIT: Final = "future_exit"
 FUTURE_MS: Final = 60_000
-"""An exit that is further ahead of the clock causes that warning."""
+"""An exit that is further ahead of the clock than this causes `WARNING_FUTURE_EXIT`."""
 
 BATCH_GAP_MS: Final = 10_000
 """Batches that are further apart than this belong to different imports."""
@@ -95,7 +95,7 @@ class _Result:
         self._skipped: dict[_Skipped, list[int]] = defaultdict(list)
 
     def add(self, row: ImportRow, outcome: _Skipped | RowFailure | None) -> None:
-        """None: the row was recorded."""
+        """Count the outcome of one row. None means that the row was recorded."""
         if outcome is None:
             self.accepted += 1
         elif isinstance(outcome, _Skipped):
@@ -146,8 +146,11 @@ class _UnreadableCars:
         self._entered.append(key)
 
     def key_of_exit(self, row: ImportRow) -> str | None:
-        """The car that has been inside longest, as for `exit`; None if the exit is known. A row
-        with an entry time is a stay of its own, unless a car entered at that time."""
+        """The key of the car that leaves in this row; None if the exit is already known.
+
+        As for `exit`, it is the unreadable car that has been inside longest. A row with an entry
+        time is a stay of its own, unless a car entered at that time.
+        """
         assert row.left_ms is not None
         effect = self._stays.request_effect(row.request)
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
@@ -234,7 +237,8 @@ class Importer:
         return result.finished()
 
     def _legacy_imports(self, now: Now) -> LegacyImports:
-        """The index for this import. Its batches share one."""
+        """The index of the rows that version 0.1.0 has imported. The batches of one import share
+        it."""
         if self._legacy is None or now.mono_ms - self._last_batch_ms > BATCH_GAP_MS:
             self._legacy = LegacyImports(self._shared.replica.state.stays)
             self._readings = {}
@@ -431,8 +435,9 @@ class Importer:
     # behind, and that the local readings happened after that row.
 
     def _inside(self, plate: str, physical_ms: int) -> tuple[Stay, ...]:
-        """The visible stays, or else those that are hidden only until clock repair: by an exit
-        that is ahead of this clock, or that got this clock's time instead of its own."""
+        """The visible stays of this plate. If there are none, the stays that clock repair may make
+        visible: the exit that hides them is ahead of this clock, or got this clock's time instead
+        of its own."""
         replica = self._shared.replica
         stays, intended_ms = replica.state.stays, replica.intended_times_ms
         if visible := stays.visible(plate):

@@ -24,8 +24,9 @@ _Lane: TypeAlias = tuple[int, bool]
 
 
 class LastCars:
-    """One node's view. Times are monotonic milliseconds. Readings whose times differ by less than
-    the tolerated spread of the clocks count in the order of their arrival."""
+    """The last car of each gate and direction, as one node knows it. Times are monotonic
+    milliseconds. Readings whose times differ by less than the tolerated spread of the clocks count
+    in the order of their arrival."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
@@ -33,7 +34,7 @@ class LastCars:
         self._latest: dict[_Lane, tuple[str, int]] = {}
         """The plate and the time of the latest car."""
         self._earlier: dict[_Lane, str] = {}
-        """The last reported plate among the cars that are earlier than that one."""
+        """The last reported plate among the cars that are earlier than the latest car."""
 
     def before(self, gate: int, read_ms: int, *, came: bool) -> str | None:
         """The plate of the car that precedes a reading at this time."""

@@ -36,12 +36,12 @@ from parkingd.protocol.replica.saved_values import META_POSTPONED, pack_intended
 from parkingd.protocol.values import removals
 
 WAIT_MS: Final = 5_000
-"""How long a node has to restamp its records, once all members agree on the time. Half: a guess may
-replace the true time. Double: a car is listed wrongly for longer."""
+"""How long a node has to restamp its records, once all members agree on the time. If halved, a
+guess may replace the true time. If doubled, a car is listed wrongly for longer."""
 
 WAIT_MS_MAX: Final = 60_000
-"""How long a decision waits for an absent member or a wrong clock. Half: a member that restarts
-cannot restamp its entry in time. Double: a car that has left is shown for longer."""
+"""How long a decision waits for an absent member or a wrong clock. If halved, a member that
+restarts cannot restamp its entry in time. If doubled, a car that has left is shown for longer."""
 
 
 class _Postponed(NamedTuple):
@@ -53,7 +53,8 @@ class _Postponed(NamedTuple):
     time: HybridTime
     """The timestamp of the reading's event."""
     read_ms: int | None
-    """None: a client gave the time, so it does not change with this node's clock."""
+    """When the car was read; None if a client gave the time, which then does not change with this
+    node's clock."""
     recorded_ms: int
     is_restored: bool = False
     """An earlier process recorded the reading, so its time may be that of a wrong clock."""
@@ -142,7 +143,7 @@ class LateReadings:
             self._save([reading])
 
     def tick(self, now: Now) -> None:
-        """Call this once a second."""
+        """Decide the postponed readings whose wait is over. Call this once a second."""
         if self._inherited:
             self._restore(now)
         if self._is_unsettled(now):
@@ -205,7 +206,8 @@ class LateReadings:
             shared.replica.mint(removals.discard(plate, open_dots(copies)), physical_ms)
 
     def _backdate(self, mark: Mark, at: HybridTime) -> None:
-        """Restamp a future exit to before a reading, by the clock of any member."""
+        """Restamp an exit from the future, so that it precedes the time ``at`` on the clock of
+        every member."""
         shared = self._shared
         left_ms = hybrid.physical_ms(at) - shared.settings.clock_spread_ms_max
         event = shared.replica.mint_at(restamped_exit(mark), hybrid.from_ms(max(1, left_ms)))

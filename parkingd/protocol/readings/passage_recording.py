@@ -41,7 +41,7 @@ _NOT_NEW: Final = frozenset({WARNING_READ_AGAIN, WARNING_REPEATED, WARNING_SUPER
 
 
 class PassageRecording:
-    """The messages about cars at gates without admission."""
+    """Records the messages about cars that need no admission."""
 
     def __init__(
         self, shared: NodeContext, recording: Recording, waiting_cars: WaitingCars
@@ -51,8 +51,8 @@ class PassageRecording:
         self._waiting_cars = waiting_cars
 
     def perform(self, command: Reading, now: Now) -> Outcome | None:
-        """Decide and mint. None: the events so far are drafts, and the command has to be performed
-        again when the quorum has confirmed them."""
+        """Record a reading, and return its response. None means that the events so far are drafts,
+        and the command must be performed again when the quorum has confirmed them."""
         outcome, shared = self._perform(command, now), self._shared
         if not isinstance(outcome, Entry | Exit):
             return outcome
@@ -100,7 +100,8 @@ class PassageRecording:
         return command.time_ms or self._shared.event_time_ms(now) - late_ms
 
     def _record(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
-        """Record the next leg. One that replaces another directly follows it in time."""
+        """Record the next leg of a passage. A leg that replaces another gets the time just after
+        it."""
         command = replace(command, request=placed.next_id)
         if (replaced := placed.leg) is None:
             return self._recording.perform(command, now)

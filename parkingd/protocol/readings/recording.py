@@ -100,8 +100,9 @@ WARNING_UNKNOWN_GATE = "unknown_gate"
 WARNING_UNREADABLE = "unreadable"
 
 LATE_MS: Final = 500
-"""An older reading is recorded as of its arrival. If halved, a busy node backdates ordinary
-readings, which is slower. If doubled, a late exit may end the stay of a car that has come back."""
+"""A reading that has waited longer than this is recorded with the time of its arrival. If halved, a
+busy node backdates ordinary readings, which is slower. If doubled, a late exit may end the stay of
+a car that has come back."""
 
 ARRIVAL_ERROR_MS: Final = 20
 """The time of an arrival may be early by this much, because the kernel counts in ticks."""
@@ -128,7 +129,8 @@ class Recording:
         self._rereads = rereads
 
     def perform(self, command: CarChange, now: Now) -> Outcome:
-        """Decide and mint. The caller sends the returned response once the event is on disk."""
+        """Validate a change of cars, and mint its events. The caller sends the returned response
+        once they are on disk."""
         outcome = self._perform(command, now)
         hand_counts.note_change(self._shared, now)
         return outcome
@@ -315,8 +317,8 @@ class Recording:
     def _duplicate_exit(
         self, plate: str, alike: Mark | None, command: RecordExit, at: HybridTime | None, now: Now
     ) -> Exit | None:
-        """If this reading duplicates an earlier exit, the response of that exit. ``alike``: see
-        `WaitingCars.exit`."""
+        """If this reading duplicates an earlier exit, the response of that exit. ``recent_exit`` is
+        the exit that the gate has just recorded for this car or a look-alike."""
         stays, plausible = self._shared.replica.state.stays, self._latest_plausible(command, now)
         marks = [mark for mark in stays.marks_of(plate) if not is_withdrawn(stays, mark)]
         if at is None or command.time_ms is None:
@@ -362,8 +364,9 @@ class Recording:
     def _may_be_later_visit(
         self, known: Stay | Mark | None, at: HybridTime | None, now: Now
     ) -> bool:
-        """Whether the fast clock of another node may have stamped this record after a backdated
-        reading. As a second reading, that would move the record into an earlier visit."""
+        """Whether this record may be later than a backdated reading, because another node's fast
+        clock has stamped it. Treating the reading as a second one would then move the record into
+        an earlier visit."""
         shared = self._shared
         return (
             known is not None
@@ -480,8 +483,9 @@ class Recording:
 
 
 def backdating_ms(shared: NodeContext, command: Reading, now: Now) -> int:
-    """How long before now a reading without a time of its own is recorded. Its arrival is taken by
-    the fastest clock that stamps events, so that it follows every event that preceded it."""
+    """By how much a reading without a time of its own is backdated. Its arrival is measured on the
+    fastest clock that stamps events, so that the reading sorts after every event that preceded
+    it."""
     age_ms = 0 if command.asked_ms is None else now.mono_ms - command.asked_ms
     if age_ms <= LATE_MS:
         return 0

@@ -101,7 +101,8 @@ class Rereads:
         may_lack_events: Callable[[], bool],
         may_miss_cars: Callable[[], bool],
     ) -> None:
-        """The arguments are the methods of `Readiness` with these names."""
+        """Begin without readings. The callbacks are the methods of `Readiness` with the same
+        names."""
         self._shared = shared
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
@@ -124,7 +125,8 @@ class Rereads:
         self._note((plate, gate, came), read_ms)
 
     def note_if_distinct(self, plate: str, gate: int, now: Now) -> bool:
-        """`note` for an entry, but only returns False if there may be `recent_similar_plates`."""
+        """Note an entry and return True, unless the gate may just have read a similar plate. In
+        that case, note nothing and return False."""
         form, before = folded(plate), self._recent_entries[gate]
         for other in near(form, before):
             if plate_distance(plate, other):

@@ -19,8 +19,9 @@ from parkingd.protocol.context.node_context import NodeContext
 
 
 def latest_slow_time(shared: NodeContext, now: Now) -> HybridTime:
-    """The latest time that a slow clock may have stamped: the clock of a member or the cluster
-    time, also before a recent jump. 0: no such clock is known."""
+    """The latest time that a slow clock may have stamped; 0 if no slow clock is known. This
+    considers the clocks of the members and the cluster time, also as they were before a recent
+    jump."""
     offsets_ms: list[int] = []
     for member in shared.members.all():
         offsets_ms += member.possible_offsets_ms(shared.resumed_ms)

@@ -28,7 +28,8 @@ def track_batch(
     batch: Sequence[Track],
     now: Now,
 ) -> list[Outcome]:
-    """Decide and mint. The caller sends the returned responses once the events are on disk."""
+    """Record a batch of entries, and return their responses in order. The caller sends them once
+    the events are on disk."""
     new = NewCars(shared.replica, shared.event_time_ms(now))
     recent_ms = now.mono_ms - LATE_MS
     state = shared.replica.state

@@ -45,7 +45,8 @@ class WaitingCars:
     def entry(
         self, plate: str, gate: int, read: Now, earlier: Earlier, *, waits: bool = False
     ) -> Stay | None:
-        """The stay of which this is a second reading. ``waits``: it was read at a barrier."""
+        """The stay of the car that this reading shows again; None if the car is new. ``waits``: the
+        car was read at a barrier, where it waits."""
         stays, rereads = self._shared.replica.state.stays, self._rereads
         for named in stays.visible(earlier.key) if earlier.key else ():
             is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
@@ -67,7 +68,8 @@ class WaitingCars:
         return stay if rereads.is_duplicate(stay, gate, read, came=True, ms=within_ms) else None
 
     def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
-        """Whether the list of known plates says so: it denies the new plate, or has both."""
+        """Whether the list of known plates shows that these are two cars: it denies ``plate``, or
+        both plates have an entry in effect."""
         state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
         rights = state.rights_of(plate, now_ms)
         return rights.is_blocked or bool(
@@ -75,7 +77,8 @@ class WaitingCars:
         )
 
     def is_better(self, plate: str, stay: Stay, now: Now) -> bool:
-        """Whether a second reading corrects the first: it alone is readable, or a known plate."""
+        """Whether a second reading corrects the plate of the stay: the first reading was
+        unreadable, or the second is a known plate."""
         if plate == stay[PLATE] or is_unreadable(plate):
             return False
         rights = self._shared.replica.state.rights_of(plate, self._shared.event_time_ms(now))
@@ -112,8 +115,8 @@ class WaitingCars:
         return mark if self._rereads.is_duplicate(mark, gate, read, came=False) else None
 
     def spellings(self, plate: str | None, gate: int, read_ms: int) -> list[str]:
-        """The keys under which the gate may just have recorded this car; None: unreadable.
-        ``read_ms``: the monotonic time of the reading."""
+        """The keys under which the gate may just have recorded this car. ``plate`` is None if it is
+        unreadable, and ``read_ms`` is the monotonic time of the reading."""
         last = [self._rereads.last_cars.before(gate, read_ms, came=came) for came in (True, False)]
         if plate is None:
             return [it for it in last if it is not None and is_unreadable(it)]

@@ -24,7 +24,8 @@ from parkingd.protocol.values import removals
 
 STEP_MARKS_MAX: Final = 2_000
 STEP_REMOVALS_MAX: Final = 200
-"""The marks that one step passes, and the stays that it removes. One step is taken each second."""
+"""The most marks that one step passes, and the most stays that it removes. One step is taken each
+second."""
 
 
 class HorizonSteps:
@@ -54,8 +55,9 @@ class HorizonSteps:
         return _settle(selection, end_of_ms(min(target, _step_limit(selection.history))))
 
     def _replacement(self, present: HybridTime, now: Now) -> list[Setting | Removal]:
-        """Replace a future horizon once the present time has lasted. If that time is the wrong one,
-        the earlier horizon subtracts the settled exits a second time."""
+        """The write that replaces a horizon in the future, once the present time has lasted for
+        `LASTING_MS`. The wait matters: if the present time is the wrong one, the earlier horizon
+        subtracts the settled exits a second time."""
         if self._ahead_since_ms is None:
             self._ahead_since_ms = now.mono_ms
         has_lasted = now.mono_ms - self._ahead_since_ms >= LASTING_MS

@@ -33,7 +33,7 @@ START_MS: Final = 60_000
 """How long after its start a node waits for absent members before it advances the horizon."""
 
 REMOVALS_MAX: Final = 100
-"""The stays that are removed in one second."""
+"""The most stays that are removed in one second."""
 
 
 class DerivedEvents:
@@ -124,7 +124,7 @@ class DerivedEvents:
 
 
 def _counting_since(metadata: LotMetadata) -> HybridTime:
-    """Since when stays stop counting as they do now. So neither an upgrade nor a change of the
-    settings removes a stay at once."""
+    """When the rules by which stays stop counting last changed. The wait for a removal starts no
+    earlier, so neither an upgrade nor a new setting removes a stay at once."""
     events = filter(None, map(metadata.setting_event, (COUNT, STAY_HOURS, ESTIMATING)))
     return max(it.time for it in events)

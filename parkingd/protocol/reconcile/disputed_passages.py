@@ -33,8 +33,8 @@ from parkingd.protocol.values import removals
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 SEARCHED_MAX: Final = 1_000
-"""The stays that one tick examines. If halved, a large lot counts such a car twice for twice as
-long. If doubled, each tick of a busy node delays its requests longer."""
+"""The number of stays that one tick examines. If halved, a large lot counts such a car twice for
+twice as long. If doubled, each tick of a busy node delays its requests longer."""
 
 
 class DisputedPassages:
@@ -75,7 +75,7 @@ class DisputedPassages:
         self._unchecked, self._may_have_later_legs = None, True
 
     def tick(self, now: Now) -> None:
-        """Call this once a second."""
+        """Remove the outdated stays that the search has found. Call this once a second."""
         shared = self._shared
         if shared.is_strong or not self._may_mint(now):
             return
@@ -96,7 +96,8 @@ class DisputedPassages:
         ]
 
     def _replaced(self, stays: Stays) -> list[Stay]:
-        """Continue the search, or begin another if the stays have changed."""
+        """The stays that a later leg has replaced, from the next slice of the search. A new search
+        begins when the last one has ended and the stays have changed."""
         steps = list(islice(self._search, SEARCHED_MAX))
         if not steps and self._may_have_later_legs and stays.sums.identities != self._searched_sum:
             self._search, self._searched_sum = self._steps(stays), stays.sums.identities
@@ -109,7 +110,8 @@ class DisputedPassages:
         ]
 
     def _steps(self, stays: Stays) -> Iterator[list[Stay]]:
-        """One step for each stay examined: that stay and the one that replaces it, or nothing."""
+        """Search for replaced stays. Each examined stay yields one step: the stay and its
+        replacement, or None."""
         self._may_have_later_legs = False
         later: dict[bytes, list[Stay]] = {}
         for stay in stays.all_visible():

@@ -50,7 +50,8 @@ from parkingd.protocol.values import removals
 
 
 class DisputedRereads:
-    """Finds the cars that two such decisions have hidden or doubled, and repairs them."""
+    """Finds the cars that conflicting decisions of two nodes have hidden or doubled, and repairs
+    them."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
@@ -78,7 +79,7 @@ class DisputedRereads:
             self._due[body.plate] = None
 
     def tick(self, now: Now) -> None:
-        """Call this once a second."""
+        """Check the noted plates and causes, and repair them. Call this once a second."""
         if not (self._due or self._corrected or self._is_all_due) or not self._may_mint(now):
             return
         stays = self._shared.replica.state.stays
@@ -97,7 +98,8 @@ class DisputedRereads:
                 self._remove_doubles(plate, now)
 
     def _separate_cars(self, cause: bytes, received: dict[Dot, str], now: Now) -> None:
-        """``received``: the plates of corrections, whose cars may have left already."""
+        """Give each car a stay of its own, if the stay of this cause stands for several cars.
+        ``received`` has the plates of received corrections, whose cars may have left already."""
         replica = self._shared.replica
         stays = replica.state.stays
         held = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)

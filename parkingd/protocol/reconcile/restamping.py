@@ -37,18 +37,19 @@ from parkingd.protocol.values import removals
 from parkingd.protocol.values.lines import MovedLines
 
 AFTER_JUMP_MS: Final = 2_000
-"""Repair starts when the cluster time has not jumped for this long. Half: a time server that needs
-two steps makes the node restamp each event twice. Double: wrong times are shown longer."""
+"""Repair starts when the cluster time has not jumped for this long. If halved, a time server that
+needs two steps makes the node restamp each event twice. If doubled, wrong times are shown
+longer."""
 
 SURE_MS: Final = 3_600_000
-"""When clocks have agreed for this long, their time counts as correct. Half: nodes that all wait
-half an hour for a time server keep wrong times. Double: a cluster of virtual machines that is
-halted two hours after its start gives its cars wrong times."""
+"""When clocks have agreed for this long, their time counts as correct. If halved, nodes that all
+wait half an hour for a time server keep wrong times. If doubled, a cluster of virtual machines that
+is halted two hours after its start gives its cars wrong times."""
 
 GIVEN_BEFORE_MS: Final = 60_000
 """A journal line that predates its period by more than this has its time from an import or a
-client. Half: a withdrawal, which has the time of its entry, may keep a wrong time. Double: more
-given times move."""
+client. If halved, a withdrawal, which has the time of its entry, may keep a wrong time. If doubled,
+more given times move."""
 
 SLICE_MAX: Final = 500
 """The most events that one call restamps. They take about 20 ms."""
@@ -192,7 +193,8 @@ class Restamping:
         return STEP_MS_MIN if is_lower_bound else self._shared.settings.clock_spread_ms_max
 
     def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
-        """These records with the times that the clock gave them. Drops other such times."""
+        """These records with the times that the clock gave them, in place of a client's times. Also
+        forgets the clock's times of all other records."""
         times = self._by_clock
         if not times:
             return records
@@ -201,8 +203,8 @@ class Restamping:
         return cast("list[Stay | Mark]", dated)
 
     def _restamp_removal(self, mark: Mark, now: Now) -> None:
-        """A slow clock stamped this removal's mark, so the mark would expire too early. Mint a new
-        mark that closes the same requests."""
+        """Mint a new mark that closes the same requests as this removal's mark. A slow clock has
+        stamped the old mark, so it would expire too early."""
         shared = self._shared
         shared.replica.mint(removals.closing(mark[PLATE], mark[CAUSES]), shared.event_time_ms(now))
 
@@ -220,7 +222,7 @@ class Restamping:
             time = backdated_time(intended_ms, physical_ms(time), is_exit=is_exit) or time
 
         def moved_since_ms(since_ms: int | None) -> int:
-            """The start of a stay moves too, if the same wrong clock stamped it."""
+            """How far the start of the stay moves. It moves if the same wrong clock stamped it."""
             began_ms = period.since_ms + period.offset_ms
             was_wrong = since_ms is not None and began_ms <= since_ms <= physical_ms(record[TIME])
             has_moved = self._moved.get(dot_of(record), was_wrong)

@@ -26,7 +26,8 @@ def absences(saved_values: Mapping[str, bytes]) -> dict[str, int]:
 
 
 def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
-    """Whether no request from before an absence is retried at this time."""
+    """Whether this time is so long after the start of an absence that no request from before the
+    absence can still be retried."""
     return wall_ms is not None and wall_ms > absent_ms + REQUEST_MEMORY_MS
 
 

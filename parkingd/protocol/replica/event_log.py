@@ -180,7 +180,7 @@ class EventLog:
         these, so that no peer keeps an erased event whose erasure is lost."""
 
     def floor(self, origin: ReplicaId) -> int:
-        """Everything of ``origin`` up to and including this seq may be missing here."""
+        """The seq up to which, inclusive, events of ``origin`` may be missing from this log."""
         return self._floors.get(origin, 0)
 
     def floors(self) -> dict[ReplicaId, int]:

@@ -21,8 +21,8 @@ from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 
 SEGMENTS_MAX: Final = 20
-"""Segments of 256 events scanned in one call: about 25 ms. Half: erasing a plate from a log of a
-million events takes six minutes instead of three."""
+"""Segments of 256 events scanned in one call: about 25 ms. If halved, erasing a plate from a log of
+a million events takes six minutes instead of three."""
 
 
 class LogErasure:

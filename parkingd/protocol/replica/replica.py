@@ -254,7 +254,7 @@ class Replica:
     def acting(
         self, by: str, kinds: _Kinds = (*WITH_AUTHOR, Correction)
     ) -> AbstractContextManager[None]:
-        """The events of these kinds that are minted in this context name this author."""
+        """A context in which minted events of these kinds name ``by`` as their author."""
         return self._acting(by, kinds) if by or self._author else nullcontext()
 
     @contextmanager
@@ -548,7 +548,8 @@ class Replica:
 
     @contextmanager
     def collecting_marks(self) -> Iterator[None]:
-        """The records that change in this block are garbage, and wait for another batch."""
+        """A context in which changed records count as garbage: they cause no commit, and wait for a
+        later batch."""
         unsaved = self.state.stays.unsaved
         records, dropped = len(unsaved.records), len(unsaved.dropped)
         yield
@@ -574,7 +575,8 @@ class Replica:
 
     @property
     def is_commit_pending(self) -> bool:
-        """The disk has a batch that it could commit."""
+        """Whether a batch has been submitted that the disk may commit, and has not committed
+        yet."""
         return self.durable_token < self._token and not self._open_ended
 
     @property
@@ -591,7 +593,7 @@ class Replica:
 
     @property
     def is_founding_durable(self) -> bool:
-        """The founding of the lot came from another disk, or is on this one."""
+        """Whether the founding of the lot is on this disk, or came from another node's disk."""
         founded = self.state.metadata.founding_dot()
         return founded is not None and (
             founded[DOT_ORIGIN] != self.id or founded[DOT_SEQ] <= self.durable_seq
@@ -689,7 +691,8 @@ class Replica:
         )
 
     def save_within_a_minute(self) -> None:
-        """The next batch is not empty, so it has the `saved_values` that cause no commit."""
+        """Make the next periodic batch a real commit, so that it saves the `saved_values` that
+        cause no commit themselves."""
         self._empty_batches = EMPTY_BATCHES_MAX
 
     def is_value_durable(self, key: str) -> bool:

@@ -16,8 +16,9 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 RESTAMP_WAIT_MS: Final = 60_000
-"""Half: a restamp that a short partition delays comes too late. Double: the ids of an import of old
-stays take memory for longer."""
+"""How long a request id is kept at least after its arrival. If halved, a restamp that a short
+partition delays comes too late. If doubled, the ids of an import of old stays take memory for
+longer."""
 
 
 class RequestExpiry:
@@ -30,7 +31,8 @@ class RequestExpiry:
         """The number of ids after the last call."""
 
     def tick(self, stays: Stays, expiry_time_ms: int, cluster_time_ms: int, now: Now) -> None:
-        """Call this once a second. For the two times see `ClusterClock`."""
+        """Expire the old request ids. Call this once a second. `ClusterClock` explains the two
+        times."""
         arrivals = self._arrivals
         if (arrived := len(stays.requests) - self._held) > 0:
             arrivals.append((now.mono_ms, arrived))

@@ -66,7 +66,7 @@ class Readable(NamedTuple):
     records: list[tuple[ReplicaId, int, bytes]]
     requests: dict[bytes, bytes]
     meta: dict[str, bytes]
-    """Without the rows that are known to have changed."""
+    """The rows of the meta table, except those that are known to be corrupted."""
     is_log_intact: bool | None
     """The runs match their checksum. None: the checksums are lost."""
     is_state_intact: bool

@@ -66,7 +66,8 @@ META_UNCONFIRMED = "unconfirmed"
 """The id of a lot that was restored from a backup: see `access.confirmation`."""
 
 INTENDED_TIMES_MAX = 1_000
-"""After a restart, clock repair gives the other events the times of their arrival."""
+"""How many intended times are saved. After a restart, clock repair gives the other events the times
+of their arrival."""
 
 BATCH_STARTING_KEYS = (
     META_UNCONFIRMED,
@@ -105,19 +106,19 @@ def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
 
 
 def pack_held(context: CausalContext) -> bytes:
-    """The context that a batch covers."""
+    """Pack the causal context that a batch covers."""
     if context.intervals:
         return pack_context(context.parts())
     return pack_vector(context.vector)
 
 
 def pack_early(early: Iterable[Dot]) -> bytes:
-    """Dots that were covered before they arrived."""
+    """Pack the dots that were covered before they arrived."""
     return framed(_pack_dots(early))
 
 
 def pack_floors(floors: dict[ReplicaId, int]) -> bytes:
-    """Up to which seq the log of each replica was trimmed."""
+    """Pack the seqs up to which the log of each replica was trimmed."""
     return pack_vector(floors)
 
 
@@ -138,13 +139,13 @@ class PackedLot:
 
 
 def pack_intended(times_ms: dict[Dot, int]) -> bytes:
-    """The value of `META_INTENDED_TIMES` or `META_POSTPONED`."""
+    """Pack the newest of these times by dot, for `META_INTENDED_TIMES` or `META_POSTPONED`."""
     newest = islice(reversed(times_ms.items()), INTENDED_TIMES_MAX)
     return json.dumps([(*dot, time_ms) for dot, time_ms in newest][::-1]).encode()
 
 
 def unpack_intended(packed: bytes) -> dict[Dot, int]:
-    """The inverse of `pack_intended`. An unreadable value counts as empty."""
+    """Decode the times by dot that `pack_intended` wrote. An unreadable value counts as empty."""
     try:
         return {(int(origin), int(seq)): int(ms) for origin, seq, ms in json.loads(packed)}
     except (ValueError, TypeError):
@@ -157,7 +158,7 @@ def pack_id(replica: ReplicaId) -> bytes:
 
 
 def pack_dot(dot: Dot) -> bytes:
-    """One dot, as a context."""
+    """Pack one dot in the format of a version vector."""
     return pack_vector(dict([dot]))
 
 
@@ -184,7 +185,7 @@ def framed(parts: Iterable[bytes]) -> bytes:
 
 
 def unframed(blob: bytes) -> list[bytes]:
-    """The inverse of `framed`."""
+    """Split the result of `framed` into its values."""
     parts = []
     position = 0
     while position < len(blob):

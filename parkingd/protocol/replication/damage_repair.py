@@ -52,7 +52,7 @@ class DamageRepair:
         """Incomplete members whose records this node has added to its own."""
         metadata = shared.replica.state.metadata
         self._knows_members = metadata.founding() is not None
-        """Otherwise the list of members was lost too, and any node may be a donor."""
+        """Whether the list of members has survived the damage. If not, any node may be a donor."""
         self._names = {join.name for join in metadata.names.values()} - {shared.settings.name}
         self._has_lost_all = WarningKind.DATABASE_DAMAGED in shared.warnings and (
             not shared.replica.state.context.replicas()

@@ -27,7 +27,8 @@ DIFFERING_MS: Final = 10_000
 and the removal of the stays that the mark hid is in transit to the other."""
 
 COMPLETION_MS: Final = 2 * DIFFERING_MS
-"""When a difference is this old, the loser has had time for its repair."""
+"""How old a difference must be before a winner of the vote requests the loser's snapshot. By then
+the loser has had time for its own repair."""
 
 BACKOFF_MS_MIN: Final = 5_000
 BACKOFF_MS_MAX: Final = 600_000
@@ -47,13 +48,14 @@ class Divergence:
         self._backoff_ms = BACKOFF_MS_MIN
 
     def on_equal(self, member: Member, now: Now) -> None:
-        """This member has the same context and the same checksums."""
+        """Note that this member has the same context and the same checksums."""
         had_differed = self._since_ms.pop(member.name, None) is not None
         if had_differed and self._shared.none_alive(self._since_ms)(now):
             self._shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
 
     def on_different(self, member: Member, now: Now) -> None:
-        """This member has the same context, but other checksums."""
+        """Handle a member with the same context but other checksums: if that lasts, warn and
+        vote."""
         shared = self._shared
         age_ms = now.mono_ms - self._since_ms.setdefault(member.name, now.mono_ms)
         if age_ms < DIFFERING_MS or self._snapshots.is_receiving:

@@ -35,22 +35,24 @@ from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 MARKS_MS: Final = 30 * 24 * 3600 * 1000
-"""The retention of a mark. Half: an entry that arrives after 15 days resurrects a car that has
-left. Double: twice the marks. At 1,500 exits a day there are 45,000 marks, some 30 MB."""
+"""The retention of a mark. If halved, an entry that arrives after 15 days resurrects a car that has
+left. If doubled, there are twice as many marks. At 1,500 exits a day there are 45,000 marks, some
+30 MB."""
 
 MARKS_MAX: Final = 300_000
 """Above this count the oldest marks are dropped early: after six days, at 50,000 exits a day."""
 
 ABSENT_MARKS_MAX: Final = 50_000
-"""Above this count an expired mark waits for an absent member only if it is pinned. Half: that
-applies from the 30th day at 2,000 cars a day. Double: some 35 MB more."""
+"""Above this count an expired mark waits for an absent member only if it is pinned. If halved, that
+applies from the 30th day at 2,000 cars a day. If doubled, the marks take some 35 MB more."""
 
 SLICE_MAX: Final = 1_000
 """The most marks that one call drops, which takes some 10 ms."""
 
 THIN_MS: Final = REQUEST_MEMORY_MS
-"""The age at which a mark is thinned. Half: an entry that was retried on an absent node may
-reappear after 12 hours. Double: twice the unthinned marks, of 650 bytes instead of 380."""
+"""The age at which a mark is thinned. If halved, an entry that was retried on an absent node may
+reappear after 12 hours. If doubled, twice as many marks are not thinned, and take 650 bytes instead
+of 380."""
 
 TURN_MS: Final = 10_000
 """How long a node waits, per live node with a lower replica id, before it closes the stays that a
@@ -67,8 +69,8 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
 
 
 def _retained_since_ms(shared: NodeContext, now: Now) -> int:
-    """No mark since this wall time may expire. A young lot accepts entries of any age, so it keeps
-    all marks. A lot that a fast clock has founded does not stay young."""
+    """The wall time since which all marks must be kept. A young lot accepts entries of any age, so
+    it keeps all marks. A lot that a fast clock has founded does not stay young."""
     lot, before_ms = shared.lot, shared.clock.confirmed_ms(now) - MARKS_MS
     latest_ms = shared.clock.cluster_time_ms(now) + MARKS_MS
     is_young = lot is None or before_ms <= founded_ms(lot) <= latest_ms

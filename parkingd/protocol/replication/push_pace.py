@@ -13,12 +13,14 @@ from typing import Final
 from parkingd.protocol.wire.messages import Delta
 
 STREAM_EVENTS: Final = 200
-"""Half: one in a hundred entries of such a client is late. Double: a small board never batches."""
+"""The number of events in a second from which a node batches its deltas. If halved, a client that
+reads each entry from another node finds one in a hundred late. If doubled, a small board never
+batches."""
 STREAM_MS: Final = 1_000
 
 BATCH_DELAY_MS: Final = 20
-"""The batching delay. Half: a stream costs each member 50 % more. Double: more entries are on one
-disk only, and members may request events that are in transit."""
+"""The batching delay. If halved, a stream costs each member 50 % more. If doubled, more entries are
+on one disk only, and members may request events that are in transit."""
 
 BATCH_EVENTS_MIN: Final = STREAM_EVENTS * BATCH_DELAY_MS // STREAM_MS
 """The number of events in a delta of the slowest stream."""

@@ -69,7 +69,8 @@ from parkingd.protocol.values import removals
 
 
 def exits_first(records: Iterable[Record]) -> list[Record]:
-    """The order for `record_again`: a stay that one of the marks hides is then skipped."""
+    """Sort the marks before the other records, so that `record_again` skips a stay which a mark
+    hides."""
     return sorted(records, key=lambda record: len(record) != MARK_FIELDS)
 
 

@@ -35,7 +35,7 @@ class Roots:
     def __init__(
         self, shared: NodeContext, states: Callable[[Now], dict[str, MemberState]]
     ) -> None:
-        """``states``: the state of every member that `members` lists, by name."""
+        """Begin without rounds. ``states`` returns the state of every listed member, by name."""
         self._shared = shared
         self._states = states
         self.rounds: dict[int, Round] = {}

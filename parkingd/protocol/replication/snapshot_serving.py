@@ -78,8 +78,8 @@ class SnapshotServer:
     """Sends snapshots to the peers that request them, at most `SERVED_MAX` at a time."""
 
     def __init__(self, shared: NodeContext, *, is_joining: Callable[[], bool]) -> None:
-        """``is_joining`` is true while this node joins a snapshot, and so cannot freeze its
-        state."""
+        """Begin without transfers. ``is_joining`` is true while this node joins a snapshot, and so
+        cannot freeze its state."""
         self._shared = shared
         self._is_joining = is_joining
         self.serving: dict[Address | Route, Serving] = {}

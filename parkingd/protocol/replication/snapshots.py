@@ -53,19 +53,19 @@ from parkingd.protocol.wire.messages import (
 )
 
 STALL_MS: Final = 4_000
-"""A warning is raised when a transfer stalls for this long although its sender is alive. Half: a
-busy disk at the sender is mistaken for a network fault. Double: an operator who adds a node checks
-`status` before the warning appears."""
+"""A warning is raised when a transfer stalls for this long although its sender is alive. If halved,
+a busy disk at the sender is mistaken for a network fault. If doubled, an operator who adds a node
+checks `status` before the warning appears."""
 
 REPEAT_MS: Final = 250
 """A request is repeated whenever its transfer has made no progress for this long. The sender then
-reports its position. Double: gates wait longer for an owner when a message is lost."""
+reports its position. If doubled, gates wait longer for an owner when a message is lost."""
 
 
 RETRY_STEP_MS: Final = 100
 RETRY_MS_MAX: Final = 500
 """The time between two requests grows by one step with each failed transfer after the first, up to
-this limit. Each request makes the sender copy its state. Double: gates wait longer for an owner
+this limit. Each request makes the sender copy its state. If doubled, gates wait longer for an owner
 after the fault has ended."""
 
 

@@ -28,8 +28,8 @@ from parkingd.protocol.values.past import Anchor
 EPOCH_QUARTERS: Final = 32 * 96
 
 EPOCHS_SUMMED: Final = 11
-"""The earlier epochs in the sum. With more, expired counts would change it. With fewer, an error in
-the lines of a member that was away for long would stay undetected."""
+"""The number of earlier epochs in the sum. With more, expired counts would change it. With fewer,
+an error in the lines of a member that was away for long would stay undetected."""
 
 
 def sum_start(quarter: int) -> int:
@@ -43,7 +43,8 @@ def epochs_between(earlier: int, later: int) -> int:
 
 
 def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
-    """The drift for this epoch and for the next ones. ``changes``: of each epoch in the sum."""
+    """The drift for this epoch and for the next ones. ``changes`` has the net change in occupancy
+    of each epoch in the sum."""
     return tuple(accumulate(changes[:-1], initial=inside - sum(changes)))
 
 

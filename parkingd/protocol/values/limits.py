@@ -7,27 +7,30 @@ from typing import Final
 from parkingd.core.lot import registers
 
 FRAME_BYTES_MAX: Final = 64 * 1024
-"""One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever its content."""
+"""The largest frame, which is one message. Decoding 64 KiB takes less than 15 ms, whatever its
+content."""
 
 CHUNK_FRAME_BYTES_MAX: Final = 256 * 1024
-"""The frame of a snapshot chunk, and of a message with a causal context. This is
-also MAXMSGSIZE of the sockets."""
+"""The largest frame of a snapshot chunk, and of a message with a causal context. This is also
+MAXMSGSIZE of the sockets."""
 
 EVENT_BYTES_MAX: Final = 24 * 1024
-"""The largest event is a seal with 1,024 intervals."""
+"""The size limit of one event. The largest event is a seal with 1,024 intervals."""
 
 RUN_BYTES_MAX: Final = 48 * 1024
-"""The packed events of one delta, with the heads of their runs. That leaves room for the envelope
-and for vectors of 400 replicas. A pull reply with longer vectors has fewer events."""
+"""The size limit for the packed events of one delta, with the heads of their runs. That leaves room
+for the envelope and for vectors of 400 replicas. A pull reply with longer vectors has fewer
+events."""
 
 CHUNK_RECORDS_MAX: Final = 2_500
 """Records in one snapshot chunk. They are decoded, joined and indexed in less than 20 ms."""
 
 CHUNK_BYTES_MAX: Final = 1024 * 1024
-"""A chunk when inflated. 2,500 records of the greatest size fit."""
+"""The size limit of a snapshot chunk after decompression. 2,500 records of the greatest size
+fit."""
 
 DELTA_BYTES_MAX: Final = 512 * 1024
-"""A delta when inflated."""
+"""The size limit of a delta after decompression."""
 
 CHUNK_CREDIT: Final = 6
 """The flow-control window of a snapshot: the number of chunks that may be in flight."""
@@ -53,10 +56,11 @@ ORIGINS_MAX: Final = REPLICAS_MAX - 64
 `REPLICAS_MAX` is for new ids of the node itself."""
 
 INTERVALS_MAX: Final = 1_024
-"""Runs above the contiguous part, for each origin. A node with more of them takes a snapshot."""
+"""The most intervals above the contiguous part of one origin in a causal context. A node with more
+takes a snapshot."""
 
 INTERVALS_TOTAL_MAX: Final = 4 * INTERVALS_MAX
-"""Such runs of all origins together: at most 40 KiB of a context."""
+"""The most intervals of all origins together, which take at most 40 KiB of a context."""
 
 EARLY_MAX: Final = 2_048
 """Early removals in the header of a snapshot. A node that has more is far behind and sends no
@@ -73,7 +77,7 @@ HOPS_MAX: Final = 8
 """The links that one forwarded `enter` may cross."""
 SUSPICIONS_MAX: Final = 200
 SIGHTINGS_MAX: Final = 32
-"""Suspects whose heartbeats one heartbeat passes on."""
+"""The most sightings of suspects that one heartbeat reports."""
 BEATS_EVERY_MAX: Final = 12
 """In a large cluster a node publishes at least one in this many heartbeats, which is one in 3 s."""
 WATCHERS_MAX: Final = 8
@@ -95,32 +99,33 @@ PERIODS_MAX: Final = 16
 """Present and future periods of one known plate: enough for a year of monthly tickets."""
 
 LISTED_MAX: Final = 20_000
-"""Plates on the list of known plates: 8 MB. Half: too few for the staff of a large company. Double:
-reading the list delays heartbeats by 50 ms."""
+"""The most plates on the list of known plates, which take 8 MB. Half as many are too few for the
+staff of a large company. With twice as many, reading the list delays heartbeats by 50 ms."""
 
 GROUPS_MAX: Final = 10_000
 """Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""
 
 OPENED_REQUESTS_MAX: Final = 256
-"""The request ids that the confirmation of one pulse names."""
+"""The most request ids that the confirmation of one pulse names."""
 
 DEVICE_REPORTS_MAX: Final = 1_024
-"""The devices on which one node reports."""
+"""The most devices on which one node reports."""
 
 TOKEN_FILE_BYTES_MAX: Final = 15_000
-"""The file of `token adopt` is one request. It has room for about 150 tokens."""
+"""The size limit for the file of `token adopt`, which is one request: about 150 tokens."""
 
 DEVICE_FILE_BYTES_MAX: Final = 60_000
-"""The file of `devices apply` is one request. It has room for about 250 lanes."""
+"""The size limit for the file of `devices apply`, which is one request: about 250 lanes."""
 
 CAMERA_REPORTS_MAX: Final = 436
-"""Those of them that are about cameras."""
+"""The most cameras among the devices on which one node reports."""
 
 DEVICE_MESSAGE_BYTES_MAX: Final = 2 * 1024
 """The part of a device's last message that is kept and shown."""
 
 DEVICE_CLOCK_TOLERANCE_S: Final = 60
-"""A device's clock that is further off is wrong. A live message takes at most this long."""
+"""A device's clock counts as wrong if it is off by more than this. A live message takes at most
+this long to arrive."""
 
 IMPORT_ROWS_MAX: Final = 500
 """Rows in one import request: about 20 KiB, one commit."""

@@ -16,7 +16,7 @@ class Occurrence(NamedTuple):
     """One line of the journal and of the event stream (see `journal`)."""
 
     seq: int
-    """Increases from 1 on this node, and continues across restarts."""
+    """The number of the line. It increases from 1 on this node, and continues across restarts."""
     at_ms: int
     """Wall milliseconds: the time of the event or, without an event, when this node noticed it."""
     type: str
@@ -25,7 +25,7 @@ class Occurrence(NamedTuple):
     member: str | None = None
     """The node that recorded the event, or the node that the line is about."""
     replica: ReplicaId | None = None
-    """The replica id of that node."""
+    """The replica id of the node in ``member``."""
     event: int | None = None
     """The seq of the replicated event that this line reports. ``replica`` is its origin."""
     reason: str | None = None
@@ -47,7 +47,7 @@ LOCAL: Final = "local"
 """The detail key that marks a denial over the budget of its gate, which is neither shared nor
 counted: see `denial_budget`."""
 DENIAL_SUMMARY: Final = "denials_summarized"
-"""The type of the shared line that has the number of such denials in the detail `COUNT`."""
+"""The type of the shared line that counts the denials over the budget, in the detail `COUNT`."""
 COUNT: Final = "count"
 FREE_TEXT_REASON_TYPES: Final = frozenset({"removed", "listed", "unlisted"})
 """The types of lines about cars whose reason is free text, which may contain the plate."""
@@ -112,7 +112,8 @@ class ErasedLines(NamedTuple):
     until: tuple[tuple[str, int], ...]
     """Erased key, and the wall milliseconds up to which its plate is erased."""
     all_regions: tuple[tuple[str, int], ...] = ()
-    """The same for the plates with a region whose bare key has this erased key."""
+    """Erased key of a bare plate, and the wall milliseconds up to which that plate is erased in all
+    regions."""
 
     def erases(self, plate: str, at_ms: int) -> bool:
         """Whether this plate is erased from a line of this time."""
@@ -162,10 +163,10 @@ class LineFilter(NamedTuple):
     """Selects lines of the journal. A line must meet every condition that is given."""
 
     since_ms: int | None = None
-    """Wall milliseconds, included."""
+    """The start of the period in wall milliseconds, inclusive."""
     until_ms: int | None = None
-    """Wall milliseconds, not included."""
+    """The end of the period in wall milliseconds, exclusive."""
     types: tuple[str, ...] = ()
-    """Any of these; empty: all."""
+    """The types of the wanted lines; empty for all types."""
     plate: str | None = None
     """The normalised plate. It also matches the old plate of a correction."""

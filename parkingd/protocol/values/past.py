@@ -31,9 +31,12 @@ Summary: TypeAlias = tuple[int, int]
 
 
 Anchor: TypeAlias = tuple[int, ...]
-"""The wall time of a comparison with the record, the drift that it found, 1 for a baseline, which
-corrects nothing, and the drifts for later epochs. Under `count likely` a last number says by how
-much the drift was greater at the peak of the quarter. See `anchors`."""
+"""The result of comparing the counts with the record: see `anchors`.
+
+The numbers are the wall time of the comparison, the drift that it found, 1 for a baseline (which
+corrects nothing) or else 0, and the drifts for later epochs. Under `count likely` a last number
+says by how much the drift was greater at the peak of the quarter.
+"""
 
 
 class Census(NamedTuple):
@@ -55,7 +58,8 @@ class QuarterCounts(NamedTuple):
     rise: int = 0
     """The highest occupancy, relative to the start of the quarter."""
     gates: tuple[tuple[int, ...], ...] = ()
-    """Gate, entries, exits, denied, stays and their seconds; ascending by gate."""
+    """One row for each gate, ascending: (gate, entries, exits, denials, stays, seconds of the
+    stays)."""
     is_closed: bool = False
     """The counts include lines that this node lacks, so the quarter cannot be counted again."""
     anchor: Anchor | None = None
@@ -68,7 +72,8 @@ class ListChanges(NamedTuple):
 
 
 class Changes(NamedTuple):
-    """The answer to `ListChanges`. With `SUMMARIES_MAX` quarters, more may follow ``upto``."""
+    """The quarters that have changed up to the change number ``upto``, in answer to `ListChanges`.
+    If there are `SUMMARIES_MAX` of them, more may follow."""
 
     upto: int
     quarters: tuple[Summary, ...]
@@ -83,7 +88,7 @@ class Compare(NamedTuple):
 
 
 class Want(NamedTuple):
-    """A quarter that differs."""
+    """A request for one quarter that differs between two nodes."""
 
     quarter: int
     groups: tuple[Group, ...] | None
@@ -93,7 +98,7 @@ class Want(NamedTuple):
 
 
 class Wants(NamedTuple):
-    """The answer to `Compare`, oldest first."""
+    """The quarters that differ here, oldest first, in answer to `Compare`."""
 
     wants: tuple[Want, ...]
 
@@ -112,7 +117,7 @@ class Part(NamedTuple):
     counts: QuarterCounts
     lines: tuple[Occurrence, ...]
     next: Position | None
-    """None: the quarter is complete."""
+    """Where the next part of this quarter begins; None if the quarter is complete."""
 
 
 class Page(NamedTuple):
@@ -133,7 +138,7 @@ class TakePage(NamedTuple):
 
 
 class Taken(NamedTuple):
-    """The answer to `TakePage`."""
+    """Confirms that the page of a `TakePage` is stored."""
 
     lines: int
     """The number of new lines."""
@@ -159,11 +164,11 @@ class ReadPast(NamedTuple):
 
 
 class PastSlice(NamedTuple):
-    """The answer to `ReadPast`. The lines have their corrected times."""
+    """Shared lines with their corrected times, in answer to `ReadPast` or `FindPlates`."""
 
     lines: tuple[Occurrence, ...]
     next: PastKey | None
-    """None: no further line matches."""
+    """Where the next slice begins; None if no further line matches."""
 
 
 class FindPlates(NamedTuple):
@@ -191,10 +196,10 @@ class GateTraffic(NamedTuple):
 
 
 class Latest(NamedTuple):
-    """The answer to `ReadLatest`."""
+    """The latest lines and today's counts, in answer to `ReadLatest`."""
 
     lines: tuple[Occurrence, ...]
-    """Newest first."""
+    """The latest cars of each gate and the latest changes by people, newest first."""
     failed: frozenset[str]
     """The latest request ids for which a barrier has not opened, as hex digits."""
     counts: list[GateTraffic]

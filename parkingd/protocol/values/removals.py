@@ -41,7 +41,7 @@ from parkingd.protocol.values.limits import CAUSES_MAX
 def by_operator(
     plate: str, request: bytes | None, dots: tuple[Dot, ...], causes: tuple[bytes, ...], reason: str
 ) -> Removal:
-    """An operator removes a car that is not inside."""
+    """The removal by which an operator ends the stays of a car that is not really inside."""
     return Removal(plate, request, dots, causes, reason)
 
 
@@ -74,7 +74,8 @@ def closing(plate: str, requests: tuple[bytes, ...], dots: tuple[Dot, ...] = ())
 def merge(
     plate: str, successor: bytes | None, requests: Sequence[bytes], dots: tuple[Dot, ...] = ()
 ) -> Removal:
-    """A `closing` after which the stay of ``successor`` represents the car: see `successors`."""
+    """Ends these stays and requests, and names ``successor`` as the request whose stay represents
+    the car from now on: see `successors`."""
     return closing(plate, merged_into(successor, requests), dots)
 
 
@@ -132,7 +133,8 @@ def fence() -> Removal:
 
 
 def merged_into(successor: bytes | None, requests: Sequence[bytes]) -> tuple[bytes, ...]:
-    """The causes of the removal that merges these requests. None: the successor has no id."""
+    """The causes for a removal that merges these requests into ``successor``, which is None if it
+    has no request id."""
     if successor is None or not requests:
         return tuple(requests)
     return *requests[: CAUSES_MAX - 1], successor_note(successor)
@@ -148,14 +150,15 @@ def successor_note(successor: bytes) -> bytes:
 
 
 def note_of(mark: Mark) -> bytes | None:
-    """The note that ends the causes of this removal. For a `merge`, it is a `successor_note`."""
+    """The last cause of this removal if it is a note, else None. A merge has its `successor_note`
+    there."""
     last = mark[CAUSES][-1]
     return last if last.startswith(NOTE_PREFIX) else None
 
 
 def replacing_entry(mark: Mark) -> Dot:
-    """The dot of the entry that has replaced the stays which this `merge` closes, if an entry has.
-    It is the event before the merge."""
+    """The dot of the event just before this merge. If an entry has replaced the stays that the
+    merge closes, this is its dot."""
     return mark[ORIGIN], mark[SEQ] - 1
 
 

@@ -23,8 +23,9 @@ MOVES: Final = "moves"
 
 LAST_MS: Final = "last_ms"
 LAST_MOVES: Final = "last_moves"
-"""The detail keys for the time and the `MOVES` of an own line before it took a time that is no
-later correction. A repair is relative to the previous one, so it continues from these."""
+"""The detail keys that keep the time and the `MOVES` of an own line when it takes another node's
+time that is not a later correction. Each repair of a time is relative to the previous one, so the
+next repair continues from these values."""
 
 NAMED_LATER: Final = "named_later"
 """The detail key of a line that was written with the replica id in place of the member's name."""
@@ -43,11 +44,11 @@ class Erasures:
             held.update([(key, at_ms) for key, at_ms in new if at_ms > held.get(key, -1)])
 
     def erases(self, plate: str, at_ms: int) -> bool:
-        """See `ErasedLines.erases`."""
+        """Whether this plate must be erased from a line with this time."""
         return bool(self._until) and self._of([plate], 0).erases(plate, at_ms)
 
     def without(self, line: Occurrence) -> Occurrence:
-        """See `ErasedLines.without`."""
+        """The line without the plates that these erasures cover."""
         if not self._until:
             return line
         plates = [str(value) for name, value in line.detail if name in SECOND_PLATES]
@@ -62,8 +63,8 @@ class Erasures:
 
 
 def identity(line: Line) -> tuple[int, int, int]:
-    """What two versions of a line have in common. A disk that was restored from an image uses seqs
-    twice, so a denial is also identified by its original time."""
+    """The key that is equal for all versions of one line. A disk that was restored from an image
+    uses seqs twice, so a denial is also identified by its original time."""
     return line.replica, line.number, line.at_ms - line.duration_ms(MOVED) if line.number < 0 else 0
 
 
@@ -107,8 +108,8 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
 
 
 def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool) -> QuarterCounts:
-    """The counts that a quarter has after an exchange. ``is_expired``: this node takes no lines of
-    the quarter's start.
+    """The counts that a quarter has after an exchange. ``is_expired``: the quarter began so long
+    ago that this node no longer copies lines of that time.
 
     Two open quarters converge through their lines. Otherwise the counts of more lines win, then
     those with more repeats.

@@ -21,7 +21,8 @@ _RANKS: Final = (EXACT, HOLDER, PART, NOTE, SIMILAR)
 _ACCENTS: Final = re.compile("[\u0300-\u036f]")
 
 SIMILAR_LENGTH_MIN: Final = 4
-"""A shorter text is one edit away from too many plates."""
+"""The shortest text for which similar plates are searched. A shorter text is one edit away from too
+many plates."""
 
 
 class PlateSearch:
@@ -44,7 +45,7 @@ class PlateSearch:
         }
 
     def find(self, keys: str, match: str) -> Iterator[str]:
-        """The distinct keys that have this match."""
+        """The distinct keys that match in this way. ``keys`` has one key in each line."""
         keys = f"\n{keys}\n"
         scanned = folded_text(keys).replace(REGION_MARK, "\n") if match == SIMILAR else keys
         seen = set()
@@ -69,8 +70,9 @@ def _edits(form: str) -> list[str]:
 
 
 class TextSearch:
-    """Finds the words of ``text``, in any order. One or two Latin letters or digits alone are part
-    of too many names, so they must be a whole word."""
+    """Finds the words of ``text``, in any order, in the holder and the note of a list entry. A text
+    of only one or two Latin letters or digits is part of too many names, so it must match a whole
+    word."""
 
     def __init__(self, text: str) -> None:
         form = _searched_form(text).replace(",", " ").strip()
@@ -97,5 +99,6 @@ def _searched_form(text: str) -> str:
 
 
 def ranked(found: Mapping[str, str], seen_ms: Mapping[str, int]) -> list[str]:
-    """The keys by their match, and then the most recently seen first."""
+    """The keys, sorted by the quality of their match, and then with the most recently seen
+    first."""
     return sorted(found, key=lambda key: (_RANKS.index(found[key]), -seen_ms.get(key, 0), key))

@@ -15,7 +15,8 @@ from parkingd.protocol.context.journal import CLOSED, MORE
 from parkingd.protocol.history.past.verdicts import Line, LineVerdict, default_more, order
 
 CONFLICT: Final = "conflict"
-"""The type of a local line about a double stay, and how the exit of one is matched."""
+"""The type of a local line about a plate that is inside twice. It is also the value of ``matched``
+in the exit of such a plate."""
 
 
 def _counted(line: Line) -> int:
@@ -33,8 +34,11 @@ def _stays(line: Line) -> int:
 
 
 def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
-    """The final verdicts among these lines, which are ascending by seq. They include all lines of
-    each plate that had a double stay, with the local lines of type `CONFLICT`."""
+    """The lines that must keep their change in occupancy, each with its final verdict.
+
+    ``lines`` must ascend by seq. They must include all lines of each plate that was inside twice,
+    also the local lines of type `CONFLICT`.
+    """
     entries: dict[str, list[Line]] = defaultdict(list)
     doubled: set[str] = set()
     for line in lines:

@@ -69,12 +69,13 @@ class Line(NamedTuple):
     """The seq of its event, or the negated seq of a denial."""
     reason: str | None
     request: str
-    """Hexadecimal; empty if the line has none."""
+    """The request id in hexadecimal; empty if the line has none."""
     detail: dict[str, str | int | None]
 
     @property
     def has_name(self) -> bool:
-        """False: the node that wrote the line knew only the replica id of its origin."""
+        """Whether the line has the name of its origin. If not, the node that wrote it knew only the
+        replica id."""
         return self.member != placeholder_name(self.replica)
 
     @property
@@ -95,7 +96,7 @@ class Line(NamedTuple):
 
 @lru_cache(maxsize=256)
 def placeholder_name(replica: int) -> str:
-    """The member of a line whose node knew only the replica id of the origin."""
+    """The text that stands for a member's name when only its replica id is known."""
     return f"{replica % 2**64:016x}"
 
 
@@ -104,7 +105,7 @@ class LineVerdict(NamedTuple):
     wins."""
 
     is_counted: int
-    """0: the line is a repeat."""
+    """1 if the line counts, and 0 if it is a repeat."""
     more: int
     """The change in occupancy."""
     stay_s: int = -1
@@ -113,19 +114,20 @@ class LineVerdict(NamedTuple):
 
     @property
     def precedence(self) -> tuple[int, ...]:
-        """A repeat comes first, then a verdict that no replay changes."""
+        """The sort key among verdicts: a repeat comes first, then a verdict that no replay
+        changes."""
         return self.is_counted, self.basis_ms != NO_BASIS, *self
 
     @property
     def text(self) -> str:
-        """The stored form."""
+        """The verdict as it is stored in the details of a line."""
         return " ".join(map(str, self))
 
 
 DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
-"""A repeat that version 0.3.0 has found far from its original; this version only reads it. Its
-basis has always expired, so it is final. No line repeats such a line, because a repair may move it
-before the one that counts."""
+"""The verdict that version 0.3.0 gave to a repeat far from its original; this version only reads
+it. Its basis has always expired, so it is final. Such a line is never the original of another
+repeat, because a repair may move it before the line that counts."""
 
 IsGone: TypeAlias = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
@@ -180,7 +182,8 @@ def _request_of(line: Line) -> tuple[str, str]:
 
 
 def _is_inside_after(line: Line) -> bool | None:
-    """None: the line does not say. A removal without a request closes only hidden stays."""
+    """Whether the car is inside after this line; None if the line does not say. A removal without a
+    request does not say, because it closes only hidden stays."""
     if line.type == "redated":
         return bool(default_more(line))
     if line.type == "removed" and not line.request:
@@ -205,8 +208,9 @@ def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict 
 def judge(
     plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone
 ) -> Iterator[tuple[Line, LineVerdict | None]]:
-    """The lines from ``since_ms`` on whose verdicts change. ``lines``: consecutive lines of this
-    plate, with those that the first one depends on."""
+    """Replay the lines of a plate, and yield each line from ``since_ms`` on whose verdict changes,
+    with its new verdict. ``lines`` must be consecutive, and include the earlier lines on which the
+    first judged line depends."""
     requests: dict[tuple[str, str], tuple[int, int]] = {}
     is_inside, last_ms, last_correction = None, NO_BASIS, None
     for place, line in enumerate(sorted(lines, key=order)):
@@ -253,7 +257,8 @@ class Twins:
         self._places: dict[str | None, int] = {}
 
     def among(self, lines: Sequence[Line]) -> list[Line]:
-        """The new repeats among these lines and those of earlier calls, which are not later."""
+        """The new repeats among these lines and the lines of earlier calls. Calls must come in time
+        order."""
         firsts, places, found = self._firsts, self._places, []
         for line in lines:
             place = places[line.plate] = places.get(line.plate, 0) + 1
@@ -301,12 +306,14 @@ def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
 
 
 def _is_later_copied(one: Line, other: Line) -> bool:
-    """The later time of an own line may yet yield to its time of arrival at another node."""
+    """Whether the later of two lines was copied from another node. The time of an own line is less
+    certain: it may still be replaced by its time of arrival at another node."""
     return max(one, other, key=order).seq < 0
 
 
 def _are_similar(one: str | None, other: str | None) -> bool:
-    """Whether these are two readings of one plate. They continue a passage after `TWIN_MS`."""
+    """Whether two different plates may be readings of one plate. Such readings can belong to one
+    passage even if they are more than `TWIN_MS` apart."""
     if not one or not other or one == other or not (one + other).isprintable():
         return False  # A copied line may have any text as its plate.
     # Each node may complete a plate without a region from another stay.

@@ -23,20 +23,21 @@ from parkingd.protocol.values.past import (
 )
 
 NEIGHBOURS: Final = 3
-"""The members with which a node compares its past at once, and to which it repeats denials."""
+"""The number of members with which a node compares its past at once, and to which it repeats
+denials."""
 
 RETRY_MS: Final = 2_000
 """A request without a response is sent again after this time."""
 
 OnAnswer: TypeAlias = Callable[[PastAnswer | None, Now], None]
-"""Gets the answer of the store; None: it has failed."""
+"""A callback that gets the answer of the store, or None if the store has failed."""
 
 
 class Access:
     """This node's access to its own past, and to that of the members."""
 
     def __init__(self, shared: NodeContext, is_joining: Callable[[], bool]) -> None:
-        """``is_joining``: whether a snapshot is being joined."""
+        """Begin without jobs. ``is_joining`` says whether a snapshot is being joined."""
         self._shared = shared
         self._is_joining = is_joining
         self._jobs: dict[int, OnAnswer] = {}
@@ -44,7 +45,8 @@ class Access:
         """The jobs that store lines."""
 
     def sources(self) -> list[Member]:
-        """The members that keep the past and can be asked, from the next name on, as in a ring."""
+        """The members that keep the past and can be asked. They are ordered as a ring of names,
+        beginning after this node."""
         shared = self._shared
         members = [
             it
@@ -54,7 +56,8 @@ class Access:
         return sorted(members, key=lambda it: it.name < shared.settings.name)
 
     def neighbours(self) -> list[Member]:
-        """The first of the `sources`."""
+        """The nearest members in the ring that keep the past and can be asked; at most
+        `NEIGHBOURS`."""
         return self.sources()[:NEIGHBOURS]
 
     def is_usable(self, now: Now) -> bool:
@@ -76,12 +79,12 @@ class Access:
         return seq < 0 or self._shared.replica.state.context.contains(origin, seq)
 
     def erased(self) -> ErasedLines:
-        """Every erasure, for shared lines."""
+        """All erasures that this node knows, in the form that applies to shared lines."""
         state = self._shared.replica.state
         return erasures(state, state.stays.erased, 0)
 
     def query(self, query: PastQuery, on_answer: OnAnswer) -> None:
-        """Ask the store."""
+        """Send a query to the store. ``on_answer`` gets the result."""
         number = self._shared.next_nonce()
         self._jobs[number] = on_answer
         if isinstance(query, TakePage):
@@ -93,7 +96,7 @@ class Access:
         self.query(TakePage(parts, self.oldest_ms(now), self.erased()), on_answer)
 
     def is_storing(self) -> bool:
-        """Whether a page waits for the store, which lets later batches overtake it."""
+        """Whether a page is waiting to be stored. The store may commit later batches before it."""
         return bool(self._pages)
 
     def take_lines(self, lines: Sequence[Occurrence], now: Now, on_answer: OnAnswer) -> None:
@@ -118,6 +121,6 @@ def keeps_past(member: Member) -> bool:
 
 
 def as_shared(line: Occurrence) -> Occurrence:
-    """The line as a page would have it."""
+    """This journal line in the form in which nodes exchange it: see `values.past`."""
     detail = tuple(it for it in line.detail if it[0] != MORE or line.type == RECOUNTED)
     return line._replace(seq=0, event=line.event or -line.seq, detail=detail)

@@ -37,8 +37,8 @@ from parkingd.protocol.wire.messages import PastAsk, PastChanges, PastPage, Past
 from parkingd.protocol.wire.past_arrays import GROUPS_MAX
 
 ROUND_MS: Final = 10_000
-"""The interval between routine rounds, which visit all members in turn. Half: twice the idle
-traffic. Double: a line that a push has missed reaches the other nodes later."""
+"""The interval between routine rounds, which visit all members in turn. If halved, the idle traffic
+doubles. If doubled, a line that a push has missed reaches the other nodes later."""
 
 BUSY_LINES: Final = 100
 """More new lines than this between two ticks postpone the routine round. The digests of the current
@@ -49,7 +49,7 @@ CATCHING_UP_EVENTS: Final = 2_000
 events bring their own lines, so a round would copy them twice, and slow the catching up down."""
 
 POSTPONED_MS_MAX: Final = 60_000
-"""The longest delay of a round for either of these reasons."""
+"""The longest time that a round is postponed because a node is busy or catching up."""
 
 STEP_MS_MAX: Final = 10_000
 """A round is abandoned if a response, or the events of a page, take longer than this."""
@@ -69,9 +69,9 @@ class _Progress:
     asked_ms: int = _NEVER
     """When the last round began."""
     copied_ms: int = _NEVER
-    """When the last round began that has ended with nothing left to copy."""
+    """The start of the last round that ended with nothing left to copy."""
     is_filling: bool = False
-    """See `PastChanges.is_filling`."""
+    """Whether the member reported that it is still copying the past from its own neighbours."""
     apart_since_ms: int | None = None
     """Since when the version vectors differ by more than `CATCHING_UP_EVENTS`."""
 
@@ -90,12 +90,12 @@ class _Round:
 
 
 class Copying:
-    """The rounds of one node."""
+    """Runs the rounds in which this node copies the past from its members."""
 
     def __init__(
         self, shared: NodeContext, access: Access, pull: Callable[[Member], None], now: Now
     ) -> None:
-        """``pull`` asks a member for the events that this node lacks."""
+        """Begin with nothing copied. ``pull`` asks a member for the events that this node lacks."""
         self._shared = shared
         self._access = access
         self._pull = pull
@@ -105,12 +105,12 @@ class Copying:
         """The page of the round, while it waits for its events."""
         self._next_round_ms = now.mono_ms + ROUND_MS
         self._journal_seq = shared.journal.used_seq
-        """Its value at the last tick."""
+        """The highest seq of the journal at the last tick."""
         self._busy_until_ms = _NEVER
         self._missed_ms = now.mono_ms
         """When this node may last have missed lines."""
         self._has_copied = False
-        """A round has begun and ended since then."""
+        """Whether a whole round has run since this node may last have missed lines."""
         self._alone_ms = now.mono_ms
         """Since when a node that has not copied has had no member to ask."""
         self._is_census_due = False
@@ -160,7 +160,8 @@ class Copying:
         return PastState(False, "no other node with a disk can be reached")
 
     def census(self, now: Now) -> Census | None:
-        """See `Persist.census`."""
+        """The present number of cars inside, with which the store checks the counts of the past;
+        None while this node may lack lines, or does not know the time. See `Persist.census`."""
         shared = self._shared
         if self._is_census_due and self._access.is_usable(now):
             state, at_ms = shared.replica.state, shared.clock.cluster_time_ms(now)
@@ -192,7 +193,7 @@ class Copying:
         self._is_census_due = is_caught_up and not shared.clock.is_time_unknown(now)
 
     def on_pause(self, gap_ms: int) -> None:
-        """A pause of this process says nothing about the members, so it counts for no timeout."""
+        """Extend the timeouts by a pause of this process, which says nothing about the members."""
         self._alone_ms += gap_ms
         if self._round is not None and self._round.until_ms is not None:
             self._round.until_ms += gap_ms
@@ -204,7 +205,8 @@ class Copying:
         return member is None or now.mono_ms >= round_.until_ms or self._is_catching_up(member, now)
 
     def _is_catching_up(self, member: Member, now: Now) -> bool:
-        """Whether this node or the member lacks many events of the other, since a short time."""
+        """Whether this node or the member lacks many events of the other, and has done so for less
+        than `POSTPONED_MS_MAX`."""
         own, theirs = self._shared.replica.state.context.vector, self._shared.durable_at(member)
         apart = sum(abs(own.get(it, 0) - theirs.get(it, 0)) for it in own.keys() | theirs.keys())
         progress = self._of(member)
@@ -317,7 +319,8 @@ def _answers(response: PastChanges | PastPage, request: PastAsk | PastWant | Non
 
 
 def _first_wants(wants: tuple[Want, ...]) -> tuple[Want, ...]:
-    """As many wants as one request holds. A group that is left out is sent although it is equal."""
+    """The first wants, as many as fit into one request. If a group does not fit, the member sends
+    its lines even if they are equal here."""
     first = [
         want._replace(groups=want.groups and want.groups[:GROUPS_MAX])
         for want in wants[:PAGE_PARTS_MAX]

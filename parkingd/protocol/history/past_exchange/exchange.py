@@ -16,7 +16,8 @@ from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastP
 
 
 class PastExchange:
-    """The exchange of one node. A node without members sends nothing and asks no store."""
+    """One node's side of the exchange of the shared past. A node without members sends nothing, and
+    does not query its store."""
 
     def __init__(
         self,
@@ -25,7 +26,8 @@ class PastExchange:
         pull: Callable[[Member], None],
         now: Now,
     ) -> None:
-        """See `Access` and `Copying`."""
+        """Create the parts. ``is_joining`` says whether a snapshot is being joined, and ``pull``
+        asks a member for the events that this node lacks."""
         access = Access(shared, is_joining)
         self.on_done, self.oldest_ms = access.on_done, access.oldest_ms
         self.is_storing = access.is_storing
@@ -50,11 +52,12 @@ class PastExchange:
             self._serving.receive(member.name, link, message, now)
 
     def on_database_replaced(self, now: Now) -> None:
-        """A new database may lack lines, and numbers its changes from the start."""
+        """Restart the exchange, because a new database may lack lines, and numbers its changes from
+        the start."""
         self._serving.epoch += 1
         self.copying.restart(now)
 
     def tick(self, now: Now) -> None:
-        """Call this about once a second."""
+        """Advance the copying and the push. Call this about once a second."""
         self.copying.tick(now)
         self.push.tick(now)

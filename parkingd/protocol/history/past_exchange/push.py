@@ -24,7 +24,8 @@ from parkingd.protocol.wire.messages import PastAck, PastPush
 from parkingd.protocol.wire.past_arrays import PUSH_LINES_MAX
 
 PENDING_MAX: Final = 2_000
-"""Lines that wait for a neighbour: 1 MB. Further ones are left to the rounds."""
+"""The most lines that wait for a neighbour, which take 1 MB. Further ones are left to the
+rounds."""
 
 _DENIALS: Final = ("denied", DENIAL_SUMMARY)
 
@@ -42,7 +43,7 @@ class Push:
         self._erasure_stamp: object = None
 
     def on_durable(self, lines: Iterable[Occurrence], now: Now) -> None:
-        """Push those of these new lines of the journal that a neighbour may never get."""
+        """Push the new journal lines that a neighbour might otherwise never get."""
         is_ephemeral = self._shared.settings.ephemeral
         # Until the pending lines are acknowledged, a neighbour may still be joining its snapshot.
         has_events = is_ephemeral and (bool(self._pending) or not self._access.neighbours())
@@ -53,7 +54,7 @@ class Push:
             self.tick(now)
 
     def on_ack(self, ack: PastAck, now: Now) -> None:
-        """Continue with the next lines."""
+        """Drop the lines that a member has acknowledged, and push the next ones."""
         if self._sent is not None and ack.nonce == self._sent.nonce:
             for _ in self._sent.lines:
                 self._pending.popleft()
@@ -62,7 +63,8 @@ class Push:
 
     @property
     def has_only_copy(self) -> bool:
-        """Whether lines would end with this process, although a neighbour could store them."""
+        """Whether lines would be lost if this process ended now, although a neighbour could store
+        them."""
         return self._shared.settings.ephemeral and bool(self._pending and self._access.neighbours())
 
     def tick(self, now: Now, retry_ms: int = RETRY_MS) -> None:

@@ -17,8 +17,9 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.past_exchange.access import Access, as_shared, keeps_past
 
 RECENT_MS: Final = 2 * AHEAD_MS_MAX
-"""An event that is further from the present was delayed, or has a time that nobody would repair in
-a copy. Such a line might not be recognised as a repeat, and would count twice."""
+"""A line is made only for an event within this time of the present. Any other event was delayed, or
+has a time that nobody would repair in a copy. Its line might not be recognised as a repeat, and
+would count twice."""
 
 
 class Repeats:
@@ -29,7 +30,8 @@ class Repeats:
         self._access = access
 
     def store(self, events: Iterable[Event], repeats: Collection[Dot], now: Now) -> None:
-        """``repeats``: those of these events whose request another event had recorded."""
+        """Store a shared line for each repeated event whose origin keeps no past. ``repeats`` has
+        the dots of the events whose request another event had already recorded."""
         if not repeats:
             return
         shared = self._shared

@@ -49,13 +49,15 @@ class Serving:
     """The requests that wait for the store."""
 
     def __init__(self, shared: NodeContext, access: Access, is_filling: Callable[[], bool]) -> None:
-        """``is_filling``: see `PastChanges.is_filling`."""
+        """Begin without requests. ``is_filling`` says whether this node is still copying the
+        past."""
         self._shared = shared
         self._access = access
         self._is_filling = is_filling
         self._slots: set[tuple[str, type[Request]]] = set()
         self.epoch = shared.process
-        """See `PastChanges.epoch`."""
+        """Identifies the numbering of this node's changes. A new process or database has a new
+        one."""
 
     def receive(self, name: str, link: Address | Route, request: Request, now: Now) -> None:
         """Pass a member's request to the store."""

@@ -71,9 +71,12 @@ def mint_entry(
     spared: tuple[Stay | Mark, ...] = (),
 ) -> Event:
     """Record that this car came in. The event closes the earlier stays of the plate that are known
-    here. ``text``: the plate as it was given; ``at``: when the car came, if that was earlier;
-    ``since_ms``: the time to display instead of the time of the event; ``latest``: see
-    `is_before`; ``spared``: records that the event leaves open."""
+    here.
+
+    ``text`` is the plate as it was given. ``at`` is when the car came, if that was earlier than
+    now. ``since_ms`` is the time to display instead of the time of the event. A stay later than
+    ``latest`` has a wrong time, and counts as earlier. The records in ``spared`` are left open.
+    """
     stays = replica.state.stays
     known = stays.stays_of(plate)
     requests: tuple[bytes, ...] = ()
@@ -212,13 +215,14 @@ def mint_exit(
 
 
 def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """The ids of the requests that created these stays, for a removal. Another node may have
-    recorded one of these requests too."""
+    """The ids of the requests that created these stays, which their removal must close. Another
+    node may have recorded one of these requests too."""
     return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
 
 
 def ended_without_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """`requests_of` for the stays of a car whose exit was missed: see `core.count.notes`."""
+    """The causes for the removal of stays whose exit was missed: the ids of their requests, and the
+    notes that the count needs about them (see `core.count.notes`)."""
     notes = [since_note(known)] if known and state.metadata.is_likely else []
     if any(map(state.count.is_counted_by_hand, known)):
         notes.insert(0, COUNTED_NOTE)

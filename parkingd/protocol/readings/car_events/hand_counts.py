@@ -47,7 +47,8 @@ def note_change(shared: NodeContext, now: Now) -> None:
 
 
 def _counted_id(request: bytes) -> bytes:
-    """The request id that says that the exit of this request has lowered the difference."""
+    """A derived request id. If it is remembered, the exit of ``request`` has lowered the
+    difference."""
     return derived_id(request, "counted")
 
 

@@ -37,8 +37,12 @@ def repeated(
 def repeated_reading(
     state: LotState, request: bytes | None, verb: int, plate: str, earlier: str = ""
 ) -> RequestEffect | Failure | None:
-    """As `repeated`, for a request that may have counted as a second reading. Its effect then has
-    the plate of the first reading. ``earlier``: that plate, if the gate still knows it."""
+    """The stored effect of a reading's request; None if it is new, or a failure if its id was
+    reused.
+
+    Unlike `repeated`, this accepts a request that counted as a second reading, whose effect has the
+    plate of the first reading. ``earlier`` is that plate, if the gate still knows it.
+    """
     effect = None if request is None else state.stays.request_effect(request)
     if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
         first = effect[EFFECT_PLATE]

@@ -57,7 +57,7 @@ _LATER_LEG: Final = b"\xffleg"
 
 
 class Leg(NamedTuple):
-    """What one request id has recorded."""
+    """One entry or exit of a passage, as its request id has recorded it."""
 
     id: bytes
     plate: str
@@ -65,7 +65,8 @@ class Leg(NamedTuple):
     dot: Dot
     """The event that represents the leg."""
     record: Stay | Mark | None = None
-    """None: the car has passed a gate again since, or the record was removed."""
+    """The stay or mark of the leg; None if the car has passed a gate again since, or the record was
+    removed."""
     is_second_reading: bool = False
     """Another request has made the record."""
 
@@ -204,8 +205,8 @@ def mint_correction(
 
 
 def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now: Now) -> Event:
-    """Correct an entry as if it had been read right: it replaces an earlier stay of the new plate,
-    and no longer one of the misread plate."""
+    """Correct an entry as if it had been read right. An earlier stay of the new plate ends, and an
+    earlier stay of the misread plate, which the entry had replaced, is restored."""
     stays = shared.replica.state.stays
     replaced = _replaced_by(stays, stay)
     earlier = tuple(it for it in stays.visible(plate) if stay_cause(it) != stay_cause(stay))

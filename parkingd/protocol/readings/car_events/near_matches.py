@@ -80,7 +80,7 @@ def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) 
 
 
 def may_be_named(state: LotState, key: str) -> bool:
-    """False if the list has no effect on the key and the response of a `track`."""
+    """Whether the list has a similar plate that may change the key or the warnings of a `track`."""
     return bool(state.plate_list.similar_plates(key, only_denied=state.metadata.near_match == OFF))
 
 
@@ -104,9 +104,12 @@ def near_match_warnings(
 def likeness_warnings(
     shared: NodeContext, text: str, key: str, gate: int | None, now: Now, *, is_denied: bool = False
 ) -> tuple[str, ...]:
-    """The warnings that name the listed plates which a reading is like, other than its key.
-    ``gate``: the journal gets a line for each such plate; None: it has them from an earlier
-    reading. ``is_denied``: the car was denied, so every similar listed plate is of interest."""
+    """The warnings that name the listed plates, other than ``key``, which are similar to a reading.
+
+    With a ``gate``, the journal also gets a line for each of these plates. Pass None if an earlier
+    reading has written the lines. ``is_denied`` says that the car was denied, so every similar
+    listed plate is of interest.
+    """
     state = shared.replica.state
     plates = state.plate_list
     if not plates.entries or is_unreadable(key):
@@ -134,7 +137,8 @@ def likeness_warnings(
 
 
 def strangers_warning(state: LotState, now_ms: int) -> str:
-    """How many strangers ``near-match on`` would take for an allowed plate that has not expired."""
+    """The warning that estimates how many strangers ``near-match on`` would mistake for an allowed
+    plate that has not expired."""
     plates, matched = state.plate_list, 0
     tried = list(strangers(plates.texts, 1_000))
     if not tried:
@@ -157,7 +161,7 @@ def strangers_warning(state: LotState, now_ms: int) -> str:
 
 
 def _matches(state: LotState, key: str) -> list[str]:
-    """The listed plates that the setting takes for this reading."""
+    """The listed plates that this reading matches under the setting ``near-match``."""
     setting = state.metadata.near_match
     alike = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
     return [plate for plate, cost in alike.items() if setting != LOOK_ALIKES or cost < EDIT_COST]

@@ -61,7 +61,7 @@ class Message(NamedTuple):
     """The plate key; None: unreadable."""
     gate: int
     is_entry: bool | None
-    """None: the car has backed out."""
+    """Whether the car enters or leaves; None if it has backed out."""
     read_ms: int
     """The wall time of the reading."""
 
@@ -70,13 +70,14 @@ class Step(Enum):
     """What a message does to the record."""
 
     RECORD = auto()
-    """It begins a leg, as a reading without a passage would."""
+    """The message begins a leg, as a reading without a passage would."""
     KEEP = auto()
-    """It changes nothing."""
+    """The message changes nothing."""
     CORRECT = auto()
-    """It gives the entry another plate."""
+    """The message gives the entry another plate."""
     WITHDRAW = auto()
-    """It takes the last leg back. Unless the car has backed out, it is then placed again."""
+    """The message takes the last leg back. Unless the car has backed out, it is then placed
+    again."""
 
 
 class Placed(NamedTuple):

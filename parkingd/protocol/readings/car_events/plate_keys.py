@@ -52,7 +52,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
 
 
 def readable_key(shared: NodeContext, text: str) -> str | None:
-    """As `key_of`, but also None for a camera's word for an unreadable plate."""
+    """The key of this plate at this node; None if the text is invalid or means "unreadable"."""
     key = key_of(shared, text)
     return None if key is None or key in UNREAD_WORDS or is_unreadable(key) else key
 

@@ -25,7 +25,7 @@ def row_request(
 def key_request(
     key: str, gate: int, since_ms: int | None, when: int | str, has_left: bool
 ) -> bytes:
-    """`row_request` for a plate that is already normalised."""
+    """The request id of a row whose plate is already normalised: see `row_request`."""
     hashed = _new_hash()
     hashed.update(
         f"({key!r}, {gate!r}, {since_ms!r}, {'1' if has_left else '0'}, {when!r})".encode()
