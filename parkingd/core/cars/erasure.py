@@ -54,10 +54,12 @@ def erase_requests(table: StayTable, keys: Collection[str]) -> None:
     if not keys:
         return
     plates = erased_among({effect[EFFECT_PLATE] for effect in table.requests.values()}, keys)
-    for request, effect in table.requests.items() if plates else ():
-        if (
-            effect[EFFECT_PLATE] in plates
-            and (new := erased_effect(effect, table.erased)) != effect
-        ):
-            table.requests[request] = new
-            table.unsaved.requests.append((request, new))
+    if not plates:
+        return
+    for request, effect in table.requests.items():
+        if effect[EFFECT_PLATE] not in plates:
+            continue
+        erased = erased_effect(effect, table.erased)
+        if erased != effect:
+            table.requests[request] = erased
+            table.unsaved.requests.append((request, erased))

@@ -32,25 +32,25 @@ def oldest_marks(
     An origin creates its marks in time order, unless its clock was wrong. So marks later than
     ``latest``, the current time, are skipped.
     """
-    found: list[Mark] = []
+    old_marks: list[Mark] = []
     skipped = 0
     for origin, order in stays.mark_order.items():
         stale: set[int] = set()
-        enough = len(found) + limit
+        enough = len(old_marks) + limit
         for index, (seq, plate) in enumerate(order):
             mark = find_by_dot(stays.marks_of(plate), (origin, seq))
             if mark is None:
                 stale.add(index)  # It was dropped, or a later exit of that plate covered it.
             elif marked_at(mark) > latest and skipped < limit:
                 skipped += 1
-            elif marked_at(mark) >= before or len(found) >= enough:
+            elif marked_at(mark) >= before or len(old_marks) >= enough:
                 break
             else:
-                found.append(mark)
+                old_marks.append(mark)
         if stale:
             end = max(stale) + 1
             order[:end] = [it for index, it in enumerate(order[:end]) if index not in stale]
-    return sorted(found, key=marked_at)[:limit]
+    return sorted(old_marks, key=marked_at)[:limit]
 
 
 def marks_of_origin(

@@ -162,9 +162,11 @@ class PlateList:
         if self._removed and _fingerprint(entry) in self._removed:
             self.returned[dot] = entry
         text = without_region(entry[PLATE])
-        self.key_count += not self.of(entry[PLATE])
+        if not self.of(entry[PLATE]):
+            self.key_count += 1
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
-        self.shared_count += bool(terms_of(entry).permit)
+        if terms_of(entry).permit:
+            self.shared_count += 1
         self._changed(text)
         if save:
             self._unsaved.dropped.pop(dot, None)
@@ -183,8 +185,10 @@ class PlateList:
             self._by_plate[text] = rest
         else:
             del self._by_plate[text]
-        self.key_count -= not self.of(entry[PLATE])
-        self.shared_count -= bool(terms_of(entry).permit)
+        if not self.of(entry[PLATE]):
+            self.key_count -= 1
+        if terms_of(entry).permit:
+            self.shared_count -= 1
         self._changed(text)
         self._unsaved.dropped[dot] = None
 
@@ -221,9 +225,11 @@ class PlateList:
     def erase(self, until: Mapping[str, HybridTime]) -> None:
         """Drop the entries of the plates with these erased keys, up to these times."""
         plates = {entry[PLATE] for entry in self.entries.values()}
-        known = erased_among(plates, until)
-        for entry in list(self.entries.values()) if known else ():
-            if entry[PLATE] in known and entry[TIME] <= until[erased_key(entry[PLATE])]:
+        erased_plates = erased_among(plates, until)
+        if not erased_plates:
+            return
+        for entry in list(self.entries.values()):
+            if entry[PLATE] in erased_plates and entry[TIME] <= until[erased_key(entry[PLATE])]:
                 self.drop(dot_of(entry))
 
     # --- reading -------------------------------------------------------------------------
@@ -248,19 +254,24 @@ class PlateList:
     def periods(self, key: str, now_ms: int) -> Sequence[Listed]:
         """The present and future periods of exactly this key, in order. If all its periods have
         ended, the result is the last one."""
-        known = self.of(key)
-        if len(known) < 2:
-            return known
-        found = [it for at, it in enumerate(known) if not any(hides(new, it) for new in known[:at])]
-        found.sort(key=lambda it: terms_of(it).from_ms or 0)
-        return found[outdated(list(map(ticket_of, found)), now_ms) :]
+        latest_first = self.of(key)
+        if len(latest_first) < 2:
+            return latest_first
+        visible = [
+            entry
+            for index, entry in enumerate(latest_first)
+            if not any(hides(later, entry) for later in latest_first[:index])
+        ]
+        visible.sort(key=lambda entry: terms_of(entry).from_ms or 0)
+        past_count = outdated(list(map(ticket_of, visible)), now_ms)
+        return visible[past_count:]
 
     def candidates(self, key: str, now_ms: int) -> list[Listed]:
         """The entries that may apply to this car: for each key that may be the car, the first of
         its `periods`. The exact key comes first, then the key that was written last."""
-        found = self._by_plate.get(without_region(key), ())
-        if not found or (len(found) == 1 and found[0][PLATE] == key):  # The common cases.
-            return list(found)
+        entries = self._by_plate.get(without_region(key), ())
+        if not entries or (len(entries) == 1 and entries[0][PLATE] == key):  # The common cases.
+            return list(entries)
         keys = {entry[PLATE] for entry in self.entries_matching(key)}
         present = [self.periods(each, now_ms)[0] for each in keys]
         return sorted(present, key=lambda it: (it[PLATE] == key, _recency(it)), reverse=True)
@@ -270,11 +281,12 @@ class PlateList:
         first. Each has the region of the key. Their entries need not be in effect."""
         if not self.entries:
             return {}
-        found = (self._similar_denied if only_denied else self._similar).like(without_region(key))
-        if found and (region := region_of(key)):
-            keys = {text + REGION_MARK + region: cost for text, cost in found.items()}
+        index = self._similar_denied if only_denied else self._similar
+        distances = index.like(without_region(key))
+        if distances and (region := region_of(key)):
+            keys = {text + REGION_MARK + region: cost for text, cost in distances.items()}
             return {each: cost for each, cost in keys.items() if self.entries_matching(each)}
-        return found
+        return distances
 
     def counting(self, now_ms: int) -> list[Listed]:
         """One entry for each key, sorted by key: its present period, or else its next or last

@@ -137,7 +137,8 @@ def _standing_of(entry: Listed, now_ms: int) -> Standing:
 def _phase_of(entry: Listed, now_ms: int) -> Phase:
     """Whether this entry is in effect, and for how long that holds."""
     terms = terms_of(entry)
-    from_ms, until_ms = terms.from_ms or 0, NEVER_MS if entry[UNTIL] is None else entry[UNTIL]
+    from_ms = terms.from_ms or 0
+    until_ms = NEVER_MS if entry[UNTIL] is None else entry[UNTIL]
     if now_ms >= until_ms:
         return Phase(False, until_ms, NEVER_MS)
     if now_ms < from_ms:

@@ -651,7 +651,8 @@ class Stays(StayTable):
         self.mark_count += change
         if not is_of_removal(mark):
             self.exit_count += change
-            self.unmatched_count += 0 if mark[MATCHED] else change
+            if not mark[MATCHED]:
+                self.unmatched_count += change
         for watcher in self.watchers:
             watcher(key)
 

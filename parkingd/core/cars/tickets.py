@@ -41,7 +41,7 @@ class Ticket(NamedTuple):
     @property
     def terms(self) -> Terms:
         """The fields that are stored as terms."""
-        return Terms(*self[4:])
+        return Terms(self.from_ms, self.days, self.hours, self.zone, self.permit, self.holder)
 
     @property
     def start(self) -> int:
@@ -68,13 +68,16 @@ class Losses(NamedTuple):
 
 def governing(periods: Sequence[Ticket], at_ms: int) -> int:
     """The index of the last period that has begun; 0 if none has."""
-    return sum(it.start <= at_ms for it in periods[1:])
+    return sum(1 for period in periods[1:] if period.start <= at_ms)
 
 
 def outdated(periods: Sequence[Ticket], now_ms: int) -> int:
     """How many of the first periods are in the past. The last period is never among them."""
     index = governing(periods, now_ms)
-    return index + (index + 1 < len(periods) and periods[index].end <= now_ms)
+    has_successor = index + 1 < len(periods)
+    if has_successor and periods[index].end <= now_ms:
+        return index + 1
+    return index
 
 
 def replaces(new: Ticket, old: Ticket, now_ms: int) -> bool:
@@ -108,25 +111,27 @@ def written(
     With ``replaces_all``, only the periods that the row writes remain, and the earlier ones if the
     row keeps its start.
     """
-    found = [] if replaces_all else list(periods)
+    result = [] if replaces_all else list(periods)
     if period_ms is not None and periods:
         edited = with_renewals(periods[governing(periods, period_ms) :])
         if not _SPAN.issubset(keeps):
-            found, edited = [it for it in found if it not in edited], joined(edited)
+            result = [it for it in result if it not in edited]
+            edited = joined(edited)
         for old in edited:
-            found = _with(found, _merged(old, row, keeps), now_ms, old)
+            result = _with(result, _merged(old, row, keeps), now_ms, old)
     else:
         bases = [it for it in periods if not it.is_denied or it.end > now_ms] or [row]
         if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
             keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
         if not _SPAN.issubset(keeps):
-            bases = [bases[governing(bases, row.end - 1 if "from_ms" in keeps else row.start)]]
+            given_ms = row.end - 1 if "from_ms" in keeps else row.start
+            bases = [bases[governing(bases, given_ms)]]
         if replaces_all and "from_ms" in keeps:
-            found = [it for it in periods if it.start < bases[0].start]
+            result = [it for it in periods if it.start < bases[0].start]
         for base in bases:
-            found = _with(found, _merged(base, row, keeps), now_ms)
-    found = _without_cut_renewals(periods, found)
-    return found[outdated(found, now_ms) :]
+            result = _with(result, _merged(base, row, keeps), now_ms)
+    result = _without_cut_renewals(periods, result)
+    return result[outdated(result, now_ms) :]
 
 
 def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
@@ -137,13 +142,13 @@ def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
 
 def joined(periods: Sequence[Ticket]) -> list[Ticket]:
     """The periods, each extended by its renewals. They give the same rights at every time."""
-    found: list[Ticket] = []
+    extended: list[Ticket] = []
     for period in periods:
-        if found and _is_renewed(found[-1], period):
-            found[-1] = found[-1]._replace(until_ms=period.until_ms)
+        if extended and _is_renewed(extended[-1], period):
+            extended[-1] = extended[-1]._replace(until_ms=period.until_ms)
         else:
-            found.append(period)
-    return found
+            extended.append(period)
+    return extended
 
 
 def _is_renewed(period: Ticket, later: Ticket) -> bool:
@@ -155,19 +160,21 @@ def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list
     """The periods ``after`` a write, without each renewal whose ticket now ends before the renewal
     begins. A block for some days drops no renewal."""
     renewals = [later for period, later in pairwise(before) if _is_renewed(period, later)]
-    found = after[:1]
+    kept = after[:1]
     for period in after[1:]:
-        is_cut_off = found[-1].end < period.start and not found[-1].is_denied
+        is_cut_off = kept[-1].end < period.start and not kept[-1].is_denied
         if not (is_cut_off and period in renewals):
-            found.append(period)
-    return found
+            kept.append(period)
+    return kept
 
 
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
     new = row._replace(**{name: getattr(old, name) for name in keeps})
     if new.from_ms and new.start >= new.end:
         raise ValueError(Coded("the entry would expire before it begins", "never_valid"))
-    return new._replace(zone=(new.zone or row.zone or old.zone) if new.days or new.hours else "")
+    if new.days or new.hours:
+        return new._replace(zone=new.zone or row.zone or old.zone)
+    return new._replace(zone="")
 
 
 def _with(
@@ -185,18 +192,25 @@ def losses(
 ) -> Losses:
     """What a plate loses when its periods change from ``before`` to ``after``. Only the time from
     now until ``end_ms`` counts, which must be the start of some period."""
-    lost_ms, fields = [0, 0], dict[str, str]()
+    if not before:
+        return Losses(0, 0, {})
+    access_ms = denial_ms = 0
+    fields: dict[str, str] = {}
     after = after or [Ticket(until_ms=0)]
     edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}
-    for at, until in pairwise(sorted(edges) if before else ()):
+    for at, until in pairwise(sorted(edges)):
         old, new = before[governing(before, at)], after[governing(after, at)]
         if not old.start <= at < end_ms:
             continue
         is_kept = new.start <= at < new.end and new.is_denied == old.is_denied
         if at < old.end and not is_kept:
-            lost_ms[old.is_denied] += until - at
+            if old.is_denied:
+                denial_ms += until - at
+            else:
+                access_ms += until - at
         for name in ("holder", "group", "reason", *_LIMITS):
-            was, now = getattr(old, name), getattr(new, name)
-            if was != now and (not now or name in _LIMITS or (was and name == "group")):
-                fields.setdefault(name, was)
-    return Losses(lost_ms[False], lost_ms[True], fields)
+            old_value, new_value = getattr(old, name), getattr(new, name)
+            may_restrict = name in _LIMITS or (name == "group" and old_value != "")
+            if old_value != new_value and (may_restrict or not new_value):
+                fields.setdefault(name, old_value)
+    return Losses(access_ms, denial_ms, fields)

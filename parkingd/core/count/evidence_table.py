@@ -76,7 +76,8 @@ class EvidenceTable:
 
     def configure(self, reading: Reading, now: HybridTime) -> None:
         """Mark the slots whose evidence these settings or this time may change."""
-        stays, old, self._reading = self._stays, self._reading, reading
+        stays = self._stays
+        old, self._reading = self._reading, reading
         if reading.horizon < old.horizon:
             self._mark_all(stays.plates())
         elif reading.horizon > old.horizon:
@@ -90,7 +91,8 @@ class EvidenceTable:
             )
             self._mark_all(self.tickets)
         if (now_ms := physical_ms(now)) != self._now_ms:
-            self._now_ms, tickets = now_ms, self.tickets.items()
+            self._now_ms = now_ms
+            tickets = self.tickets.items()
             self._mark_all(slot for slot, it in tickets if not it.since_ms <= now_ms < it.until_ms)
 
     def read_marked(self, budget: int) -> tuple[list[Evidence], list[Evidence]]:

@@ -59,7 +59,8 @@ class Pairing:
 
     def remove(self, item: Visit | UnmatchedExit) -> None:
         """Remove a visit or an exit."""
-        (self._visits if isinstance(item, Visit) else self._exits).discard(item)
+        index = self._visits if isinstance(item, Visit) else self._exits
+        index.discard(item)
         for other in self._distances.pop(item, ()):
             del self._distances[other][item]
             self._changed |= {item, other}

@@ -35,7 +35,9 @@ the same hours. The exits of a busier day are scaled down in proportion to its e
 def is_silent(history: History, gate: int, now: HybridTime) -> bool:
     """Whether this gate has had exits, and has now had none for unusually long."""
     entries, exits = history.entry_times, history.exit_times[gate]
-    first = bisect(entries, exits[-1]) + ENTRIES_MIN - 1 if exits else len(entries)
+    if not exits:
+        return False
+    first = bisect(entries, exits[-1]) + ENTRIES_MIN - 1
     if first >= len(entries):
         return False
     begin = entries[first]
@@ -51,7 +53,8 @@ def _is_unusual(
     def entries_from(time: HybridTime) -> int:
         return _count(entries, time - HOUR, time + length)
 
-    came, expected = entries_from(begin), dict[int, float]()
+    came = entries_from(begin)
+    expected: dict[int, float] = {}
     for days in range(length // DAY + 1, HISTORY // DAY):
         earlier = begin - days * DAY
         if came_then := entries_from(earlier):

@@ -204,6 +204,8 @@ class CountView:
         self.last_corrections = Corrections(gone, selection.plateless)
 
     def _notify(self, slots: Iterable[str]) -> None:
-        for slot in slots if self.watchers else ():
+        if not self.watchers:
+            return
+        for slot in slots:
             for watcher in self.watchers:
                 watcher(slot)

@@ -89,7 +89,7 @@ class Reading(NamedTuple):
 def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) -> list[Evidence]:
     """The open visits of this slot, and the visits and exits that its marks after the horizon
     show."""
-    found: list[Evidence] = []
+    evidence: list[Evidence] = []
     first_night_end = HYBRID_MAX
 
     def kind_at(start: HybridTime) -> Kind:
@@ -99,30 +99,34 @@ def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) 
     if marks := [it for it in stays.marks_of(slot) if marked_at(it) > reading.horizon]:
         exits, removals = _exits_and_removals(marks)
         starts = [*removals, *map(_start, stays.stays_of(slot))]
-        left: list[HybridTime] = []
+        exit_times: list[HybridTime] = []
         finished_since_ms: list[int] = []
         left_earlier = {start for start, it in removals.items() if LEFT_EARLIER_NOTE in it[CAUSES]}
         for mark, start in _distinct_exits(exits, starts, reading.reread):
             end = mark[TIME]
             if start is None or start in left_earlier:
-                found.append(UnmatchedExit(end, mark[PLATE], mark[GATE]))
+                evidence.append(UnmatchedExit(end, mark[PLATE], mark[GATE]))
                 continue
-            found.append(FinishedVisit(end, start, mark[PLATE], kind_at(start), mark[GATE]))
-            left.append(end)
+            evidence.append(FinishedVisit(end, start, mark[PLATE], kind_at(start), mark[GATE]))
+            exit_times.append(end)
             finished_since_ms.append(physical_ms(start))
             if reading.has_kinds and end - start > NIGHT:
                 first_night_end = min(first_night_end, end)
         restored = {*map(stay_since_ms, inside), *finished_since_ms}
         for start, mark in removals.items():
             end = end_of_ms(marked_at(mark))  # A removal has only the millisecond.
-            if physical_ms(start) not in restored and not any(start < it <= end for it in left):
+            if physical_ms(start) not in restored and not any(
+                start < it <= end for it in exit_times
+            ):
                 by_hand = COUNTED_NOTE in mark[CAUSES]
-                found.append(Visit(start, *dot_of(mark), mark[PLATE], kind_at(start), end, by_hand))
+                evidence.append(
+                    Visit(start, *dot_of(mark), mark[PLATE], kind_at(start), end, by_hand)
+                )
     for stay in inside:
         start = _start(stay)
         kind = Kind.TICKET if has_ticket and reading.has_kinds else kind_at(start)
-        found.append(Visit(start, *dot_of(stay), stay[PLATE], kind))
-    return found
+        evidence.append(Visit(start, *dot_of(stay), stay[PLATE], kind))
+    return evidence
 
 
 def _distinct_exits(

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
+from parkingd.core.events.kinds import MATCHED_NONE
 from parkingd.core.events.terms import Terms
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId, dot_cause
@@ -104,6 +105,9 @@ LISTED_FIELDS: Final = 8
 EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
+_REMOVAL_TIME: Final = 0
+"""The value in the field `TIME` that identifies the mark of a removal."""
+
 NOTE_PREFIX: Final = b"\x00into\x00"
 """The prefix of a *note*: information that a removal carries among its causes. No request has such
 an id, so a note hides no stay. Every version stores it in the mark."""
@@ -130,9 +134,15 @@ def stay_cause(stay: Stay) -> bytes:
     return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
 
 
+def removal_mark(dot: Dot, plate: str, causes: tuple[bytes, ...], removed_ms: int) -> Mark:
+    """The mark that a removal leaves. Read it with `is_of_removal` and `marked_at`."""
+    origin, seq = dot
+    return (seq, origin, _REMOVAL_TIME, plate, 0, None, causes, MATCHED_NONE, removed_ms)
+
+
 def is_of_removal(mark: Mark) -> bool:
     """Whether this mark was left by a removal rather than an exit."""
-    return mark[TIME] == 0
+    return mark[TIME] == _REMOVAL_TIME
 
 
 def thinned(mark: Mark) -> Mark:

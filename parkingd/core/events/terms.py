@@ -63,7 +63,9 @@ class Terms(NamedTuple):
     def packed(self) -> tuple[object, ...]:
         """The terms as they are encoded in events and records. An empty holder is omitted, which
         gives the format of version 0.3.0."""
-        return self[:] if self.holder else self[:-1]
+        if self.holder:
+            return tuple(self)
+        return self.from_ms, self.days, self.hours, self.zone, self.permit
 
     @property
     def is_weekly(self) -> bool:
@@ -114,7 +116,12 @@ def parse_days(text: str) -> str:
     if len(days) == len(_DAYS):
         return ""
     runs = [list(run) for is_in, run in groupby(range(7), days.__contains__) if is_in]
-    return ",".join("-".join(_DAYS[it][:3] for it in sorted({run[0], run[-1]})) for run in runs)
+    return ",".join(_day_range_text(run[0], run[-1]) for run in runs)
+
+
+def _day_range_text(first: int, last: int) -> str:
+    first_name, last_name = _DAYS[first][:3], _DAYS[last][:3]
+    return first_name if first == last else f"{first_name}-{last_name}"
 
 
 @lru_cache(maxsize=256)
@@ -130,7 +137,9 @@ def weekdays(text: str) -> frozenset[int]:
                     "invalid_days",
                 )
             )
-        days.update((ends[0] + step) % 7 for step in range((ends[-1] - ends[0]) % 7 + 1))
+        first, last = ends[0], ends[-1]
+        day_count = (last - first) % 7 + 1
+        days.update((first + step) % 7 for step in range(day_count))
     return frozenset(days)
 
 
@@ -140,7 +149,11 @@ def parse_hours(text: str) -> str:
     if ranges == ((0, DAY_MINUTES),):
         return ""
     shown = ((start, end if end <= DAY_MINUTES else end - DAY_MINUTES) for start, end in ranges)
-    return ",".join("-".join(f"{it // 60:02}:{it % 60:02}" for it in ends) for ends in shown)
+    return ",".join(f"{_clock_text(start)}-{_clock_text(end)}" for start, end in shown)
+
+
+def _clock_text(minute: int) -> str:
+    return f"{minute // 60:02}:{minute % 60:02}"
 
 
 @lru_cache(maxsize=256)
@@ -180,6 +193,9 @@ def _weekday(word: str) -> int:
 
 def _minute(word: str) -> int:
     """The minutes after midnight for a time of day from 0 to 24:00; -1 for any other word."""
-    found = _CLOCK.fullmatch(word)
-    minute = -1 if found is None else int(found[1]) * 60 + int(found[2] or 0)
+    clock = _CLOCK.fullmatch(word)
+    if clock is None:
+        return -1
+    hours, minutes = clock.groups(default="0")
+    minute = int(hours) * 60 + int(minutes)
     return minute if minute <= DAY_MINUTES else -1

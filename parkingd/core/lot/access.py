@@ -121,10 +121,19 @@ def _grant(key: str, created_ms: int, settings: Mapping[str, Setting]) -> Grant 
     if kind not in (TOKEN, ACCOUNT) or role not in ROLES or not is_name(name):
         return None
     if kind == TOKEN:
-        return Grant(id_, name, role, False, setting.secret, created_ms=created_ms, by=setting.by)
+        return Grant(id_, name, role, secret=setting.secret, created_ms=created_ms, by=setting.by)
     password, stamp = settings.get(PASSWORD + id_), settings.get(STAMP + id_)
-    secret, mark = password.secret if password else "", str(stamp.value) if stamp else ""
-    return Grant(id_, name, role, True, secret, password is not None, mark, created_ms, setting.by)
+    return Grant(
+        id_,
+        name,
+        role,
+        is_account=True,
+        secret=password.secret if password else "",
+        has_password=password is not None,
+        stamp=str(stamp.value) if stamp else "",
+        created_ms=created_ms,
+        by=setting.by,
+    )
 
 
 def register_of(grant: Grant) -> Setting:

@@ -86,7 +86,8 @@ def tables_in(texts: Mapping[str, str]) -> dict[str, dict[str, object]]:
     tables = {}
     for name in sorted(texts, key=lambda it: (it.partition(".")[0], len(it), it)):
         with suppress(UsageError, ValueError, RecursionError):
-            devices_of(name, table := json.loads(texts[name]))
+            table = json.loads(texts[name])
+            devices_of(name, table)  # Raises if the table is invalid.
             tables[name] = table
     return tables
 
@@ -149,7 +150,9 @@ def place_of_camera(name: str) -> str:
     """Where the table of this camera is in its file."""
     if (found := _GATE_CAMERA.fullmatch(name)) is None:
         return f"{CAMERAS}.{name}"
-    return ".".join(filter(None, (GATES, found[1], "plates", found[2])))
+    gate, number = found.groups()
+    place = f"{GATES}.{gate}.plates"
+    return f"{place}.{number}" if number else place
 
 
 def _gate(gate: int, given: CheckedTable) -> Devices:

@@ -134,7 +134,8 @@ class Relay(Endpoint):
     def handshake_ms(self) -> int:
         """The time that a request gets for its `greeting`, or for TLS. A broker with TLS needs no
         handshake for a command, but gets the same time, because it may be far away."""
-        return HANDSHAKE_MS if self.greeting or (self.broker or self).tls else 0
+        uses_tls = self.broker.tls if self.broker else self.tls
+        return HANDSHAKE_MS if self.greeting or uses_tls else 0
 
     @property
     def texts(self) -> tuple[str, ...]:
@@ -291,18 +292,18 @@ class Devices:
     def with_passwords(self, unseal: Callable[[Endpoint], str | None]) -> Devices:
         """These devices with the passwords that ``unseal`` returns."""
 
-        def opened(it: _E) -> _E:
-            return replace(it, password=unseal(it)) if it.secret else it
+        def unsealed(device: _E) -> _E:
+            return replace(device, password=unseal(device)) if device.secret else device
 
         return Devices(
-            {
-                n: Lane(it.direction, it.barrier and opened(it.barrier))
-                for n, it in self.gates.items()
+            gates={
+                gate: Lane(lane.direction, unsealed(lane.barrier) if lane.barrier else None)
+                for gate, lane in self.gates.items()
             },
-            self.cameras,
-            self.mqtt and opened(self.mqtt),
-            {name: opened(sign) for name, sign in self.signs.items()},
-            tuple(map(opened, self.recipients)),
+            cameras=self.cameras,
+            mqtt=unsealed(self.mqtt) if self.mqtt else None,
+            signs={name: unsealed(sign) for name, sign in self.signs.items()},
+            recipients=tuple(map(unsealed, self.recipients)),
         )
 
     def __or__(self, other: Devices) -> Devices:

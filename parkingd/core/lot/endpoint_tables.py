@@ -33,7 +33,9 @@ TLS_KEYS: Final = {
 }
 
 _ADDRESS: Final = re.compile(
-    r"(?:\[([0-9a-f:.]{2,45})\]|((?:[\w-]{1,63}\.){0,9}[\w-]{1,63}\.?))(?::([0-9]{1,5}))?", re.ASCII
+    r"(?:\[(?P<ipv6>[0-9a-f:.]{2,45})\]|(?P<name>(?:[\w-]{1,63}\.){0,9}[\w-]{1,63}\.?))"
+    r"(?::(?P<port>[0-9]{1,5}))?",
+    re.ASCII,
 )
 _OCTET: Final = r"(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])"
 _MISTYPED_IP: Final = re.compile(rf"(?!{_OCTET}(?:\.{_OCTET}){{3}}$)[0-9.]+")
@@ -71,14 +73,15 @@ def endpoint_fields(
     URL, ``address`` is that part. ``port`` and ``user`` are defaults. Raises UsageError.
     """
     text = (address or given.text(key)).lower()
-    found = _ADDRESS.fullmatch(text)
-    if found is None or not 1 <= int(found[3] or port) <= 65_535:
+    parts = _ADDRESS.fullmatch(text)
+    if parts is None or not 1 <= int(parts["port"] or port) <= 65_535:
         more = "" if address else ", and no URL"
-        more += "; for HTTPS, add tls = true" if text.startswith("https:") else ""
+        if text.startswith("https:"):
+            more += "; for HTTPS, add tls = true"
         example = f"10.0.0.21:{port}"
         hint = f'give HOST or HOST:PORT, as "{example}"{more}'
         raise given.invalid(key, hint if address else Coded(hint, "not_a_host", example=example))
-    if _MISTYPED_IP.fullmatch(found[2] or ""):
+    if _MISTYPED_IP.fullmatch(parts["name"] or ""):
         raise given.invalid(key, "an IP address has four numbers up to 255, without leading zeros")
     user, secret = given.text("user", user), given.text(PASSWORD)
     if not user.isprintable():
@@ -87,8 +90,8 @@ def endpoint_fields(
     return EndpointFields(
         name=given.where,
         kind=kind,
-        host=found[1] or found[2],
-        port=int(found[3] or port),
+        host=parts["ipv6"] or parts["name"],
+        port=int(parts["port"] or port),
         user=user,
         secret=secret,
         password=None if secret else "",

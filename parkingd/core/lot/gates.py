@@ -114,16 +114,16 @@ def balance(
     targets = sorted(live if receivers is None else receivers)
     if not targets or max(loads.values()) - min(loads[name] for name in targets) <= 1:
         return dict(assigned)
-    held = {name: {g for g, owner in assigned.items() if owner == name} for name in loads}
+    gates_of = {name: {g for g, owner in assigned.items() if owner == name} for name in loads}
     while True:
-        source = max(held, key=lambda name: len(held[name]))
-        target = min(targets, key=lambda name: len(held[name]))
-        if len(held[source]) - len(held[target]) <= 1:
+        source = max(gates_of, key=lambda name: len(gates_of[name]))
+        target = min(targets, key=lambda name: len(gates_of[name]))
+        if len(gates_of[source]) - len(gates_of[target]) <= 1:
             break
-        gate = max(held[source], key=lambda gate: (_weight(str(gate), target), gate))
-        held[source].remove(gate)
-        held[target].add(gate)
-    return {gate: name for name, gates in held.items() for gate in sorted(gates)}
+        gate = max(gates_of[source], key=lambda gate: (_weight(str(gate), target), gate))
+        gates_of[source].remove(gate)
+        gates_of[target].add(gate)
+    return {gate: name for name, gates in gates_of.items() for gate in sorted(gates)}
 
 
 def _loads(assigned: Mapping[int, str], live: Collection[str]) -> dict[str, int]:

@@ -71,7 +71,8 @@ def shown_setting(register: str, value: int | str) -> tuple[str, int | str]:
     if register == TIME_ZONE:
         return RULES[register].name, zone_name(str(value))
     if (group := group_of(register, value)) is not None:
-        return shown_group(group[0]), group[1]
+        name, spaces = group
+        return shown_group(name), spaces
     return shown_table(register, value) or (register, value)
 
 
@@ -132,7 +133,8 @@ class GroupSpaces:
         inside = self.inside.pop(key, 0) + count
         if inside:
             self.inside[key] = inside
-        left = max(0, self._groups.get(key, ("", 0))[1] - inside)
+        _, spaces = self._groups.get(key, ("", 0))
+        left = max(0, spaces - inside)
         self._left_total += left - self._left.pop(key, 0)
         if left:
             self._left[key] = left
@@ -150,7 +152,9 @@ class GroupSpaces:
         if not (spaces := self._kept_for_others(own)):
             return None
         first = next(key for key in self._left if key != own)
-        return KeptSpaces(spaces, len(self._left) - (own in self._left), self._groups[first][0])
+        first_name, _ = self._groups[first]
+        other_groups = len(self._left) - 1 if own in self._left else len(self._left)
+        return KeptSpaces(spaces, other_groups, first_name)
 
     def room(self, name: str = "") -> int:
         """How many of the free spaces a car of this group may take."""

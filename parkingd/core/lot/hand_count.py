@@ -57,7 +57,8 @@ class HandCount(NamedTuple):
     def updated_by(self, remaining: HandCount) -> HandCount:
         """This count with the difference from the register `REMAINING`, if that register refers to
         this count. Otherwise this count unchanged."""
-        return remaining if remaining[:-1] == self[:-1] else self
+        is_same_count = remaining._replace(difference=self.difference) == self
+        return remaining if is_same_count else self
 
     def adjusted(self, change: int) -> Setting | None:
         """The write that moves the difference by ``change``, but neither past zero nor past its

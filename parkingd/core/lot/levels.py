@@ -62,7 +62,8 @@ def registered_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
 def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
     """The level of the node that mints under this id, according to the lot metadata."""
     join = metadata.names.get(replica)
-    return registered_level(metadata, replica) or (join.level if join else None) or FIRST_LEVEL
+    level_at_join = join.level if join else None
+    return registered_level(metadata, replica) or level_at_join or FIRST_LEVEL
 
 
 def lot_level(metadata: LotMetadata) -> int:

@@ -9,7 +9,7 @@ So the metadata is a set of events, and is stored, sent in snapshots and hashed 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.canonical import encode_metadata_event
 from parkingd.core.events.kinds import (
@@ -97,6 +97,13 @@ def founded_ms(lot: bytes) -> int:
     return physical_ms(int.from_bytes(lot[:8], "big"))
 
 
+class _Joined(NamedTuple):
+    """When a replica joined. A later join compares greater."""
+
+    time: HybridTime
+    replica: ReplicaId
+
+
 class LotMetadata:
     """The lot metadata. ``lot`` is None until this node founds or joins a lot."""
 
@@ -110,7 +117,7 @@ class LotMetadata:
         self.released: frozenset[ReplicaId] = frozenset()
         """The replicas that have left the roster: `members forget` removed them, or a newer replica
         has joined under the same name."""
-        self._newest: dict[str, tuple[HybridTime, ReplicaId]] = {}
+        self._newest: dict[str, _Joined] = {}
         """The replica that joined last under each name."""
         self._forgotten: dict[ReplicaId, bool] = {}
         self.changed = False
@@ -178,8 +185,8 @@ class LotMetadata:
         key = _key(event)
         if key is None:
             return False
-        held = self.events.get(key)
-        if held is not None and not _wins(event, held):
+        stored = self.events.get(key)
+        if stored is not None and not _wins(event, stored):
             return False
         self.events[key] = event
         self.changed = True
@@ -203,12 +210,12 @@ class LotMetadata:
                 self.claims_changed += 1
             case Join(name=name) as join:
                 self.names[event.origin] = join
-                joined = (event.time, event.origin)
+                joined = _Joined(event.time, event.origin)
                 older, self._newest[name] = sorted((joined, self._newest.get(name, joined)))
-                if held is not None:
+                if stored is not None:
                     self._recompute_released()
                 elif older != self._newest[name]:
-                    self.released |= {older[1]}
+                    self.released |= {older.replica}
             case Seal(replica=replica) as seal:
                 self.seals[replica] = seal
                 self._recompute_released()
@@ -224,7 +231,7 @@ class LotMetadata:
     def is_superseded(self, replica: ReplicaId) -> bool:
         """Whether a newer replica has joined under the name of this one."""
         join = self.names.get(replica)
-        return join is not None and self._newest[join.name][1] != replica
+        return join is not None and self._newest[join.name].replica != replica
 
     def is_forgotten(self, replica: ReplicaId) -> bool:
         """Whether `members forget` has removed this replica from the roster."""
@@ -252,9 +259,11 @@ class LotMetadata:
             self._gate_names[named] = str(value)[:DISPLAY_NAME_MAX]
         elif group is not None:
             self.groups_changed += 1
-            self.groups[group_key(group[0])] = group
-            if not group[1]:
-                del self.groups[group_key(group[0])]
+            name, spaces = group
+            if spaces:
+                self.groups[group_key(name)] = group
+            else:
+                self.groups.pop(group_key(name), None)
         elif key in KNOWN_KEYS:
             self._registers[key] = value
             self._recompute()
@@ -262,19 +271,20 @@ class LotMetadata:
     def _recompute(self) -> None:
         """Recompute the effective values: each register clamped to its range, or else the value of
         the founding."""
-        found, registers = self._found, self._registers
-        if found is not None:
-            self.spaces = clamped(registers.get("spaces"), 0, SPACES_MAX, found.spaces)
-            self.gates = clamped(registers.get("gates"), 0, GATES_MAX, found.gates)
+        founding, registers = self._found, self._registers
+        if founding is not None:
+            self.spaces = clamped(registers.get("spaces"), 0, SPACES_MAX, founding.spaces)
+            self.gates = clamped(registers.get("gates"), 0, GATES_MAX, founding.gates)
             admission = registers.get("admission")
-            mode = admission if isinstance(admission, str) else found.admission
+            mode = admission if isinstance(admission, str) else founding.admission
             self.admission = mode.removesuffix(LEVEL_3_RULES)
         self.admits_only_known = self.rule(ADMIT) == KNOWN
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
         self.policy = str(self.rule(POLICY))
-        self.time_zone = "" if (zone := self.rule(TIME_ZONE)) == NO_ZONE else str(zone)
+        zone = self.rule(TIME_ZONE)
+        self.time_zone = "" if zone == NO_ZONE else str(zone)
         self.is_likely = self.rule(COUNT) == LIKELY and ESTIMATING in registers
         counted, remaining, self.first_estimate = (
             HandCount.of(registers.get(key)) for key in HAND_COUNT_KEYS
@@ -282,9 +292,10 @@ class LotMetadata:
         self.hand_count = counted.updated_by(remaining)
         self.thresholds = Thresholds.of(registers)
         self.bands = self.thresholds.bands(self.spaces)
-        almost_full, full = HELD_KEYS
-        self.held = registers.get(almost_full) == 1, registers.get(full) == 1
-        self._limits = self.bands[0].limit(self.held[0]), self.bands[1].limit(self.held[1])
+        was_almost_full, was_full = (registers.get(key) == 1 for key in HELD_KEYS)
+        self.held = was_almost_full, was_full
+        almost_full, full = self.bands
+        self._limits = almost_full.limit(was_almost_full), full.limit(was_full)
 
     def rule(self, key: str) -> int | str:
         """The effective value of this key of `registers.RULES`."""
@@ -328,10 +339,12 @@ class LotMetadata:
     def devices(self) -> Devices:
         """The devices. This is the same object until a table or a password changes."""
         texts = self.texts.whole()
-        if texts is not self._devices[0]:
+        cached_texts, devices = self._devices
+        if texts is not cached_texts:
             recipients = tuple(recipients_in(texts))
-            self._devices = (texts, replace(devices_in(texts), recipients=recipients))
-        return self._devices[1]
+            devices = replace(devices_in(texts), recipients=recipients)
+            self._devices = (texts, devices)
+        return devices
 
     @property
     def devices_changed_ms(self) -> int | None:
@@ -356,7 +369,8 @@ class LotMetadata:
 
     def spaces_of(self, group: str) -> int:
         """The spaces of this group."""
-        return self.groups.get(group_key(group), (group, 0))[1]
+        _, spaces = self.groups.get(group_key(group), (group, 0))
+        return spaces
 
     def gates_in(self, mode: str) -> list[int]:
         """The gates in this mode, ascending. Do not pass ``auto``: most gates have never left that
@@ -398,7 +412,9 @@ class LotMetadata:
         if self.is_closed():
             return "closed"
         almost_full, full = fullness
-        return "full" if full else "almost_full" if almost_full else "open"
+        if full:
+            return "full"
+        return "almost_full" if almost_full else "open"
 
     def founding(self) -> Found | None:
         """The body of the event that created the lot."""
@@ -489,20 +505,20 @@ def _key(event: Event) -> Key | None:
             return None
 
 
-def _wins(event: Event, held: Event) -> bool:
-    if event[:3] == held[:3]:
+def _wins(event: Event, stored: Event) -> bool:
+    if (event.origin, event.seq, event.time) == (stored.origin, stored.seq, stored.time):
         # Two copies of one event. An older version may have stored one without its last fields.
-        return event != held and _completeness(event) > _completeness(held)
-    match event.body, held.body:
+        return event != stored and _completeness(event) > _completeness(stored)
+    match event.body, stored.body:
         case (Claim() as new, Claim() as old):
             stamp = (fence_of(new), event.time, event.origin)
-            return stamp > (fence_of(old), held.time, held.origin)
+            return stamp > (fence_of(old), stored.time, stored.origin)
         case (Transfer(total=new_total), Transfer(total=old_total)):
             return new_total > old_total
         case (Freeze(), Freeze()) | (Found(), Found()):
-            return (event.time, event.origin) < (held.time, held.origin)
+            return (event.time, event.origin) < (stored.time, stored.origin)
         case _:
-            return (event.time, event.origin) > (held.time, held.origin)
+            return (event.time, event.origin) > (stored.time, stored.origin)
 
 
 def _completeness(event: Event) -> tuple[int, bytes]:

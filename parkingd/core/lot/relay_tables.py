@@ -92,7 +92,7 @@ MESSAGE_KEYS: Final = {
     "payload": Key("The command.", is_required=True),
 }
 
-_URL: Final = re.compile(r"http(s?)://([^/?#@]+)([/?][^#]*)?", re.IGNORECASE | re.ASCII)
+_URL: Final = re.compile(r"(https?)://([^/?#@]+)([/?][^#]*)?", re.IGNORECASE | re.ASCII)
 _HEADER: Final = re.compile(r"(?!(connection|content-length|transfer-encoding)$)[a-z0-9_.-]+")
 
 
@@ -116,22 +116,24 @@ def barrier_of(table: object, where: str) -> Relay:
 def preset_relay(given: CheckedTable) -> Relay:
     """A relay of one of the `RELAY_KINDS`. Raises UsageError."""
     kind = given.text("kind")
-    known = RELAY_KINDS[kind]
-    relay: int | str = given.number("relay", known.first_relay or 0)
-    if known.first_relay is None:
+    preset = RELAY_KINDS[kind]
+    relay: int | str = given.number("relay", preset.first_relay or 0)
+    if preset.first_relay is None:
         relay = given.text("relay")
         if not (relay and relay.isprintable()):
             raise given.invalid("relay", 'give the name of the switch, as "Barrier"')
-    elif not Key("", range(known.first_relay, known.last_relay + 1)).accepts(
-        given.values.get("relay", relay)
-    ):
-        raise given.invalid("relay", f"give its number; {kind} counts from {known.first_relay}")
-    if known.user is None and (given.text("user") or given.text(PASSWORD) or has_tls(given)):
+    else:
+        numbers = Key("", range(preset.first_relay, preset.last_relay + 1))
+        if not numbers.accepts(given.values.get("relay", relay)):
+            raise given.invalid(
+                "relay", f"give its number; {kind} counts from {preset.first_relay}"
+            )
+    if preset.user is None and (given.text("user") or given.text(PASSWORD) or has_tls(given)):
         raise UsageError(f"{given.where}: {kind} has no user, no password and no TLS", "omit them")
-    if known.has_fixed_pulse and "pulse_ms" in given.values:
+    if preset.has_fixed_pulse and "pulse_ms" in given.values:
         raise given.invalid("pulse_ms", f"{kind} takes no length: set it in the device")
-    port = HTTPS_PORT if has_tls(given) else known.port
-    fields = endpoint_fields(given, kind, "host", port, known.user or "")
+    port = HTTPS_PORT if has_tls(given) else preset.port
+    fields = endpoint_fields(given, kind, "host", port, preset.user or "")
     return Relay(**fields, relay=relay, pulse_ms=given.number("pulse_ms", PULSE_MS))
 
 
@@ -140,17 +142,16 @@ def _http_relay(given: CheckedTable) -> Relay:
     if url is None or not url[0].isprintable():
         hint = 'write it as "http://10.0.0.21/open", without #; user and password have their keys'
         raise given.invalid("url", hint)
-    if has_tls(given) and not url[1]:
+    scheme, address, path = url.groups(default="")
+    is_https = scheme.lower() == "https"
+    if has_tls(given) and not is_https:
         raise given.invalid("url", "ca, fingerprint and verify need https://")
-    fields = endpoint_fields(
-        given, HTTP, "url", HTTPS_PORT if url[1] else HTTP_PORT, address=url[2]
-    )
-    fields["tls"] = bool(url[1])
-    target, body, check = (
-        "/" + (url[3] or "").removeprefix("/"),
-        given.text("body"),
-        given.text("check"),
-    )
+    port = HTTPS_PORT if is_https else HTTP_PORT
+    fields = endpoint_fields(given, HTTP, "url", port, address=address)
+    fields["tls"] = is_https
+    target = "/" + path.removeprefix("/")
+    body = given.text("body")
+    check = given.text("check")
     if check and (check == target or not check.startswith("/")):
         raise given.invalid("check", 'give a path that switches nothing, as "/status"')
     headers = _headers(given)

@@ -58,10 +58,10 @@ class Roster:
         if self._cache_key != cache_key:
             self._cache_key = cache_key
             rows = [self.durable.get(member) for member in self.members(vector, released)]
-            held = [row.get for row in rows if row is not None]
+            lookups = [row.get for row in rows if row is not None]
             self._covered = (
-                {origin: min([upto(origin, 0) for upto in held]) for origin in vector}
-                if held and len(held) == len(rows)
+                {origin: min([upto(origin, 0) for upto in lookups]) for origin in vector}
+                if lookups and len(lookups) == len(rows)
                 else {}
             )
         return self._covered
@@ -77,10 +77,12 @@ class Roster:
         later events. They count as stable when all disks have everything else.
         """
         covered = self.covered_by_all(vector, released)
-        for member in self.members(vector, released) if covered else ():
+        if not covered:
+            return covered
+        for member in self.members(vector, released):
             durable = self.durable[member]
             if any(durable.get(it, 0) > vector.get(it, 0) for it in (member, *released)):
                 return {}
-        if covered and covered == vector:
+        if covered == vector:
             return covered | dict.fromkeys(released, SEQ_MAX)
         return covered

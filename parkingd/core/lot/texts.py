@@ -51,9 +51,10 @@ def head_key(name: str) -> str:
 def head_of(key: str, value: int | str) -> Head | None:
     """The head in this register; None for every other register."""
     found = _HEAD_VALUE.fullmatch(str(value)) if key[:1] == _HEAD else None
-    if found is None or key != head_key(found[1]):
+    if found is None:
         return None
-    return Head(found[1], found[2], int(found[3]), found[4])
+    name, place, pieces, checksum = found.groups()
+    return Head(name, place, int(pieces), checksum) if key == head_key(name) else None
 
 
 class Texts:
@@ -84,9 +85,9 @@ class Texts:
     def writes(self, name: str, text: str, replica: ReplicaId) -> list[tuple[str, str]]:
         """The (key, value) pairs that this replica must write, in order, to set a text. An empty
         ``text`` removes it."""
-        held = self._heads.get(name)
+        old_head = self._heads.get(name)
         places = (_hash(f"{name} {replica} {number}") for number in (0, 1))
-        place = next(it for it in places if held is None or it != held.place)
+        place = next(it for it in places if old_head is None or it != old_head.place)
         pieces = [text[at : at + PIECE_LENGTH] for at in range(0, len(text), PIECE_LENGTH)]
         head = (head_key(name), f"{name} {place} {len(pieces)} {_hash(text)}")
         return [*((_piece_key(place, index), it) for index, it in enumerate(pieces)), head]

@@ -118,10 +118,10 @@ def may_be_same_car(key: str, other: str) -> bool:
     """Whether two keys may be the same car: they have the same text, and no conflicting regions."""
     if key == other or (key.isascii() and other.isascii()):
         return key == other
-    regions = region_of(key), region_of(other)
-    return without_region(key) == without_region(other) and (
-        "" in regions or regions[0] == regions[1]
-    )
+    region, other_region = region_of(key), region_of(other)
+    if region and other_region and region != other_region:
+        return False
+    return without_region(key) == without_region(other)
 
 
 def _letters(text: str) -> str | None:
@@ -263,10 +263,8 @@ def is_key(plate: str) -> bool:
         return False
     if plate.isascii():
         return plate.isalnum() and plate == plate.upper()
-    return all(
-        (category := unicodedata.category(letter))[0] in "LN" or category == "Cn"
-        for letter in plate
-    )
+    categories = map(unicodedata.category, plate)
+    return all(category[0] in "LN" or category == "Cn" for category in categories)
 
 
 def mask_plate(plate: str) -> str:

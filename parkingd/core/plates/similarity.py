@@ -47,7 +47,9 @@ def fold(plates: Sequence[str]) -> list[str]:
     """The folded form of each plate, in order. All are translated as one text in UTF-8, which takes
     0.1 microseconds a plate."""
     text = "\n".join(plates)
-    return folded_text(text).split("\n") if text and TAG not in text else list(map(folded, plates))
+    if not text or TAG in text:
+        return list(map(folded, plates))
+    return folded_text(text).split("\n")
 
 
 def folded(plate: str) -> str:
@@ -121,8 +123,9 @@ def may_be_misreadings(one: str, other: str) -> bool:
     row = list(range(len(other) + 1))
     for letter in one:
         above, row = row, [row[0] + 1]
-        for place, each in enumerate(other):
-            row.append(min(row[-1] + 1, above[place + 1] + 1, above[place] + (letter != each)))
+        for place, other_letter in enumerate(other):
+            substituted = above[place] if letter == other_letter else above[place] + 1
+            row.append(min(row[-1] + 1, above[place + 1] + 1, substituted))
     return row[-1] <= edits_max
 
 
@@ -171,9 +174,9 @@ class SimilarPlates:
         """The other plates that are like this one, with their distance, the most similar first."""
         if not self._plates:
             return {}
-        found = {it for key in _index_keys(plate) for it in self._plates.get(key, ())}
-        costs = sorted((cost, it) for it in found if (cost := plate_distance(plate, it)))
-        return {it: cost for cost, it in costs}
+        candidates = {other for key in _index_keys(plate) for other in self._plates.get(key, ())}
+        costs = [(cost, other) for other in candidates if (cost := plate_distance(plate, other))]
+        return {other: cost for cost, other in sorted(costs)}
 
 
 class CompactIndex(Generic[_T]):
@@ -200,10 +203,11 @@ class CompactIndex(Generic[_T]):
     def like(self, plate: str) -> list[tuple[_T, int]]:
         """The items of the other plates that are like this one, with their distance."""
         form = folded(plate)
+        # Each gap replaces no character or one. Filling it with "" gives the deletions.
         gaps = [(form[:at], form[at + cut :]) for at in range(len(form) + 1) for cut in (0, 1)]
-        edits = [head + it + tail for head, tail in gaps for it in self._characters]
-        found = (it for each in self._items.keys() & edits for it in self._items[each])
-        return [(item, cost) for item in found if (cost := plate_distance(plate, item.plate))]
+        edits = [head + character + tail for head, tail in gaps for character in self._characters]
+        candidates = (item for edit in self._items.keys() & edits for item in self._items[edit])
+        return [(item, cost) for item in candidates if (cost := plate_distance(plate, item.plate))]
 
 
 def _index_keys(plate: str) -> tuple[str, ...]:

@@ -21,16 +21,20 @@ are enough."""
 
 def strangers(listed: Set[str], count: int) -> Iterator[str]:
     """Up to ``count`` plates that are not listed. Equal lists give equal plates."""
-    plates, rng = sorted(it for it in listed if not is_tag(it)), Random(0)
+    plates = sorted(it for it in listed if not is_tag(it))
+    if not plates:
+        return
+    rng = Random(0)
     shared = max(2, min(SHARED_MIN, len(plates) // 2))
 
     def is_common(head: str) -> bool:
         last = bisect_left(plates, head) + shared - 1
         return last < len(plates) and plates[last].startswith(head)
 
-    for model in rng.choices(plates, k=count) if plates else ():
+    for model in rng.choices(plates, k=count):
         # The last three characters are a serial number, also where a fleet has consecutive ones.
-        kept = sum(is_common(model[:end]) for end in range(1, len(model) - 2))
+        kept = sum(1 for end in range(1, len(model) - 2) if is_common(model[:end]))
         tail = (rng.choice(digits if it.isdigit() else ascii_uppercase) for it in model[kept:])
-        if (plate := model[:kept] + "".join(tail)) not in listed:
+        plate = model[:kept] + "".join(tail)
+        if plate not in listed:
             yield plate

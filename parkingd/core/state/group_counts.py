@@ -48,6 +48,13 @@ class _User(NamedTuple):
     """The group of the car's entry; None if the entry is not in effect."""
 
 
+class _Expiry(NamedTuple):
+    """When a slot must be recounted, because the rights of its plate may change."""
+
+    at_ms: int
+    slot: str
+
+
 class GroupCounts:
     """The use of the reserved spaces of one lot."""
 
@@ -70,9 +77,9 @@ class GroupCounts:
         self._marked: set[str] = set()
         """The slots to recount. All are counted, listed or erased, so their number is bounded."""
         self._has_list_changed = False
-        self._expiries: list[tuple[int, str]] = []
+        self._expiries: list[_Expiry] = []
         """A heap of (wall milliseconds, slot key)."""
-        self._scheduled: set[tuple[int, str]] = set()
+        self._scheduled: set[_Expiry] = set()
         """The items of `_expiries` as a set, so that none is added twice."""
         self._valid_from_ms = 0
         """The latest beginning or end of an entry that the counts include."""
@@ -96,10 +103,10 @@ class GroupCounts:
         is_bloated = len(self._expiries) > 2 * len(self._plates.entries) + STALE_EXPIRIES_MAX
         if is_bloated or now_ms < self._valid_from_ms:
             self._reset()
-        while self._expiries and self._expiries[0][0] <= now_ms:
+        while self._expiries and self._expiries[0].at_ms <= now_ms:
             expiry = heappop(self._expiries)
             self._scheduled.remove(expiry)
-            self._marked.add(expiry[1])
+            self._marked.add(expiry.slot)
         if self._has_list_changed:  # The key of an erased slot does not show its plate.
             self._has_list_changed = False
             self._marked |= self._stays.occupied(self._stays.erased.keys())
@@ -134,12 +141,14 @@ class GroupCounts:
         self._counted, self._permits, self._users, self._marked = {}, {}, {}, set()
         self._expiries, self._scheduled, self._valid_from_ms = [], set(), 0
         self.is_behind = False
-        change = set.add if self._is_needed else set.discard
-        change(self._stays.watchers, self._mark_slot)
-        change(self._view.watchers, self._mark_slot)
-        change(self._plates.watchers, self._mark_text)
         if not self._is_needed:
+            self._stays.watchers.discard(self._mark_slot)
+            self._view.watchers.discard(self._mark_slot)
+            self._plates.watchers.discard(self._mark_text)
             return
+        self._stays.watchers.add(self._mark_slot)
+        self._view.watchers.add(self._mark_slot)
+        self._plates.watchers.add(self._mark_text)
         self._has_list_changed = True
         for text in self._plates.texts:
             self._mark_text(text)
@@ -195,7 +204,7 @@ class GroupCounts:
 
     def _note_span(self, since_ms: int, until_ms: int, slot: str) -> None:
         self._valid_from_ms = max(self._valid_from_ms, since_ms)
-        change = until_ms, slot
-        if until_ms < NEVER_MS and change not in self._scheduled:
-            self._scheduled.add(change)
-            heappush(self._expiries, change)
+        expiry = _Expiry(until_ms, slot)
+        if until_ms < NEVER_MS and expiry not in self._scheduled:
+            self._scheduled.add(expiry)
+            heappush(self._expiries, expiry)

@@ -60,6 +60,7 @@ from parkingd.core.events.records import (
     Stay,
     StayExtra,
     dot_of,
+    removal_mark,
     stay_cause,
 )
 from parkingd.core.lot.groups import GroupSpaces
@@ -192,12 +193,11 @@ class LotState:
         first, origin, *_ = stays[0]
         self.clock.merge_all([stay[TIME] for stay in stays])
         self.context.add_span(origin, first, first + len(stays) - 1)
-        early = self.stays.early
-        if not early:
+        if not self.stays.early:
             self.stays.add_stays(stays)
             return
         for stay in stays:
-            if early.pop((origin, stay[SEQ]), 0) is None:
+            if self._take_early(origin, stay[SEQ]):
                 self.stays.remember_record(stay)
             else:
                 self.stays.add_stay(stay)
@@ -213,10 +213,17 @@ class LotState:
             # On disk, the new record overwrites the unread event.
             unsaved.dropped.pop(dot, None)
 
+    def _take_early(self, origin: ReplicaId, seq: int) -> bool:
+        """Whether this event was covered before it arrived. Its dot then leaves `Stays.early`."""
+        if (origin, seq) not in self.stays.early:
+            return False
+        del self.stays.early[origin, seq]
+        return True
+
     def _take_effect(self, event: Event) -> None:
         origin, seq, time, body = event
         stays = self.stays
-        covered = stays.early.pop((origin, seq), 0) is None if stays.early else False
+        covered = self._take_early(origin, seq) if stays.early else False
         match body:
             case Enter(plate=plate, covers=covers):
                 if covers:
@@ -227,7 +234,7 @@ class LotState:
             case Removal(plate=plate, covers=covers, request=request, causes=causes):
                 self._cover(plate, covers)
                 if causes and not covered:
-                    mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, physical_ms(time))
+                    mark = removal_mark((origin, seq), plate, causes, physical_ms(time))
                     self.add_record(mark)  # Its time is rounded, so an erasure may cover it.
                 verb = VERB_REMOVE if covers else VERB_REREAD
                 self._remember(event, request, verb, plate)
@@ -512,7 +519,8 @@ class LotState:
                 is_intact = theirs == record or (
                     theirs is not None and self._erased_form(theirs) == self._erased_form(record)
                 )
-                dropped += () if is_intact else (record,)
+                if not is_intact:
+                    dropped.append(record)
             else:
                 is_intact = self.context.contains(*dot)
             if is_intact:
@@ -643,7 +651,10 @@ def covers_of(event: Event) -> tuple[Dot, ...]:
 
 def sealed_head(seal: Seal) -> int:
     """The highest seq of the sealed replica that exists."""
-    return seal.intervals[-1][1] if seal.intervals else seal.upto
+    if not seal.intervals:
+        return seal.upto
+    _, last = seal.intervals[-1]
+    return last
 
 
 def sealed_in(seal: Seal, seq: int) -> bool:

@@ -40,7 +40,8 @@ class UnknownEvents:
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
-        self._in_root += unread[KIND] < KIND_OUTSIDE_ROOT_MIN
+        if unread[KIND] < KIND_OUTSIDE_ROOT_MIN:
+            self._in_root += 1
         if save:
             self._unsaved.dropped.pop(dot, None)
             self._unsaved.records.append(unread)
@@ -50,6 +51,7 @@ class UnknownEvents:
         unread = self.events.pop(dot, None)
         if unread is None:
             return False
-        self._in_root -= unread[KIND] < KIND_OUTSIDE_ROOT_MIN
+        if unread[KIND] < KIND_OUTSIDE_ROOT_MIN:
+            self._in_root -= 1
         self._unsaved.dropped[dot] = None
         return True

@@ -20,12 +20,14 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from parkingd.core.time.ids import ReplicaId
 
 Span: TypeAlias = tuple[int, int]
 """Inclusive (first, last) seqs of one origin."""
+_FIRST: Final = 0
+_LAST: Final = 1
 
 Part: TypeAlias = tuple[ReplicaId, int, tuple[Span, ...]]
 """(origin, upto, intervals): the dots of one origin."""
@@ -54,7 +56,7 @@ class CausalContext:
         if spans is None:
             return False
         index = bisect_right(spans, seq, key=_first)
-        return index > 0 and spans[index - 1][1] >= seq
+        return index > 0 and spans[index - 1][_LAST] >= seq
 
     def add(self, origin: ReplicaId, seq: int) -> bool:
         """Include one dot. False if it was included already."""
@@ -87,8 +89,8 @@ class CausalContext:
         low = bisect_right(spans, first - 2, key=_last)
         high = bisect_right(spans, last + 1, key=_first)
         if low < high:
-            first = min(first, spans[low][0])
-            last = max(last, spans[high - 1][1])
+            first = min(first, spans[low][_FIRST])
+            last = max(last, spans[high - 1][_LAST])
         if first <= upto + 1:
             self.vector[origin] = last
             del spans[:high]
@@ -136,7 +138,7 @@ class CausalContext:
     def highest(self, origin: ReplicaId) -> int:
         """Highest seq held, even if there are gaps below it; 0 if none."""
         spans = self.intervals.get(origin)
-        return spans[-1][1] if spans else self.vector.get(origin, 0)
+        return spans[-1][_LAST] if spans else self.vector.get(origin, 0)
 
     def has_intervals(self) -> bool:
         """Whether any origin has a gap."""
@@ -214,11 +216,11 @@ class CausalContext:
 
 
 def _first(span: Span) -> int:
-    return span[0]
+    return span[_FIRST]
 
 
 def _last(span: Span) -> int:
-    return span[1]
+    return span[_LAST]
 
 
 def _without_zeros(vector: dict[ReplicaId, int]) -> dict[ReplicaId, int]:
@@ -239,11 +241,11 @@ def _intersection(left: list[Span], right: list[Span]) -> list[Span]:
     left_index = right_index = 0
     while left_index < len(left) and right_index < len(right):
         left_span, right_span = left[left_index], right[right_index]
-        first = max(left_span[0], right_span[0])
-        last = min(left_span[1], right_span[1])
+        first = max(left_span[_FIRST], right_span[_FIRST])
+        last = min(left_span[_LAST], right_span[_LAST])
         if first <= last:
             common.append((first, last))
-        if left_span[1] < right_span[1]:
+        if left_span[_LAST] < right_span[_LAST]:
             left_index += 1
         else:
             right_index += 1

@@ -79,8 +79,8 @@ def local_text(zone: str, at_ms: int) -> str:
     """A time for people, such as ``2027-01-01 08:00``. Without a stored zone it is in UTC."""
     local_ms = at_ms + offset_at(zone, at_ms).ms if zone else at_ms
     day, minute = divmod(local_ms // 60_000, 24 * 60)
-    about = 1970 + local_ms // _YEAR_MS
-    months = product((about - 1, about, about + 1), range(1, 13))
+    rough_year = 1970 + local_ms // _YEAR_MS
+    months = product((rough_year - 1, rough_year, rough_year + 1), range(1, 13))
     year, month = max(it for it in months if _first_day(*it) <= day)
     date = f"{year}-{month:02}-{day - _first_day(year, month) + 1:02}"
     text = f"{date} {minute // 60:02}:{minute % 60:02}"
@@ -98,15 +98,12 @@ def _offsets(rule: str, year: int) -> tuple[Offset, ...]:
     if not has_summer:
         return (Offset(standard_ms, 0, (year - 1968) * _YEAR_MS),)
     summer_ms = -_duration_ms(summer_west) if summer_west else standard_ms + _HOUR_MS
-    changes = sorted(
-        (_local_ms(each, *day) - before_ms, after_ms)
-        for each in range(year - 2, year + 3)
-        for day, before_ms, after_ms in (
-            (days[:4], standard_ms, summer_ms),
-            (days[4:], summer_ms, standard_ms),
-        )
-    )
-    pairs = pairwise(changes)
+    summer_start, summer_end = days[:4], days[4:]
+    changes = []
+    for nearby_year in range(year - 2, year + 3):
+        changes.append((_local_ms(nearby_year, *summer_start) - standard_ms, summer_ms))
+        changes.append((_local_ms(nearby_year, *summer_end) - summer_ms, standard_ms))
+    pairs = pairwise(sorted(changes))
     return tuple([Offset(ms, since_ms, until_ms) for (since_ms, ms), (until_ms, _) in pairs])
 
 
