@@ -21,7 +21,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from itertools import accumulate, pairwise
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.protocol.values.past import Anchor
 
@@ -30,6 +30,31 @@ EPOCH_QUARTERS: Final = 32 * 96
 EPOCHS_SUMMED: Final = 11
 """The number of earlier epochs in the sum. With more, expired counts would change it. With fewer,
 an error in the lines of a member that was away for long would stay undetected."""
+
+
+class AnchorFields(NamedTuple):
+    """The numbers of an `Anchor` by name. The wire and the disk have them as one flat array."""
+
+    at_ms: int
+    drift: int
+    is_baseline: int
+    """1 if the anchor corrects nothing, else 0."""
+    later_drifts: tuple[int, ...]
+    """The drifts for the next epochs."""
+    peak_excess: tuple[int, ...]
+    """Empty, unless the lot has `count likely`. The first number then says by how much the drift
+    was greater at the peak of the quarter."""
+
+    @classmethod
+    def of(cls, anchor: Anchor) -> AnchorFields:
+        """Split a flat anchor into its fields."""
+        at_ms, drift, is_baseline, *rest = anchor
+        later_drifts, peak_excess = rest[:EPOCHS_SUMMED], rest[EPOCHS_SUMMED:]
+        return cls(at_ms, drift, is_baseline, tuple(later_drifts), tuple(peak_excess))
+
+    def flat(self) -> Anchor:
+        """The anchor as it is stored and sent."""
+        return self.at_ms, self.drift, self.is_baseline, *self.later_drifts, *self.peak_excess
 
 
 def sum_start(quarter: int) -> int:
@@ -50,14 +75,18 @@ def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
 
 def drifts_in(anchor: Anchor) -> tuple[int, ...]:
     """The drifts that this anchor has stored, beginning with that of its own epoch."""
-    return anchor[1], *anchor[3 : 3 + EPOCHS_SUMMED]
+    fields = AnchorFields.of(anchor)
+    return fields.drift, *fields.later_drifts
 
 
 def before_peak(anchor: Anchor, correction: int) -> int:
     """The part of this anchor's correction that applies to the peak of its quarter. It is clamped,
     because a node that has just started or caught up has not seen the true peak."""
-    excess = anchor[3 + EPOCHS_SUMMED :]
-    return sorted((0, correction + excess[0], correction))[1] if excess else 0
+    excess = AnchorFields.of(anchor).peak_excess
+    if not excess:
+        return 0
+    low, high = sorted((0, correction))
+    return min(max(correction + excess[0], low), high)
 
 
 def horizon(quarter: int) -> int:
@@ -67,9 +96,12 @@ def horizon(quarter: int) -> int:
 
 def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:
     """Quarter -> the change in occupancy that its lines lack. ``anchors``: ascending by quarter."""
-    return {
-        quarter: drift - expected
-        for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors)
-        for expected in drifts_in(earlier)[epochs_between(previous, quarter) :][:1]
-        if drift != expected and not is_baseline
-    }
+    changes = {}
+    for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors):
+        expected_drifts = drifts_in(earlier)
+        epoch = epochs_between(previous, quarter)
+        if is_baseline or epoch >= len(expected_drifts):
+            continue
+        if drift != expected_drifts[epoch]:
+            changes[quarter] = drift - expected_drifts[epoch]
+    return changes

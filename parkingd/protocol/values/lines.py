@@ -145,13 +145,13 @@ def _earliest_ms(line: Occurrence) -> int:
 
 def without_detail(line: Occurrence, name: str) -> Occurrence:
     """The line without the detail of this name."""
-    return line._replace(detail=tuple(each for each in line.detail if each[0] != name))
+    return line._replace(detail=tuple((key, value) for key, value in line.detail if key != name))
 
 
 def without_plate(line: Occurrence) -> Occurrence:
     """The line without its plate, and without anything else that may identify the car."""
     reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
-    detail = tuple(each for each in line.detail if each[0] not in (TEXT, READ_AS, LIKE))
+    detail = tuple((key, value) for key, value in line.detail if key not in (TEXT, READ_AS, LIKE))
     return line._replace(plate=None, request=None, reason=reason, detail=detail)
 
 

@@ -172,9 +172,14 @@ def correcting_reading(stays: Stays, plate: str, correction: Dot) -> bytes | Non
     """The request of the second reading that has caused this correction, if any. Its
     `second_entry_reading` is the event before the correction: see `WaitingCars.read_again`."""
     origin, seq = correction
-    marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
-    effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
-    return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
+    for mark in stays.marks_of(plate):
+        if dot_of(mark) != (origin, seq - 1):
+            continue
+        for request in mark[CAUSES]:
+            effect = stays.requests.get(request)
+            if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
+                return request
+    return None
 
 
 def revision_of(effect: RequestEffect) -> int | None:

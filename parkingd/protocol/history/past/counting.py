@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from dataclasses import dataclass
 from hashlib import blake2b
 from typing import Final
 
@@ -24,13 +25,30 @@ def digest_of(text: str) -> int:
     return int.from_bytes(digest, "big") & _DIGEST_MASK
 
 
+@dataclass(slots=True)
+class _GateSums:
+    """The counts of one gate, in the order of a row of `QuarterCounts.gates`."""
+
+    entries: int = 0
+    exits: int = 0
+    denials: int = 0
+    stays: int = 0
+    stay_seconds: int = 0
+
+    def row(self, gate: int) -> tuple[int, ...]:
+        """The row of this gate, as it is stored and sent."""
+        return gate, self.entries, self.exits, self.denials, self.stays, self.stay_seconds
+
+
 class Tally:
     """Adds lines, ascending by time, to the counts of a quarter."""
 
     def __init__(self, start: QuarterCounts) -> None:
         self._start = start
-        self._lines, self._more, self._rise = start[:3]
-        self._gates = defaultdict(lambda: [0] * 5, {it[0]: list(it[1:]) for it in start.gates})
+        self._lines, self._more, self._rise = start.lines, start.more, start.rise
+        self._gates = defaultdict(
+            _GateSums, {gate: _GateSums(*sums) for gate, *sums in start.gates}
+        )
         self._at_ms = -1
         self._high = start.more
         """The occupancy after the entries of the current millisecond."""
@@ -60,15 +78,15 @@ class Tally:
     def _add_to_gate(self, line: Line, stay_s: int) -> None:
         kind, gate = line.type, line.gate or 0
         if kind in ENTRIES:
-            self._gates[gate][0] += ENTRIES[kind]
+            self._gates[gate].entries += ENTRIES[kind]
         elif kind in EXITS:
             sums, count = self._gates[gate], EXITS[kind]
-            sums[1] += count
+            sums.exits += count
             if (stay_s := line.integer("stay_s", stay_s)) >= 0:
-                sums[3] += count
-                sums[4] += count * stay_s
+                sums.stays += count
+                sums.stay_seconds += count * stay_s
         elif kind in (DENIED, DENIAL_SUMMARY):
-            self._gates[gate][2] += line.integer(COUNT, 1)
+            self._gates[gate].denials += line.integer(COUNT, 1)
 
     @property
     def counts(self) -> QuarterCounts:
@@ -77,7 +95,7 @@ class Tally:
             lines=self._lines,
             more=self._more,
             rise=max(self._rise, self._high, self._more),
-            gates=tuple([(gate, *sums) for gate, sums in sorted(self._gates.items())]),
+            gates=tuple([sums.row(gate) for gate, sums in sorted(self._gates.items())]),
         )
 
     @property

@@ -15,6 +15,7 @@ from parkingd.protocol.history.past.verdicts import (
     LineVerdict,
     stored_verdict,
 )
+from parkingd.protocol.values.anchors import AnchorFields
 from parkingd.protocol.values.lines import AFTER, MOVED, SECOND_PLATES, ErasedLines, Occurrence
 from parkingd.protocol.values.past import Anchor, QuarterCounts
 
@@ -40,8 +41,8 @@ class Erasures:
 
     def add(self, erased: ErasedLines) -> None:
         """Add these erasures."""
-        for held, new in ((self._until, erased.until), (self._all_regions, erased.all_regions)):
-            held.update([(key, at_ms) for key, at_ms in new if at_ms > held.get(key, -1)])
+        for cut_offs, new in ((self._until, erased.until), (self._all_regions, erased.all_regions)):
+            cut_offs.update([(key, at_ms) for key, at_ms in new if at_ms > cut_offs.get(key, -1)])
 
     def erases(self, plate: str, at_ms: int) -> bool:
         """Whether this plate must be erased from a line with this time."""
@@ -65,7 +66,9 @@ class Erasures:
 def identity(line: Line) -> tuple[int, int, int]:
     """The key that is equal for all versions of one line. A disk that was restored from an image
     uses seqs twice, so a denial is also identified by its original time."""
-    return line.replica, line.number, line.at_ms - line.duration_ms(MOVED) if line.number < 0 else 0
+    is_denial = line.number < 0
+    original_ms = line.at_ms - line.duration_ms(MOVED) if is_denial else 0
+    return line.replica, line.number, original_ms
 
 
 def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line:
@@ -77,10 +80,7 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
     line = own
     if other.has_name and not own.has_name:
         line = own._replace(member=other.member, detail=own.detail | {NAMED_LATER: 1})
-    if (
-        min(own, other, key=lambda it: (it.at_ms < oldest_ms, -it.integer(MOVES), it.at_ms))
-        is other
-    ):
+    if _time_precedence(other, oldest_ms) < _time_precedence(own, oldest_ms):
         moved = {
             MOVED: own.duration_ms(MOVED) + other.at_ms - own.at_ms,
             MOVES: other.integer(MOVES),
@@ -90,21 +90,30 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
         line = line._replace(at_ms=other.at_ms, detail=line.detail | moved)
     if AFTER in other.detail and AFTER not in own.detail:  # Version 0.2.0 wrote the own line.
         line = line._replace(detail=line.detail | {AFTER: other.detail[AFTER]})
-    verdict, held = stored_verdict(other), stored_verdict(own)
-    if verdict is None or verdict == held:
+    verdict, own_verdict = stored_verdict(other), stored_verdict(own)
+    if verdict is None or verdict == own_verdict:
         return line
 
     def is_final(it: LineVerdict) -> bool:
         return own.plate is None or other.plate is None or is_gone(own.plate, it.basis_ms)
 
-    if held is not None and held.precedence < verdict.precedence:
+    if own_verdict is not None and own_verdict.precedence < verdict.precedence:
         # The other node takes only a final verdict, and its replay keeps one with a later basis.
-        is_outdated = held.is_counted and held.basis_ms <= verdict.basis_ms and not is_final(held)
+        is_outdated = (
+            own_verdict.is_counted
+            and own_verdict.basis_ms <= verdict.basis_ms
+            and not is_final(own_verdict)
+        )
         if not is_outdated:
             return line
     if is_final(verdict):
         line = line._replace(detail=line.detail | {VERDICT: verdict.text})
     return line
+
+
+def _time_precedence(line: Line, oldest_ms: int) -> tuple[bool, int, int]:
+    """Of two versions of a line, the time of the one with the smaller value wins."""
+    return line.at_ms < oldest_ms, -line.integer(MOVES), line.at_ms
 
 
 def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool) -> QuarterCounts:
@@ -124,9 +133,12 @@ def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
     """The later of two anchors of one quarter. It is a baseline if either is."""
     if own is None or other is None:
         return own or other
-    at_ms, drift, _, *later = max(own, other, key=lambda it: (it[:2], it[3:]))
-    return at_ms, drift, max(own[2], other[2]), *later
+    both = AnchorFields.of(own), AnchorFields.of(other)
+    later = max(both, key=lambda it: (it.at_ms, it.drift, it.later_drifts, it.peak_excess))
+    return later._replace(is_baseline=max(it.is_baseline for it in both)).flat()
 
 
 def _weight(counts: QuarterCounts) -> tuple[int, int, tuple[object, ...]]:
-    return counts.lines, -sum(sum(gate[1:4]) for gate in counts.gates), counts[1:4]
+    """Of two counts of a quarter, the one with the greater value wins."""
+    counted = sum(entries + exits + denials for _, entries, exits, denials, *_ in counts.gates)
+    return counts.lines, -counted, (counts.more, counts.rise, counts.gates)

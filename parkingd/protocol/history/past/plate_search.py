@@ -51,7 +51,9 @@ class PlateSearch:
         seen = set()
         for pattern in self._patterns[match]:
             for hit in pattern.finditer(scanned):
-                key = keys[keys.rindex("\n", 0, hit.end()) + 1 : keys.index("\n", hit.end())]
+                line_start = keys.rindex("\n", 0, hit.end()) + 1
+                line_end = keys.index("\n", hit.end())
+                key = keys[line_start:line_end]
                 if key not in seen and self._match(without_region(key)) == match:
                     yield key
                 seen.add(key)

@@ -48,9 +48,9 @@ def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
                 yield line, LineVerdict(1, _counted(line))
             continue
         if stays > 1:
-            yield from (
-                (it, LineVerdict(1, 1)) for it in sorted(entries[plate][-stays:], key=order)[1:]
-            )
+            simultaneous = sorted(entries[plate][-stays:], key=order)
+            for later_entry in simultaneous[1:]:
+                yield later_entry, LineVerdict(1, 1)
         if line.type == CONFLICT:
             doubled.add(plate)
             continue

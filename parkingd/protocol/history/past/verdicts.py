@@ -143,7 +143,7 @@ def stored_verdict(line: Line) -> LineVerdict | None:
 def default_more(line: Line) -> int:
     """The change in occupancy if no earlier line of the car is known."""
     if line.type == "redated":
-        return int(line.detail.get("what") == "entry")
+        return 1 if line.detail.get("what") == "entry" else 0
     return _DEFAULT_MORE.get(line.type, 0)
 
 
@@ -198,7 +198,11 @@ def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict 
         return LineVerdict(1, 0) if line.type == "removed" else None
     if was_inside is None:
         return None
-    more = is_inside - was_inside - (line.type == "corrected")  # The old plate leaves.
+    more = 0
+    if is_inside != was_inside:
+        more = 1 if is_inside else -1
+    if line.type == "corrected":
+        more -= 1  # The old plate leaves.
     if more == default_more(line):
         return None
     stay_s = (line.at_ms - basis_ms) // 1_000 if line.type == "unmatched_exit" else -1
@@ -232,7 +236,7 @@ def judge(
             if stored is not None and is_final and not stored.is_counted:
                 pass
             elif place - seen_place <= REPEAT_LINES and at_ms - seen_ms < REPEAT_MS:
-                verdict = LineVerdict(0, 0, -1, seen_ms)
+                verdict = LineVerdict(0, 0, basis_ms=seen_ms)
             elif stored is None or not is_final or last_ms > stored.basis_ms != NO_BASIS:
                 verdict = _against(line, is_inside, last_ms)
             if verdict != stored:
@@ -241,7 +245,8 @@ def judge(
             requests[request] = place, at_ms
         # The exit of a car may have either plate under which its entry was recorded.
         is_ignored = verdict is not None and not verdict.is_counted and verdict.basis_ms
-        if not is_ignored and (after := _is_inside_after(line)) is not None:
+        after = None if is_ignored else _is_inside_after(line)
+        if after is not None:
             is_inside, last_ms = after, at_ms
 
 
@@ -259,12 +264,13 @@ class Twins:
     def among(self, lines: Sequence[Line]) -> list[Line]:
         """The new repeats among these lines and the lines of earlier calls. Calls must come in time
         order."""
-        firsts, places, found = self._firsts, self._places, []
+        firsts, places, repeats = self._firsts, self._places, []
         for line in lines:
             place = places[line.plate] = places.get(line.plate, 0) + 1
             if not line.request or line.type not in _TWIN_TYPES:
                 continue
-            if VERDICT in line.detail and (it := stored_verdict(line)) and not it.is_counted:
+            verdict = stored_verdict(line) if VERDICT in line.detail else None
+            if verdict is not None and not verdict.is_counted:
                 continue
             request = _request_of(line)
             first, first_place = firsts.get(request, (None, 0))
@@ -273,12 +279,12 @@ class Twins:
                 is_judged = line.type != DENIED and first.plate == line.plate
                 key = order if is_judged else _original_order
                 line, later = sorted((first, line), key=key)
-                found.append(later)
+                repeats.append(later)
             firsts[request] = line, place
         if max(len(firsts), len(places)) > 2 * TWINS_MAX:
             self._firsts = dict(list(firsts.items())[-TWINS_MAX:])
             self._places = {it.plate: places[it.plate] for it, _ in self._firsts.values()}
-        return found
+        return repeats
 
 
 def _original_order(line: Line) -> tuple[int, ...]:

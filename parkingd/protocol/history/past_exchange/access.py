@@ -122,5 +122,7 @@ def keeps_past(member: Member) -> bool:
 
 def as_shared(line: Occurrence) -> Occurrence:
     """This journal line in the form in which nodes exchange it: see `values.past`."""
-    detail = tuple(it for it in line.detail if it[0] != MORE or line.type == RECOUNTED)
+    detail = tuple(
+        (key, value) for key, value in line.detail if key != MORE or line.type == RECOUNTED
+    )
     return line._replace(seq=0, event=line.event or -line.seq, detail=detail)
