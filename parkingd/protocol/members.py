@@ -70,6 +70,22 @@ class Reach:
     """When the next hello to its address is due."""
 
 
+class Acknowledgement(NamedTuple):
+    """A member's report of how many of this node's events it holds."""
+
+    held_seq: int = 0
+    """The highest seq of this node that the member holds."""
+    head: int = 0
+    """The highest seq that the member itself had minted by then."""
+
+
+class _ClockCorrection(NamedTuple):
+    """A step forward of a member's wall clock."""
+
+    mono_ms: int
+    old_offset_ms: int
+
+
 class ContextReport(NamedTuple):
     """The events that a node has reported to hold, with its checksums where they are comparable."""
 
@@ -134,8 +150,8 @@ class Member:
     holds_own_seq: int = 0
     """The highest of our own seqs that the member is known to hold, on disk or not. Its report
     counts only once we hold every event that the member itself had minted by then."""
-    reported_held: tuple[int, int] = (0, 0)
-    """The member's last report: (the highest of our seqs that it holds, its own head then)."""
+    reported_held: Acknowledgement = field(default_factory=Acknowledgement)
+    """The member's last report of how many of this node's events it holds."""
     report: ContextReport | None = None
     """Its latest causal context, for `replicas`. No decision depends on it."""
     beat_ms: int = 0
@@ -174,7 +190,7 @@ class Member:
     _jumped_ms: int = 0
     _set_back_from_ms: int | None = None
     """The offset before its clock was last set back."""
-    _corrected: tuple[int, int] | None = None
+    _corrected: _ClockCorrection | None = None
     """The last time that the member's clock was set forward by more than `AHEAD_MS_MAX`."""
 
     @property
@@ -201,12 +217,12 @@ class Member:
         """Switch to the new replica id that the same process has taken."""
         if is_later_replica_id(replica, self.replica):  # Otherwise the message is stale.
             self.replica, self.head, self.announced_seq = replica, 0, 0
-            self.reported_held = (self.reported_held[0], 0)
+            self.reported_held = self.reported_held._replace(head=0)
 
     @property
     def last_announced(self) -> Dot:
         """The latest of its own events that the member has announced to this node."""
-        return self.replica, max(self.head, self.announced_seq, self.reported_held[1])
+        return self.replica, max(self.head, self.announced_seq, self.reported_held.head)
 
     def is_synced_since(self, since_ms: int) -> bool:
         """Whether a full exchange has followed both this time and the member's last return."""
@@ -226,7 +242,7 @@ class Member:
             if offset_ms > self.clock_offset_ms + CLOCK_STEP_MS:
                 self._jumped_ms = now.mono_ms
             if offset_ms > self.clock_offset_ms + AHEAD_MS_MAX:
-                self._corrected = now.mono_ms, self.clock_offset_ms
+                self._corrected = _ClockCorrection(now.mono_ms, self.clock_offset_ms)
             self.clock_offset_ms, self._lower_since_ms = offset_ms, None
         elif self._lower_since_ms is None or abs(offset_ms - self._lower_offset_ms) > CLOCK_STEP_MS:
             self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
@@ -256,7 +272,9 @@ class Member:
 
     def corrected_offsets_ms(self, since_ms: int) -> tuple[int, ...]:
         """The offset of a slow clock that has been corrected since this monotonic time, if any."""
-        return self._corrected[1:] if self._corrected and self._corrected[0] >= since_ms else ()
+        if self._corrected is None or self._corrected.mono_ms < since_ms:
+            return ()
+        return (self._corrected.old_offset_ms,)
 
     def has_jumped_ahead(self, since_ms: int) -> bool:
         """Whether a sample since this monotonic time has shown a step forward of the clock."""

@@ -107,7 +107,8 @@ class LocalAdmission:
         event counts as having acknowledged all earlier admissions."""
         self._unacked = deque([1] * len(self._unacked))
         for member in self._shared.members.all():
-            member.holds_own_seq, member.reported_held = 0, (0, member.reported_held[1])
+            member.holds_own_seq = 0
+            member.reported_held = member.reported_held._replace(held_seq=0)
 
     def _other_owners(self) -> list[Member]:
         peers = self._shared.peers_in_lot()
@@ -157,7 +158,7 @@ class LocalAdmission:
 
     def _unacked_by(self, member: Member) -> int:
         self._accept_ack(member)
-        return sum(seq > member.holds_own_seq for seq in self._unacked)
+        return sum(1 for seq in self._unacked if seq > member.holds_own_seq)
 
     def _drop_acked(self, others: list[Member]) -> None:
         acked = min([m.holds_own_seq for m in others]) if others else None
@@ -169,11 +170,13 @@ class LocalAdmission:
         member had minted by then. Otherwise all owners could acknowledge each other without any of
         them having counted all cars. Under the rule ``share`` only the member's disk counts, from
         which it would compute its share after a restart."""
-        held, head = member.reported_held
+        acked_seq, head = member.reported_held
         if self.fair_shares.is_on:
-            held = min(held, self._shared.durable_at(member).get(self._shared.replica_id, 0))
+            acked_seq = min(
+                acked_seq, self._shared.durable_at(member).get(self._shared.replica_id, 0)
+            )
         if self._shared.replica.state.context.upto(member.replica) >= head:
-            member.holds_own_seq = max(member.holds_own_seq, held)
+            member.holds_own_seq = max(member.holds_own_seq, acked_seq)
 
     def tick(self, now: Now) -> None:
         """While a request waits for room, query the owners that have not acknowledged the latest

@@ -225,14 +225,14 @@ class Consensus:
             new_head = head_after(head, *drafts)
             run = LogRun(str(head), str(new_head), position + 1, events)
             new_end = f"{new_head} {lot}"
-            self._last_run = self._last_run if is_fence else run.head
+            if not is_fence:
+                self._last_run = run.head
         number = self._shared.next_nonce()
         self._round = Round(number, now.mono_ms, head, position, run, batch, decided, founds)
         self._shared.counters["engine_questions"] += 1
-        end = None if head is None else "" if head == EMPTY else f"{head} {lot}"
         wishes = run is not None and self._conflicts >= CONFLICTS_MAX
         wish = f"{self._shared.settings.name} {position}" if wishes else ""
-        return Consult(number, end, position, run, new_end, wish)
+        return Consult(number, _end_text(head, lot), position, run, new_end, wish)
 
     def _decide(
         self, requests: tuple[Request, ...], now: Now
@@ -370,15 +370,12 @@ class Consensus:
             self._set_failure(None)
         assert end is not None
         shared.counters["engine_news"] += 1
-        self._conflicts += round_.run is not None
+        if round_.run is not None:
+            self._conflicts += 1
         if replica.agreed_position == 0 and shared.lot != bytes.fromhex(lot):
             replica.belong_to(bytes.fromhex(lot))
         self.behind = max(0, end.position - replica.agreed_position)
-        for run in fact.runs:
-            if run.head == self._last_run:
-                self._apply_own(run, now)  # Its round timed out, but was committed.
-            else:
-                self._apply(run, now)
+        self._apply_fetched(fact, now)
         position = replica.agreed_position
         if position < end.position:
             if position == round_.position:  # etcd has already deleted these events.
@@ -395,6 +392,13 @@ class Consensus:
                 pending = tuple(each for each in round_.requests if each in self.waiting)
                 _, decided = self._decide(pending, now)
                 self._confirm({r: each for r, each in decided.items() if not each.has_drafts})
+
+    def _apply_fetched(self, fact: Consulted, now: Now) -> None:
+        for run in fact.runs:
+            if run.head == self._last_run:
+                self._apply_own(run, now)  # Its round timed out, but was committed.
+            else:
+                self._apply(run, now)
 
     @staticmethod
     def _is_lost(round_: Round, fact: Consulted, end: Head | None) -> bool:
@@ -508,6 +512,13 @@ class Consensus:
         return min(due_ms, default=None)
 
 
+def _end_text(head: Head | None, lot: str) -> str | None:
+    """The end of the log as etcd stores it; None if the head is not known."""
+    if head is None:
+        return None
+    return "" if head == EMPTY else f"{head} {lot}"
+
+
 def no_majority() -> Failure:
     """The failure that clients get while the quorum is unreachable."""
     return Failure(
@@ -528,4 +539,4 @@ def not_ready() -> Failure:
 
 def drafted_entries(drafts: list[Event] | None) -> int:
     """The number of entries among the drafts of the current round."""
-    return sum(isinstance(event.body, Enter) for event in drafts or ())
+    return sum(1 for event in drafts or () if isinstance(event.body, Enter))

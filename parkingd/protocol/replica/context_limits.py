@@ -22,8 +22,8 @@ def exceeds_gap_limit(context: CausalContext, origin: ReplicaId, seq: int) -> bo
 
 def has_room_for(context: CausalContext, origins: Collection[ReplicaId]) -> bool:
     """Whether the context may take events of these replicas."""
-    held = context.vector
-    if len(held) + len(origins) <= ORIGINS_MAX:
+    vector = context.vector
+    if len(vector) + len(origins) <= ORIGINS_MAX:
         return True
-    added = sum(origin not in held for origin in origins)
-    return not added or len(held) + added <= ORIGINS_MAX
+    added = sum(1 for origin in origins if origin not in vector)
+    return not added or len(vector) + added <= ORIGINS_MAX

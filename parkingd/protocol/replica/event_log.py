@@ -194,7 +194,8 @@ class EventLog:
         events = self._events.get(origin)
         if events is None:
             events = self._events[origin] = _Origin()
-        self.count += events.add(seq, packed)
+        if events.add(seq, packed):
+            self.count += 1
 
     def add_all(self, origin: ReplicaId, first: int, packed: Sequence[bytes]) -> None:
         """Store consecutive events, each as `add` does."""

@@ -20,7 +20,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from itertools import islice
 from operator import itemgetter
-from typing import Final, TypeAlias, cast
+from typing import Final, NamedTuple, TypeAlias, cast
 
 from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
@@ -107,6 +107,13 @@ the garbage and the time. It also shows an idle node whether its disk still work
 _Kinds: TypeAlias = tuple[type[Body], ...]
 
 
+class _SubmittedBatch(NamedTuple):
+    """A batch that is not durable yet, and the version vector that it covers."""
+
+    token: int
+    vector: Vector
+
+
 def head_after(head: Head, *events: Event) -> Head:
     """The head of the agreed log after these events are appended. It does not cover the author of
     an event, because version 0.2.0 does not read that field."""
@@ -169,7 +176,7 @@ class Replica:
         self._minted: list[Events] = []
         self._pending_done: list[int] = []
         self._token = 0
-        self._in_flight: deque[tuple[int, Vector]] = deque()
+        self._in_flight: deque[_SubmittedBatch] = deque()
         self._open_ended = False
         self.is_id_given_up = False
         """This node is about to take a new id. Until then it requests no snapshot, which could
@@ -516,8 +523,8 @@ class Replica:
         self.durable_seq = max(self.durable_seq, own_seq)
         self.durable_token = max(self.durable_token, token)
         self.log_erasure.on_durable(self.log, own_seq)
-        while self._in_flight and self._in_flight[0][0] <= token:
-            self.durable_vector = self._in_flight.popleft()[1]
+        while self._in_flight and self._in_flight[0].token <= token:
+            self.durable_vector = self._in_flight.popleft().vector
         self._update_own_roster_row()
 
     def _update_own_roster_row(self) -> None:
@@ -764,7 +771,7 @@ class Replica:
         erasure.rewritten, erasure.has_ended = [], False
         unsaved.records, unsaved.dropped, unsaved.requests, unsaved.expired = [], {}, [], []
         if not self._open_ended:
-            self._in_flight.append((self._token, dict(self.state.context.vector)))
+            self._in_flight.append(_SubmittedBatch(self._token, dict(self.state.context.vector)))
             self.state.metadata.changed = False
         return batch
 

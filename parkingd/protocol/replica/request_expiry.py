@@ -8,7 +8,7 @@ So an id is kept for some time after its arrival, however old it looks.
 from __future__ import annotations
 
 from collections import deque
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import Stays
 from parkingd.core.time.hybrid import from_ms, latest_of
@@ -21,12 +21,19 @@ partition delays comes too late. If doubled, the ids of an import of old stays t
 longer."""
 
 
+class _Arrival(NamedTuple):
+    """How many request ids arrived at one monotonic time."""
+
+    mono_ms: int
+    ids: int
+
+
 class RequestExpiry:
     """Expires the request ids of one replica."""
 
     def __init__(self) -> None:
-        self._arrivals: deque[tuple[int, int]] = deque()
-        """The monotonic time and the number of ids of each recent arrival, oldest first."""
+        self._arrivals: deque[_Arrival] = deque()
+        """The recent arrivals, oldest first."""
         self._held = 0
         """The number of ids after the last call."""
 
@@ -35,10 +42,10 @@ class RequestExpiry:
         times."""
         arrivals = self._arrivals
         if (arrived := len(stays.requests) - self._held) > 0:
-            arrivals.append((now.mono_ms, arrived))
-        while arrivals and now.mono_ms - arrivals[0][0] >= RESTAMP_WAIT_MS:
+            arrivals.append(_Arrival(now.mono_ms, arrived))
+        while arrivals and now.mono_ms - arrivals[0].mono_ms >= RESTAMP_WAIT_MS:
             arrivals.popleft()
         before = from_ms(max(0, expiry_time_ms - REQUEST_MEMORY_MS))
-        spared = sum(count for _, count in arrivals)
+        spared = sum(arrival.ids for arrival in arrivals)
         stays.forget_requests(before, latest_of(cluster_time_ms), spared)
         self._held = len(stays.requests)

@@ -73,33 +73,37 @@ class Readable(NamedTuple):
     """The records and the meta values match their checksums."""
 
 
-def salvage(found: Readable) -> Persist | None:
+def salvage(readable: Readable) -> Persist | None:
     """The batch that fills a new database; None if nothing of the state could be read."""
     records = {
         (origin, seq): record
-        for origin, seq, packed in found.records
+        for origin, seq, packed in readable.records
         if (record := _decoded(unpack_record_untrusted, packed)) and dot_of(record) == (origin, seq)
     }
-    meta = _decodable_meta(found.meta)
-    is_intact = found.is_state_intact and len(records) == len(found.records) and meta == found.meta
-    log = {} if is_intact and not found.is_log_intact else dict(_events(found.runs))
+    meta = _decodable_meta(readable.meta)
+    is_intact = (
+        readable.is_state_intact and len(records) == len(readable.records) and meta == readable.meta
+    )
+    log = {} if is_intact and not readable.is_log_intact else dict(_events(readable.runs))
     if not (records or log or META_LOT_METADATA in meta):
         return None
     state, trimmed = LotState(), EventLog()
     load_meta(meta, state, trimmed)
     requests = {
         request: packed
-        for request, packed in found.requests.items()
+        for request, packed in readable.requests.items()
         if _decoded(unpack_effects_untrusted, [packed])
     }
-    if META_CONTEXT not in meta or found.is_log_intact is None:
+    if META_CONTEXT not in meta or readable.is_log_intact is None:
         written = ((event.origin, event.seq) for event in state.metadata.events.values())
         for origin, seq in chain(records, log, written, trimmed.floors().items()):
             state.context.add_span(origin, 1, seq)
     replayed = _replay(event for dot, (event, _) in log.items() if state.context.contains(*dot))
     requests |= {key: pack_request(effect) for key, effect in replayed.stays.requests.items()}
     if not is_intact:
-        records = _repaired(records, replayed, state, trusts_log=found.is_log_intact is not False)
+        records = _repaired(
+            records, replayed, state, trusts_log=readable.is_log_intact is not False
+        )
         meta = _incomplete_meta(meta, state, replayed)
     if state.metadata.founding() is None and state.context.highest(AGREED):
         # Such a state matches no position of the agreed log, from which an empty node can start.
@@ -134,17 +138,16 @@ def _decoded(decode: Callable[[*_Arguments], _T], *arguments: *_Arguments) -> _T
 def _events(runs: Iterable[Run]) -> Iterator[tuple[Dot, tuple[Event, bytes]]]:
     for origin, first, events in runs:
         for seq, packed in enumerate(events, first):
-            if (
-                origin
-                and seq > 0
-                and (event := _decoded(unpack_event_untrusted, origin, seq, packed))
-            ):
+            if not origin or seq <= 0:
+                continue
+            event = _decoded(unpack_event_untrusted, origin, seq, packed)
+            if event is not None:
                 yield (origin, seq), (event, packed)
 
 
-def _decodable_meta(found: dict[str, bytes]) -> dict[str, bytes]:
+def _decodable_meta(readable: dict[str, bytes]) -> dict[str, bytes]:
     """The rows without those that would make a start fail."""
-    meta = dict(found)
+    meta = dict(readable)
     for keys in _META_GROUPS:
         try:
             load_meta({key: meta[key] for key in keys if key in meta}, LotState(), EventLog())

@@ -159,15 +159,16 @@ def pack_id(replica: ReplicaId) -> bytes:
 
 def pack_dot(dot: Dot) -> bytes:
     """Pack one dot in the format of a version vector."""
-    return pack_vector(dict([dot]))
+    origin, seq = dot
+    return pack_vector({origin: seq})
 
 
 def _pack_dots(dots: Iterable[Dot]) -> Iterator[bytes]:
     """A set of dots as contexts, each small enough to be read back."""
-    held = CausalContext()  # A context is a set of dots.
+    context = CausalContext()  # A context is a set of dots.
     for dot in dots:
-        held.add(*dot)
-    for origin, upto, spans in held.parts():
+        context.add(*dot)
+    for origin, upto, spans in context.parts():
         yield pack_context([(origin, upto, spans[:INTERVALS_MAX])])
         for start in range(INTERVALS_MAX, len(spans), INTERVALS_MAX):
             yield pack_context([(origin, 0, spans[start : start + INTERVALS_MAX])])

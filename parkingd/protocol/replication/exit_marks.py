@@ -107,7 +107,10 @@ class ExitMarks:
         if not self._shared.replica.state.stays.mark_count:
             return 0
         with self._shared.replica.collecting_marks():
-            return self._collect(now) + (self._drop_unpinned(absent_ms, now) if absent_ms else 0)
+            dropped = self._collect(now)
+            if absent_ms:
+                dropped += self._drop_unpinned(absent_ms, now)
+        return dropped
 
     def _note_absences(self, now: Now) -> int:
         """Save who is away, and return when the latest absence began; 0: there is none. An absence
@@ -129,14 +132,18 @@ class ExitMarks:
         count, left = stays.mark_count, SLICE_MAX
         for origin in list(stays.mark_order):
             while left and stays.mark_count > ABSENT_MARKS_MAX:
-                found = marks_of_origin(stays, origin, self._pinned.get(origin, 0), SEQ_MAX, 1)
-                if not found or from_ms(before_ms) <= marked_at(mark := found[0]) <= latest:
+                next_marks = marks_of_origin(stays, origin, self._pinned.get(origin, 0), SEQ_MAX, 1)
+                if not next_marks:
+                    break
+                mark = next_marks[0]
+                if from_ms(before_ms) <= marked_at(mark) <= latest:
                     break
                 if marked_at(mark) <= latest and not is_pinned(mark, absent_ms):
                     if not self._hides_nothing(mark, before_ms, now):
                         break
                     stays.drop(mark[PLATE], (origin, mark[SEQ]))
-                self._pinned[origin], left = mark[SEQ], left - 1
+                self._pinned[origin] = mark[SEQ]
+                left -= 1
         return count - stays.mark_count
 
     def _collect(self, now: Now) -> int:
@@ -154,11 +161,11 @@ class ExitMarks:
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0
-        held = state.roster.causally_stable(state.context.vector, state.metadata.released)
+        stable = state.roster.causally_stable(state.context.vector, state.metadata.released)
         dropped = 0
         for mark in marks:
-            is_held = mark[SEQ] <= held.get(mark[ORIGIN], 0)
-            if (is_held or excess > 0) and self._hides_nothing(mark, before_ms, now):
+            is_stable = mark[SEQ] <= stable.get(mark[ORIGIN], 0)
+            if (is_stable or excess > 0) and self._hides_nothing(mark, before_ms, now):
                 state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
                 dropped += 1
         return dropped
@@ -173,11 +180,11 @@ class ExitMarks:
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
             return  # The usual case: every unthinned mark is less than a day old.
-        held = state.roster.causally_stable(state.context.vector, state.metadata.released)
+        stable = state.roster.causally_stable(state.context.vector, state.metadata.released)
         left = SLICE_MAX
         for origin in due:
             after = self._thinned.get(origin, 0)
-            upto = held.get(origin, 0)
+            upto = stable.get(origin, 0)
             for mark in marks_of_origin(state.stays, origin, after, upto, left):
                 left -= 1
                 overdue_ms = before_ms - physical_ms(marked_at(mark))
@@ -212,7 +219,7 @@ class ExitMarks:
         """Remove these stays if it is this node's turn. Returns whether they were removed."""
         shared = self._shared
         own = shared.replica_id
-        before_us = sum(member.replica < own for member in shared.peers_in_lot())
+        before_us = sum(1 for member in shared.peers_in_lot() if member.replica < own)
         if overdue_ms < before_us * TURN_MS or not self._may_mint(now):
             return False
         for plate, dots in hidden.items():

@@ -154,8 +154,11 @@ def _estimated_time(
     error of the sender's clock, which need not be the clock that stamped it."""
     is_recent = max(0, now_ms - MARKS_MS) < physical_ms(corrected) <= now_ms
     times = [corrected] if is_recent else []
-    if 0 < age_ms < now_ms:  # A stay that the sender had beside a mark has followed that exit.
-        times.append(from_ms(now_ms - age_ms) - (len(record) == MARK_FIELDS))
+    if 0 < age_ms < now_ms:
+        latest = from_ms(now_ms - age_ms)
+        if len(record) == MARK_FIELDS:
+            latest -= 1  # A stay that the sender had beside a mark has followed that exit.
+        times.append(latest)
     if (came := _next_visit(state, record, latest_of(now_ms))) is not None:
         times.append(came - 1)
     return min(times, default=None)
@@ -177,7 +180,9 @@ def _event_of(
     if len(record) == STAY_FIELDS:
         body = _entry(state, record, latest)
         # An entry in place of a correction must outrank the misread entry, which may still arrive.
-        return body, record[TIME] + (isinstance(body, Enter) and is_corrected(record))
+        if isinstance(body, Enter) and is_corrected(record):
+            return body, record[TIME] + 1
+        return body, record[TIME]
     if len(record) == LISTED_FIELDS:
         return _listing(state, record), record[TIME]
     if len(record) == UNREAD_FIELDS:

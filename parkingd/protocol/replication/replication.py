@@ -26,7 +26,7 @@ from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.deliveries import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
-from parkingd.protocol.members import ContextReport, Member
+from parkingd.protocol.members import Acknowledgement, ContextReport, Member
 from parkingd.protocol.replica.context_limits import has_room_for
 from parkingd.protocol.replication.push_pace import PushPace
 from parkingd.protocol.values.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
@@ -343,7 +343,8 @@ class Replication:
         if asked is None or member is None or reply.lot != shared.lot:
             shared.counters["answers_unasked"] += 1
             return
-        member.rtt_ms = float(now.mono_ms - asked[1])
+        _, asked_ms = asked
+        member.rtt_ms = float(now.mono_ms - asked_ms)
         theirs = from_wire(reply.context)
         self._note_context(sender, theirs, reply.durable)
         self._note_held(sender, ContextReport(theirs, reply.root, reply.list_checksum, now.mono_ms))
@@ -457,8 +458,9 @@ class Replication:
             report = report._replace(list_checksum=before.list_checksum)  # A pull has none.
         member.report = report
         if report.root is not None:
-            held, head = theirs.upto(self._shared.replica_id), theirs.upto(member.replica)
-            member.reported_held = (held, head)
+            member.reported_held = Acknowledgement(
+                held_seq=theirs.upto(self._shared.replica_id), head=theirs.upto(member.replica)
+            )
 
     def _note_context(
         self, sender: Sender, theirs: CausalContext, durable: ContextWire | None
