@@ -54,9 +54,11 @@ class AccessControl:
         self._was_ready = self._was_ready or self._is_ready()
         is_confirmed = self._was_ready and not self.confirmation.mark
         inputs = (metadata, metadata.access_changed, is_confirmed)
-        if inputs != self._current[0]:
-            self._current = (inputs, Access(metadata.access, is_confirmed=is_confirmed))
-        return self._current[1]
+        cached_inputs, access = self._current
+        if inputs != cached_inputs:
+            access = Access(metadata.access, is_confirmed=is_confirmed)
+            self._current = (inputs, access)
+        return access
 
     def housekeep(self, now: Now) -> None:
         """Do the work that can wait for a second."""

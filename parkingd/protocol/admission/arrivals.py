@@ -82,12 +82,14 @@ class Arrivals:
             is_reading = car.plate != NO_READING
             if (denied := self._just_denied(car, now)) is not None:
                 judged = denied
-            elif stay := self._waiting_cars.entry(
-                car.key, car.gate, now, car.earlier, waits=is_reading
-            ):
-                car.waiting = stay
-                if not self._waiting_cars.is_better(car.key, stay, now):
-                    judged = stay[PLATE]
+            else:
+                stay = self._waiting_cars.entry(
+                    car.key, car.gate, now, car.earlier, waits=is_reading
+                )
+                if stay is not None:
+                    car.waiting = stay
+                    if not self._waiting_cars.is_better(car.key, stay, now):
+                        judged = stay[PLATE]
         if judged != car.key or car.placed is not None or car.waiting is not None:
             now_ms = shared.clock.cluster_time_ms(now)
             car.listed, car.lapse = look_up(shared.replica.state, judged, now_ms, car.waiting)
@@ -161,14 +163,14 @@ class Arrivals:
     def admitted(self, car: PendingEnter, now: Now) -> tuple[str, ...]:
         """Note a new car. Returns the warnings about similar plates."""
         rereads, is_final = self._rereads, self._shared.replies.acts is None
-        alike: tuple[str, ...] = ()
+        similar_plates: tuple[str, ...] = ()
         if not (is_final and rereads.note_if_distinct(car.key, car.gate, now)):
-            alike = rereads.recent_similar_plates(car.key, car.gate, now)
+            similar_plates = rereads.recent_similar_plates(car.key, car.gate, now)
             self._note(car.key, car.gate, now)
         self._denied.pop(car.gate, None)
         if car.placed is not None:
             passages.note_message(self._shared, car.placed, now)
-        return tuple(map(just_read, alike))
+        return tuple(map(just_read, similar_plates))
 
     def _note(self, plate: str, gate: int, now: Now) -> None:
         note = partial(self._rereads.note, plate, gate, now.mono_ms, came=True)

@@ -25,7 +25,7 @@ from typing import Final
 from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_MISSED_EXIT, Claim
 from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
-from parkingd.core.lot.gates import FencingToken, fence_of
+from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.arrivals import Arrivals
@@ -123,10 +123,8 @@ class Entering:
         shared, guess = self._shared, command.guess
         if guess is None or (key := key_of(shared, guess)) is None:
             return command
-        is_denied = shared.replica.state.rights_of(
-            key, shared.clock.cluster_time_ms(now)
-        ).is_blocked
-        return replace(command, plate=guess) if is_denied else command
+        rights = shared.replica.state.rights_of(key, shared.clock.cluster_time_ms(now))
+        return replace(command, plate=guess) if rights.is_blocked else command
 
     def on_request(self, handle: int, command: AskToEnter, deadline_ms: int, now: Now) -> None:
         """Handle a client's request. The client gets exactly one response, by the deadline."""
@@ -172,7 +170,7 @@ class Entering:
             prefix = f"{answer.owner}, which serves gate {car.gate}, says: " if answer.owner else ""
             self._respond(car, Failure(answer.reason, prefix + answer.detail, answer.hint))
             return
-        claim = Claim(car.gate, answer.epoch, answer.owner, answer.incarnation, 0, None)
+        claim = Claim(car.gate, answer.epoch, answer.owner, answer.incarnation, PHASE_OWNED, None)
         is_admitted = answer.answer == ADMITTED
         is_own_retry = is_admitted and car.attempts > 1
         warnings, car.is_repeated = answer.warnings, WARNING_REPEATED in answer.warnings
@@ -390,11 +388,11 @@ class Entering:
     def _list_warnings(self, car: PendingEnter, now: Now, *, is_new: bool) -> tuple[str, ...]:
         """The warnings that the list of known plates gives for an admitted car."""
         shared, gate = self._shared, car.gate if is_new else None
-        return (
-            *near_match_warnings(shared.replica.state, car.plate, car.key, car.request),
-            *likeness_warnings(shared, car.plate, car.key, gate, now),
-            *([f"{car.lapse.hint}; admitted as a visitor"] if car.lapse else []),
-        )
+        warnings = near_match_warnings(shared.replica.state, car.plate, car.key, car.request)
+        warnings += likeness_warnings(shared, car.plate, car.key, gate, now)
+        if car.lapse:
+            warnings += (f"{car.lapse.hint}; admitted as a visitor",)
+        return warnings
 
     def _propose(self, car: PendingEnter, now: Now) -> bool:
         """Submit the request to a consensus round, in the mode `strong`.
@@ -569,7 +567,9 @@ class Entering:
         once, without waiting for the node that has the client."""
         if car.handle is not None:
             self._lanes.on_outcome(car.handle, decision, is_repeated=car.is_repeated)
-        elif (read_ms := car.sent_ms if car.read_ms is None else car.read_ms) is not None:
+            return
+        read_ms = car.sent_ms if car.read_ms is None else car.read_ms
+        if read_ms is not None:
             reading = Reading(car.gate, car.request, read_ms, car.passage)
             self._lanes.on_granted(reading, decision.warnings)
 

@@ -286,13 +286,16 @@ class FairShares:
             return Shares(has_share=False)
         if not self.is_on:
             return None
-        rows = [row for row in (self._shares | self._reserved).items() if row[0] != name]
+        shares = self._shares | self._reserved
+        rows = [(other, spaces) for other, spaces in shares.items() if other != name]
         return Shares(True, tuple(rows[:HELLO_PEERS_MAX]))
 
     def on_report(self, name: str, shares: Shares | None, *, is_synced: bool) -> None:
         """Align the reservations with those of a member, so that both leave a silent member the
         same spaces. ``is_synced``: this node has all events of that member."""
-        was_new, self._is_new = self._is_new, self._is_new and not is_synced
+        was_new = self._is_new
+        if is_synced:
+            self._is_new = False
         if shares is not None and not shares.has_share:
             if was_new:  # That member has no share to divide.
                 self._own_goodbye.is_in_force = True

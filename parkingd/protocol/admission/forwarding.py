@@ -108,7 +108,8 @@ class Forwarding:
         """Schedule a retry, because the latest attempt has found no node that may decide. An owner
         that has responded is reachable, so it is asked again; a relay is a dead end, so the next
         one gets its turn."""
-        is_direct = car.tried[-1:] == [self._gates.owner_of(car.gate, now)]
+        owner = self._gates.owner_of(car.gate, now)
+        is_direct = bool(car.tried) and car.tried[-1] == owner
         if is_direct:
             car.tried.pop()
         car.resend_ms = car.next_ms = now.mono_ms + (RETRY_MS if is_direct else OWNER_POLL_MS)
@@ -132,7 +133,8 @@ class Forwarding:
         since_ms = max(min(since_ms, car.waiting_ms), self._shared.resumed_ms or 0)
         due_ms = since_ms + settings.takeover_ms
         if self._has_barrier(car.gate):
-            owner = self._shared.members.get(self._route(car.gate, now)[0])
+            owner_name, _ = self._route(car.gate, now)
+            owner = self._shared.members.get(owner_name)
             silent_ms = since_ms if owner is None else max(since_ms, owner.last_heard_ms)
             due_ms = min(due_ms, silent_ms + settings.barrier_takeover_ms)
         if now_ms >= due_ms and self._gates.take_over(car.gate, car.seen, now):

@@ -12,7 +12,7 @@ from typing import Final
 
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.cars.unmatched import likely_exit
-from parkingd.core.events.records import EFFECT_PLATE, GATE
+from parkingd.core.events.records import EFFECT_PLATE, GATE, effect_dot
 from parkingd.core.lot.registers import FORGIVING, STRICT
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
@@ -60,11 +60,13 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
     state, stays = shared.replica.state, shared.replica.state.stays
     if not (inside := stays.visible(car.key)):
         return ()
-    found = None if state.metadata.policy == FORGIVING else likely_exit(stays.requests, inside)
-    if found is None:
+    misread_exit = (
+        None if state.metadata.policy == FORGIVING else likely_exit(stays.requests, inside)
+    )
+    if misread_exit is None:
         hand_counts.note_already_left(shared, inside, now)
         return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
-    request, _ = found
+    request, _ = misread_exit
     known = stays.stays_of(car.key)
     causes = removals.merged_into(car.entry_id, ended_without_exit(state, known))
     body = removals.settlement(car.key, request, open_dots(known), causes)
@@ -77,9 +79,11 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
 def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
     """The hint for an `already_inside` denial: the command that an operator can run."""
     inside = state.stays.visible(plate)
-    found = likely_exit(state.stays.requests, inside) if inside else None
-    if found is None or is_unreadable(found[1][EFFECT_PLATE]):
-        return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"
-    _, (_, _, left_as, origin, seq, *_) = found
-    settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
-    return other_plates.left_as(left_as, settle)
+    misread_exit = likely_exit(state.stays.requests, inside) if inside else None
+    if misread_exit is not None:
+        _, effect = misread_exit
+        if not is_unreadable(effect[EFFECT_PLATE]):
+            origin, seq = effect_dot(effect)
+            settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
+            return other_plates.left_as(effect[EFFECT_PLATE], settle)
+    return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"

@@ -26,6 +26,13 @@ class Division(NamedTuple):
     """The number of nodes that share the rest."""
 
 
+class _Peak(NamedTuple):
+    """A recent number of free spaces, and when it was last seen."""
+
+    free: int
+    seen_ms: int
+
+
 def divided(free: int, nodes: int) -> int:
     """Divide, rounding up: two sides that both round down would give one space away twice."""
     return -(-max(0, free) // nodes)
@@ -39,17 +46,17 @@ class ShareSizes:
         admissions a member has not acknowledged."""
         self._shared = shared
         self._unconfirmed = unconfirmed
-        self._peaks: deque[tuple[int, int]] = deque()
+        self._peaks: deque[_Peak] = deque()
         """The recent numbers of free spaces, descending, each with the time it was last seen."""
 
     def tick(self, now: Now) -> None:
         """Record the present number of free spaces. Earlier numbers are kept for as long as it may
         take to notice that a member no longer hears this side."""
         free, peaks = self._shared.replica.state.free, self._peaks
-        while peaks and peaks[-1][0] <= free:
+        while peaks and peaks[-1].free <= free:
             peaks.pop()
-        peaks.append((free, now.mono_ms))
-        while now.mono_ms - peaks[0][1] > self._shared.settings.dead_after_ms:
+        peaks.append(_Peak(free, now.mono_ms))
+        while now.mono_ms - peaks[0].seen_ms > self._shared.settings.dead_after_ms:
             peaks.popleft()
 
     def division(self, member: Member, reserved: int, reachable: Iterable[Member]) -> Division:
@@ -57,13 +64,15 @@ class ShareSizes:
         has on disk take part."""
         metadata = self._shared.replica.state.metadata
         known = present_names(metadata, self._shared.durable_at(member))
-        others = sum(m is not member and m.name in known for m in reachable)
-        return Division(reserved, max(2, 1 + others + (self._shared.settings.name in known)))
+        nodes = 1 + sum(1 for other in reachable if other is not member and other.name in known)
+        if self._shared.settings.name in known:
+            nodes += 1
+        return Division(reserved, max(2, nodes))
 
     def share(self, member: Member, division: Division) -> int:
         """The member's share of the unreserved free spaces. Recent entries, and admissions that it
         has not acknowledged, count as free spaces."""
         free = self._shared.replica.state.free + self._unconfirmed(member)
         if self._peaks:
-            free = max(free, self._peaks[0][0])
+            free = max(free, self._peaks[0].free)
         return divided(free - division.reserved, division.nodes)

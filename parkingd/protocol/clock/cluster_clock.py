@@ -9,7 +9,7 @@ that clock is behind the latest time on disk, the node counts on from that time 
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -30,6 +30,13 @@ an hour longer."""
 
 RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS
 """A saved time that is further ahead of the clock than this was written by a wrong clock."""
+
+
+class _Consensus(NamedTuple):
+    """An offset on which clocks agree, and the monotonic time since when they do."""
+
+    offset_ms: int
+    since_ms: int
 
 
 class ClusterClock:
@@ -63,8 +70,7 @@ class ClusterClock:
         """Whether at least one live member agrees with the cluster time."""
         self._offset_ms = 0
         self._steady_since_ms: int | None = None
-        self._consensus: tuple[int, int] | None = None
-        """The offset on which clocks agree, and the monotonic time since when they do."""
+        self._consensus: _Consensus | None = None
         self._has_lasted = False
         """Whether, since this node started, some time has remained stable for long enough to be
         trusted."""
@@ -184,9 +190,12 @@ class ClusterClock:
         """Whether clocks have agreed on this offset for `LASTING_MS`."""
         if not self.is_agreed:
             return False
-        if self._consensus is None or abs(offset_ms - self._consensus[0]) > self._spread_ms_max:
-            self._consensus = offset_ms, now.mono_ms
-        return now.mono_ms - self._consensus[1] >= LASTING_MS
+        if (
+            self._consensus is None
+            or abs(offset_ms - self._consensus.offset_ms) > self._spread_ms_max
+        ):
+            self._consensus = _Consensus(offset_ms, now.mono_ms)
+        return now.mono_ms - self._consensus.since_ms >= LASTING_MS
 
     # --- warnings ------------------------------------------------------------------------
 

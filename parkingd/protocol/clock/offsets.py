@@ -179,8 +179,12 @@ class ClockOffsets:
     def note_restamped(self, dot: Dot) -> None:
         """Note that this event restamps an earlier one. The caller has to `save`."""
         replica, seq = dot
-        follows = self._restamped and self._restamped[-1][::2] == (replica, seq - 1)
-        first = self._restamped.pop()[1] if follows else seq
+        first = seq
+        if self._restamped:
+            previous_replica, previous_first, previous_last = self._restamped[-1]
+            if previous_replica == replica and previous_last == seq - 1:
+                first = previous_first
+                self._restamped.pop()
         self._restamped.append((replica, first, seq))
         del self._restamped[:-PERIODS_MAX]
 

@@ -37,8 +37,8 @@ class GateCars:
         """Take new lines of this node or of a member. They need not be in the order of time."""
         for line in lines:
             if line.gate and line.type in _TYPES and (LOCAL, True) not in line.detail:
-                held = self._lines.get(line.gate)
-                if held is None or _replaces(line, held):
+                stored = self._lines.get(line.gate)
+                if stored is None or _replaces(line, stored):
                     self._lines[line.gate] = line
 
     def clear(self) -> None:
@@ -79,9 +79,9 @@ class GateCars:
         return int(text) if text.isdecimal() else 0
 
 
-def _replaces(line: Occurrence, held: Occurrence) -> bool:
+def _replaces(line: Occurrence, stored: Occurrence) -> bool:
     """Whether this line replaces the stored line of its gate. The later line wins, except among the
     lines that several nodes have written for one request, where the first one wins."""
-    if line.request is not None and (line.request, line.type) == (held.request, held.type):
-        return line.at_ms < held.at_ms
-    return line.at_ms >= held.at_ms
+    if line.request is not None and (line.request, line.type) == (stored.request, stored.type):
+        return line.at_ms < stored.at_ms
+    return line.at_ms >= stored.at_ms

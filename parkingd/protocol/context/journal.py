@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import Final, TypeAlias, TypeVar
+from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from parkingd.core.events.erased import erased_key, is_erased
 from parkingd.core.events.kinds import (
@@ -152,6 +152,21 @@ def count_change(line: Occurrence) -> int:
     return GROWTH.get(line.type, 0)
 
 
+class _SettingWrite(NamedTuple):
+    """The winning write to a register, among those that the journal has seen."""
+
+    time: HybridTime
+    origin: ReplicaId
+    value: int | str
+
+
+class _SubmittedLines(NamedTuple):
+    """The lines of a batch that is not durable yet."""
+
+    token: int
+    lines: tuple[Occurrence, ...]
+
+
 class Journal:
     """Buffers a node's occurrences until they are durable and can be published to clients."""
 
@@ -184,14 +199,14 @@ class Journal:
         is_finished = self._erased == replica.state.stays.erased
         self._erasure_stamp = replica.state.stays.erasure_stamp if is_finished else object()
         self._forget_before: int | None = None
-        self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
+        self._in_flight: deque[_SubmittedLines] = deque()
         self._inside = replica.state.inside
         """The number of cars inside, according to the sum of all lines."""
         self._peak = (0, 0)
         """A quarter of an hour, and the greatest number of cars inside in it."""
         self._conflicts = set(replica.state.stays.conflicts)
         self._is_overbooked = self._excess() > 0
-        self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
+        self._settings: dict[str, _SettingWrite] = {}
         self._cache_settings()
         self._announced: dict[Dot, str] = {}
         """The authors of the corrections that come next: see `registers.ACTION`."""
@@ -341,8 +356,8 @@ class Journal:
             if (at_ms := time >> COUNTER_BITS) > latest_ms:
                 at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
             number += 1
-            what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
-            add(Occurrence(*what))
+            fields = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
+            add(Occurrence(*fields))
         added, self.used_seq = number - self.used_seq, number
         return added
 
@@ -360,7 +375,7 @@ class Journal:
                 detail += (("author" if detail else "by", body.by),)
             if flags & FLAG_MISSED_EXIT:
                 detail += (("missed_exit", True),)
-        elif isinstance(body, Setting) and body[:2] == (ACTION, ""):
+        elif isinstance(body, Setting) and body.key == ACTION and body.value == "":
             self._announced[origin, seq + 1] = body.by
             return None
         elif isinstance(body, Unknown) or _has_no_line(body):
@@ -374,22 +389,29 @@ class Journal:
             if isinstance(body, Correction) and body.made is not None:
                 detail += ((AFTER, max(0, body.made - at_ms)),)
                 at_ms = body.made  # The event has the time of its stay.
-            by = (
-                body.by if isinstance(body, WITH_AUTHOR) else self._announced.pop((origin, seq), "")
-            )
-            detail += (("by", by),) if by else ()
-            reason = body.reason or None if isinstance(body, _EVENTS_WITH_REASON) else None
+            detail += self._author_detail(event)
+            reason = _reason_of(body)
         state = self._replica.state
         if state.stays.erased:
             plate = _unless_erased(plate)
-            detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
+            detail = tuple(
+                [(key, value) for key, value in detail if _unless_erased(value) == value]
+            )
         if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
             detail += _text(body.raw, plate)
         if at_ms > latest_ms:
             at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
         name = state.metadata.name_of(origin)
-        what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
-        return Occurrence(*what)
+        fields = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
+        return Occurrence(*fields)
+
+    def _author_detail(self, event: Event) -> Detail:
+        """The detail that names who asked for this event; empty if that is not known."""
+        if isinstance(event.body, WITH_AUTHOR):
+            by = event.body.by
+        else:
+            by = self._announced.pop((event.origin, event.seq), "")
+        return (("by", by),) if by else ()
 
     def _is_copy(self, event: Event) -> bool:
         """Whether another event has recorded the same request, as when a reading has reached
@@ -424,9 +446,9 @@ class Journal:
         if place is None:
             return  # The next line about a car carries the difference.
         line = lines[place]
-        right = count_change(line) + inside - self._inside
-        detail = tuple(each for each in line.detail if each[0] != MORE)
-        lines[place] = line._replace(detail=((MORE, right), *detail))
+        actual_change = count_change(line) + inside - self._inside
+        detail = tuple((key, value) for key, value in line.detail if key != MORE)
+        lines[place] = line._replace(detail=((MORE, actual_change), *detail))
         self._inside = inside
 
     def recount(self, now: Now) -> None:
@@ -461,26 +483,30 @@ class Journal:
         after a later one changes nothing."""
         assert isinstance(body, Setting)
         key, value = shown_setting(body.key, body.value)
-        held = self._settings.get(body.key)
-        here = None if held is None else shown_setting(body.key, held[2])[1]
-        if held is not None and (time, origin) < held[:2]:
-            return (("key", key), ("new", value), ("superseded_by", here))
-        self._settings[body.key] = (time, origin, body.value)
-        old = here if body.old is None else body.old
+        last_write = self._settings.get(body.key)
+        local_value = None
+        if last_write is not None:
+            _, local_value = shown_setting(body.key, last_write.value)
+            if (time, origin) < (last_write.time, last_write.origin):
+                return (("key", key), ("new", value), ("superseded_by", local_value))
+        self._settings[body.key] = _SettingWrite(time, origin, body.value)
+        old = local_value if body.old is None else body.old
         return (("key", key), ("old", old), ("new", value))
 
     def _cache_settings(self, *, is_early: bool = False) -> None:
         """Cache the current settings. ``is_early``: only the founding values, because each later
         change gets its own line."""
-        record = self._replica.state.metadata
-        found = record.founding()
-        if found is not None:
-            values: tuple[int | str, ...] = (found.spaces, found.gates, found.admission)
+        metadata = self._replica.state.metadata
+        founding = metadata.founding()
+        if founding is not None:
+            values: tuple[int | str, ...] = (founding.spaces, founding.gates, founding.admission)
             for key, value in zip(FOUNDING_KEYS, values, strict=True):
-                self._settings.setdefault(key, (0, 0, value))
-        for event in record.events.values():
+                self._settings.setdefault(key, _SettingWrite(0, 0, value))
+        for event in metadata.events.values():
             if isinstance(event.body, Setting) and not is_early:
-                self._settings[event.body.key] = (event.time, event.origin, event.body.value)
+                self._settings[event.body.key] = _SettingWrite(
+                    event.time, event.origin, event.body.value
+                )
 
     def _excess(self) -> int:
         """How many more cars than spaces there are."""
@@ -577,13 +603,13 @@ class Journal:
     def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
         """Record that the batch with this token contains these lines."""
         if lines:
-            self._in_flight.append((token, lines))
+            self._in_flight.append(_SubmittedLines(token, lines))
 
     def persisted(self, token: int) -> list[Occurrence]:
         """The lines that may be published now that all batches up to this one are durable."""
         durable: list[Occurrence] = []
-        while self._in_flight and self._in_flight[0][0] <= token:
-            durable += self._in_flight.popleft()[1]
+        while self._in_flight and self._in_flight[0].token <= token:
+            durable += self._in_flight.popleft().lines
         if durable:
             self.published_seq = durable[-1].seq
         return durable
@@ -614,9 +640,16 @@ def _text(text: str | None, plate: str | None) -> Detail:
     return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
 
 
+def _reason_of(body: Body) -> str | None:
+    return body.reason if isinstance(body, _EVENTS_WITH_REASON) and body.reason else None
+
+
 def _was(covers: tuple[Dot, ...]) -> Detail:
     """The detail that identifies the event with the wrong time."""
-    return tuple([("was", f"{replica_hex(origin)}:{seq}") for origin, seq in covers[:1]])
+    if not covers:
+        return ()
+    origin, seq = covers[0]
+    return (("was", f"{replica_hex(origin)}:{seq}"),)
 
 
 _LineFields: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail]

@@ -164,7 +164,7 @@ class NodeContext:
         their goodbyes across restarts, and the address book keeps a return that precedes the
         withdrawal."""
         metadata = self.replica.state.metadata
-        found: dict[str, RecordedGoodbye] = {}
+        goodbyes: dict[str, RecordedGoodbye] = {}
         for replica, join in metadata.names.items():
             goodbye = goodbye_of(metadata, replica)
             if goodbye is None or metadata.is_forgotten(replica):
@@ -172,8 +172,8 @@ class NodeContext:
             seen = self.whereabouts.get(join.name)
             is_back = seen is not None and seen.incarnation > goodbye.incarnation
             if not is_back:
-                found[join.name] = goodbye
-        return found
+                goodbyes[join.name] = goodbye
+        return goodbyes
 
     def event_time_ms(self, now: Now) -> int:
         """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event

@@ -21,21 +21,23 @@ class OpenFaults:
 
     def open(self, subject: str, fault: str, seen_ms: int = 0) -> None:
         """Note a fault, with its time for `close_if_older`. An equal open fault keeps its time."""
-        if fault != self._read(subject)[0]:
+        if fault != self.get(subject):
             self.registers.put(_key(subject), f"{max(0, seen_ms)} {fault}")
 
     def close(self, subject: str) -> None:
         """Note that the subject works now."""
-        if self._read(subject)[0]:
+        if self.get(subject):
             self.registers.put(_key(subject), "")
 
     def get(self, subject: str) -> str:
         """The open fault; empty if there is none."""
-        return self._read(subject)[0]
+        fault, _ = self._read(subject)
+        return fault
 
     def seen_ms(self, subject: str) -> int:
         """The time of the open fault; 0 if there is none."""
-        return self._read(subject)[1]
+        _, seen_ms = self._read(subject)
+        return seen_ms
 
     def close_if_older(self, subject: str, worked_ms: int, now: Now) -> None:
         """Note when the subject last worked; 0 if that is unknown. A fault that is dated far in the

@@ -123,13 +123,19 @@ class Outbox:
         if batch is None and not self.is_any:
             return NOTHING
         outgoing = self.outgoing
-        rest = bool(
-            self.replies or self.notices or self.occurrences or self.consult or self.barriers
+        has_other_effects = bool(
+            self.replies
+            or self.notices
+            or self.occurrences
+            or self.consult
+            or self.barriers
+            or self.past
+            or self.notifications
         )
         persist = (batch,) if batch is not None else ()
         if outgoing:
             self.outgoing = []
-        if not (rest or self.past or self.notifications):
+        if not has_other_effects:
             return Effects(persist, tuple(outgoing), end=self.end)
         replies, notices, occurrences = self.replies, self.notices, self.occurrences
         self.replies, self.notices, self.occurrences = [], [], []
@@ -213,23 +219,23 @@ class Replies:
     def release(self) -> None:
         """Deliver the replies whose batches have become durable."""
         while self._held and self._held[0].token <= self._replica.durable_token:
-            held = self._held.popleft()
-            held.deliver(held.outcome)
+            reply = self._held.popleft()
+            reply.deliver(reply.outcome)
 
     def release_reads(self) -> None:
         """Answer the waiting reads with a warning, because the disk has stalled."""
         waiting, self._held = self._held, deque()
-        for held in waiting:
-            if held.is_read:
-                held.deliver(_with_warning(held.outcome, STALL_WARNING))
+        for reply in waiting:
+            if reply.is_read:
+                reply.deliver(_with_warning(reply.outcome, STALL_WARNING))
             else:
-                self._held.append(held)
+                self._held.append(reply)
 
     def fail(self) -> None:
         """A commit has failed: answer every client that waits for the disk."""
         while self._held:
-            held = self._held.popleft()
-            held.deliver(_while_failing(held.outcome, is_read=held.is_read))
+            reply = self._held.popleft()
+            reply.deliver(_while_failing(reply.outcome, is_read=reply.is_read))
 
 
 def _with_warning(outcome: Outcome, warning: str) -> Outcome:

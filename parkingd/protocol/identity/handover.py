@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from operator import add
-from typing import Final, Protocol, cast
+from typing import Final, NamedTuple, Protocol, cast
 
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
 from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIELDS, Record, dot_of
@@ -54,6 +54,15 @@ class QueuedExits(Protocol):
         """Queue these exits. Returns False if the queue is full."""
 
 
+class _Received(NamedTuple):
+    """A message of a handover that this node has recorded."""
+
+    sender: Sender
+    nonce: int
+    token: int
+    """The batch that must be durable before the message is acknowledged."""
+
+
 class Handovers:
     """Sends this node's handover, and receives those of other nodes."""
 
@@ -77,8 +86,8 @@ class Handovers:
         """The cluster time minus the monotonic time, when the messages were made."""
         self._unsent: list[Handover] = []
         """The messages that are not acknowledged yet; the last is in flight."""
-        self._received: tuple[Sender, int, int] | None = None
-        """The sender and nonce of the last message received, and the token of its batch."""
+        self._received: _Received | None = None
+        """The last message that was received."""
 
     # --- the node that exits -------------------------------------------------------------
 
@@ -122,7 +131,7 @@ class Handovers:
             return
         names = state.metadata.names
         own = {origin for origin, join in names.items() if join.name == shared.settings.name}
-        held = defeat.held
+        at_refuser = defeat.held
         rows = [row for origin, row in state.roster.durable.items() if origin not in own]
         safe = {origin: max([row.get(origin, 0) for row in rows], default=0) for origin in own}
         # A disk without members keeps its replica id unconfirmed, and so does its copy.
@@ -131,7 +140,9 @@ class Handovers:
         def is_new(origin: ReplicaId, seq: int) -> bool:
             """Whether the refuser lacks this dot, or may have another event under it."""
             is_recent = origin == self._start_id and seq > self._start_seq
-            return seq > safe.get(origin, seq) and (is_recent or not held.contains(origin, seq))
+            return seq > safe.get(origin, seq) and (
+                is_recent or not at_refuser.contains(origin, seq)
+            )
 
         def is_due(record: Record) -> bool:
             # A plate that the refuser has taken off its list leaves no mark there.
@@ -139,7 +150,7 @@ class Handovers:
             return is_doubted or is_new(*dot_of(record))
 
         records = exits_first(filter(is_due, state.cut()))
-        events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
+        events = [it for it in self._events(own, at_refuser) if is_new(it.origin, it.seq)]
         if shared.is_strong:
             records, events = [], list(self._exit_queue.as_events(now))
         inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
@@ -162,7 +173,7 @@ class Handovers:
                 return _with_time(record, partial(add, from_ms(step_ms)))
         return record
 
-    def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
+    def _events(self, own: set[ReplicaId], at_refuser: CausalContext) -> Iterator[Event]:
         """The changes by an operator that leave no record: settings, and unlisted plates."""
         replica = self._shared.replica
         for event in replica.state.metadata.events.values():
@@ -170,7 +181,7 @@ class Handovers:
             if key and not (is_level_key(key) or is_recount_key(key) or key in HELD_KEYS):
                 yield event
         for origin in sorted(own):
-            first = max(replica.log.floor(origin), held.upto(origin)) + 1
+            first = max(replica.log.floor(origin), at_refuser.upto(origin)) + 1
             for run in replica.runs_of(origin, first, replica.state.context.highest(origin)):
                 for seq, packed in enumerate(run.events, run.first):
                     event = unpack_event_untrusted(origin, seq, packed)
@@ -185,7 +196,8 @@ class Handovers:
         self._shared.may_defer_id = False
         if not isinstance(sender.link, Route) or not self._may_mint(now):
             return
-        if self._received is None or self._received[:2] != (sender, handover.nonce):
+        last = self._received
+        if last is None or last.sender != sender or last.nonce != handover.nonce:
             try:
                 records = unpack_records_untrusted(handover.records)
                 events = unpack_metadata_untrusted(handover.events)
@@ -211,8 +223,8 @@ class Handovers:
                 )
             elif not self._exit_queue.adopt(events, now):
                 return
-            self._received = (sender, handover.nonce, shared.replica.covering_token)
-        if shared.replica.durable_token >= self._received[-1]:
+            last = self._received = _Received(sender, handover.nonce, shared.replica.covering_token)
+        if shared.replica.durable_token >= last.token:
             shared.outbox.send(sender.link, HandoverAck(handover.nonce))
 
 

@@ -120,8 +120,8 @@ class NameConflicts:
         shared = self._shared
         shared.counters["refused_name_taken"] += 1
         if isinstance(sender.link, Route):
-            held = shared.context_wire()
-            refusal = Refused(REFUSED_NAME_TAKEN, where, held, is_holder_heard, is_for_newcomer)
+            context = shared.context_wire()
+            refusal = Refused(REFUSED_NAME_TAKEN, where, context, is_holder_heard, is_for_newcomer)
             shared.outbox.send(sender.link, refusal)
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
@@ -153,8 +153,8 @@ class NameConflicts:
             return not has_won
         self._see(sender, now)
         if is_judge and not has_won:
-            held = from_wire(hello.context)
-            self._yield(sender, Defeat(address, str(address), held), now, is_final=True)
+            context = from_wire(hello.context)
+            self._yield(sender, Defeat(address, str(address), context), now, is_final=True)
         else:  # A judge that replies has lost.
             shared.name_refusals.pop(sender.name, None)
             self._keep_refusers(lambda name, _: name != sender.name)
@@ -173,8 +173,8 @@ class NameConflicts:
                 self._dial(link, sender.name, now)  # The verdict is on an outdated hello.
                 return
         if is_rival or not self.is_welcomed:
-            held = from_wire(refusal.held)
-            defeat = Defeat(link, str(link) if is_rival else refusal.detail, held)
+            context = from_wire(refusal.held)
+            defeat = Defeat(link, str(link) if is_rival else refusal.detail, context)
             self._yield(sender, defeat, now, is_final=bool(refusal.is_holder_heard))
             return
         member = shared.members.get(sender.name)
@@ -245,7 +245,11 @@ class NameConflicts:
             elif member is not None:
                 self._dial(member.address, name, now)
         self._seen_ms = {key: at for key, at in self._seen_ms.items() if at > expired_ms}
-        self._rivals_ms = {key: at for key, at in self._rivals_ms.items() if at[-1] > expired_ms}
+        self._rivals_ms = {
+            key: (first_ms, last_ms)
+            for key, (first_ms, last_ms) in self._rivals_ms.items()
+            if last_ms > expired_ms
+        }
         self._warn()
 
     def _warn(self) -> None:

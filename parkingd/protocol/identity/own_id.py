@@ -120,13 +120,13 @@ class OwnId:
         """Check the id against the events that a member holds, and against ``announced``, the last
         event that this node has announced to that member."""
         shared = self._shared
-        held, own = theirs.highest(shared.replica_id), shared.replica.own_seq
+        their_seq, own_seq = theirs.highest(shared.replica_id), shared.replica.own_seq
         if announced is not None and announced[DOT_ORIGIN] == shared.replica_id:
-            held = max(held, announced[DOT_SEQ])
-        if held > own:
+            their_seq = max(their_seq, announced[DOT_SEQ])
+        if their_seq > own_seq:
             if self._given_up is None:
                 shared.outbox.notice(
-                    Level.WARNING, "own_events_unknown", member=member, held=held, own=own
+                    Level.WARNING, "own_events_unknown", member=member, held=their_seq, own=own_seq
                 )
             self.give_up(HELD_ELSEWHERE)
 

@@ -37,6 +37,13 @@ class HeartbeatUpdate(NamedTuple):
     """Gates that the heartbeat names under a greater claim than this node has."""
 
 
+class _UnnamedClaim(NamedTuple):
+    """A claim whose gate its owner's heartbeats do not name, and since when."""
+
+    fence: FencingToken
+    since_ms: int
+
+
 class Claims:
     """Tracks the greatest claim to each gate, and compares it with the owner's heartbeats."""
 
@@ -54,7 +61,7 @@ class Claims:
         self._last_epochs: dict[tuple[int, str], int] = {}
         """By (gate, owner): the greatest epoch under which the owner has claimed the gate. It
         identifies heartbeats that are older than the owner's events."""
-        self._unnamed: dict[int, tuple[FencingToken, int]] = {}
+        self._unnamed: dict[int, _UnnamedClaim] = {}
         """Gates that their live owner's heartbeats do not name: the fencing token of the claim, and
         since when."""
         self._taken_over: dict[int, tuple[str, int, str, int]] = {}
@@ -230,7 +237,7 @@ class Claims:
             changes.append((before, claim))
             if before is not None and claimant(before) != claimant(claim):
                 self._note_new_owner(before, claim, now)
-            if gate in self._unnamed and self._unnamed[gate][0] != fence_of(claim):
+            if gate in self._unnamed and self._unnamed[gate].fence != fence_of(claim):
                 del self._unnamed[gate]
         for claim in self._shared.replica.state.metadata.claims_to_removed_gates():
             if claim is not known(claim.gate):  # Its age matters when the gate returns.
@@ -256,7 +263,8 @@ class Claims:
     def prune_unseen(self, now: Now) -> bool:
         """Drop the unseen claims that have arrived or expired. Returns whether there were any."""
         has_pruned = self.unseen.prune(now)
-        self._changes += has_pruned  # Every heartbeat has to be compared with the claims again.
+        if has_pruned:
+            self._changes += 1  # Every heartbeat has to be compared with the claims again.
         return has_pruned
 
     def _note(self, claim: Claim) -> None:
@@ -294,8 +302,8 @@ class Claims:
                 self._unnamed.pop(gate, None)
                 continue
             fence = fence_of(claim)
-            if self._unnamed.get(gate, (None, 0))[0] != fence:
-                self._unnamed[gate] = (fence, now.mono_ms)
+            if gate not in self._unnamed or self._unnamed[gate].fence != fence:
+                self._unnamed[gate] = _UnnamedClaim(fence, now.mono_ms)
         return HeartbeatUpdate(has_changed or bool(greater), greater)
 
     def _detect_past_disputes(self, member: Member, now: Now) -> None:

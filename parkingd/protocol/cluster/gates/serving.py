@@ -193,14 +193,14 @@ class Gates:
         A node that began to serve alone keeps serving when a member appears, even before the first
         exchange with that member.
         """
-        held = self._claims.owned()
-        if not held or self._is_barred():
+        owned = self._claims.owned()
+        if not owned or self._is_barred():
             return () if self.is_leaving or self.can_serve(now) else None
         own, durable_seq = self._shared.replica.id, self._shared.replica.durable_seq
         return tuple(
             [
                 (claim.gate, claim.epoch)
-                for (origin, seq), claim in held
+                for (origin, seq), claim in owned
                 if seq <= durable_seq or origin != own  # The disk has all events of an earlier id.
             ]
         )
@@ -364,7 +364,9 @@ class Gates:
         if not self.can_serve(now):
             return False
         claim = self._claims.greatest(gate)
-        known = 0 if claim is None else claim.epoch + (2 if claim.phase == PHASE_RELEASED else 0)
+        known = 0 if claim is None else claim.epoch
+        if claim is not None and claim.phase == PHASE_RELEASED:
+            known += 2  # The epoch under which its owner may have reclaimed the gate.
         epoch = max(known, self._claims.unseen.epoch(gate), 0 if seen is None else seen.epoch)
         self._shared.outbox.notice(Level.WARNING, "gate_taken_over", gate=gate)
         self._shared.counters["gates_taken_over"] += 1

@@ -8,7 +8,7 @@ only a few members: see `heartbeat_thinning`.
 from __future__ import annotations
 
 from collections import deque
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.cluster.gates.claims import Claims
@@ -28,6 +28,14 @@ CLOCK_MOVED_MS: Final = 500
 COMMIT_OVERDUE_MS: Final = 1_000
 """Members are told of events that have waited this long for the disk. If halved, a slow memory card
 makes them restamp second readings. If doubled, a car can leave and return before they are told."""
+
+
+class _Uncommitted(NamedTuple):
+    """An own event that waits for the disk, and when a heartbeat first found it waiting."""
+
+    origin: ReplicaId
+    seq: int
+    since_ms: int
 
 
 class HeartbeatSender:
@@ -55,7 +63,7 @@ class HeartbeatSender:
         """The wall clock minus the monotonic clock when the last heartbeat was published."""
         self._repeats_left = 0
         """The number of upcoming heartbeats that are published regardless of their content."""
-        self._uncommitted: deque[tuple[ReplicaId, int, int]] = deque()
+        self._uncommitted: deque[_Uncommitted] = deque()
         """The own events that were not committed when a heartbeat was sent, the oldest first."""
 
     def tick(self, now: Now) -> None:
@@ -98,8 +106,8 @@ class HeartbeatSender:
     def _is_commit_overdue(self, now: Now) -> bool:
         """Whether an own event has waited `COMMIT_OVERDUE_MS` for the disk."""
         replica, waiting = self._shared.replica, self._uncommitted
-        if not waiting or waiting[-1][:2] != (replica.id, replica.own_seq):
-            waiting.append((replica.id, replica.own_seq, now.mono_ms))
+        if not waiting or (waiting[-1].origin, waiting[-1].seq) != (replica.id, replica.own_seq):
+            waiting.append(_Uncommitted(replica.id, replica.own_seq, now.mono_ms))
         while waiting:
             origin, seq, since_ms = waiting[0]
             if origin == replica.id and seq > replica.durable_seq:

@@ -142,11 +142,8 @@ class PreMergeState:
         first: dict[str, ReplicaId] = {}
         for time, replica, name, founder in joins:
             is_recent = physical_ms(time) > self._began_ms - TOGETHER_MS
-            if (
-                self._is_foreign(first.setdefault(name, replica))
-                and is_recent
-                and founder != replica
-            ):
+            first_of_name = first.setdefault(name, replica)
+            if self._is_foreign(first_of_name) and is_recent and founder != replica:
                 yield replica
 
     def _is_foreign(self, replica: ReplicaId) -> bool:
@@ -207,13 +204,10 @@ class PreMergeState:
         if current.dot is not None:
             origin = current.dot[DOT_ORIGIN]
             join, newcomer = self._metadata.names.get(origin), self.new_replicas.get(origin)
-            by = (
-                join.name
-                if join is not None
-                else newcomer.reported_by
-                if newcomer is not None
-                else by
-            )
+            if join is not None:
+                by = join.name
+            elif newcomer is not None:
+                by = newcomer.reported_by
         return Proposal(
             current.values, current.note.source, behind, by, current.note.why, current.set_ms
         )
@@ -224,7 +218,9 @@ class PreMergeState:
             return self._adopted[keys]
         own = self._registers.get(keys, RegisterState((AUTO,), Note(Source.DEFAULT)))
         is_foreign = own.dot is not None and self._is_foreign(own.dot[DOT_ORIGIN])
-        return self.proposal_of(own, (is_foreign and own.note.behind) or self.weight)
+        if is_foreign and own.note.behind is not None:
+            return self.proposal_of(own, own.note.behind)
+        return self.proposal_of(own, self.weight)
 
     def adopt(self, keys: Keys, proposal: Proposal) -> None:
         """Make this proposal the winning one."""

@@ -138,8 +138,10 @@ def unpack_address_book(packed: bytes) -> dict[str, Whereabouts]:
         saved: object = json.loads(packed or b"{}")
     except ValueError:
         return {}
+    if not isinstance(saved, dict):
+        return {}
     entries: dict[str, Whereabouts] = {}
-    for name, fields in saved.items() if isinstance(saved, dict) else ():
+    for name, fields in saved.items():
         match fields:
             case [int(replica), str(host), int(port), int(incarnation)]:
                 entries[str(name)] = Whereabouts(str(name), replica, incarnation, host, port)

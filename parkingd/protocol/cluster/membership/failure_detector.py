@@ -271,11 +271,10 @@ class FailureDetector:
             if state is ALIVE:
                 if member.refused_ms is not None:
                     return False
-                if (
-                    member.last_heard_ms <= heard_ms
-                    and self._deadlines_ms(member)[0] <= now.mono_ms
-                ):
-                    return False
+                if member.last_heard_ms <= heard_ms:
+                    suspect_ms, _ = self._deadlines_ms(member)
+                    if suspect_ms <= now.mono_ms:
+                        return False
             elif state is SUSPECT or (state is DEAD and member.last_heard_ms > heard_ms):
                 return False
         return True
@@ -337,10 +336,12 @@ class FailureDetector:
         settings = self._shared.settings
         witnesses = self._witnesses(name)
         needed = min(settings.confirmations_max, len(witnesses))
-        return needed <= sum(
-            self._suspicion_by(witness, name, incarnation, refutation, now) is not None
+        confirmations = sum(
+            1
             for witness in witnesses
+            if self._suspicion_by(witness, name, incarnation, refutation, now) is not None
         )
+        return confirmations >= needed
 
     def _is_refused_by_all(self, member: Member, now: Now) -> bool:
         reported = (
@@ -413,9 +414,9 @@ class FailureDetector:
         for member in self._shared.members.all():
             state = member.state
             if state is ALIVE:
-                due_ms = self._deadlines_ms(member)[0]
+                due_ms, _ = self._deadlines_ms(member)
             elif state is SUSPECT:
-                due_ms = self._deadlines_ms(member)[1]
+                _, due_ms = self._deadlines_ms(member)
                 if due_ms <= now_ms:
                     continue
             else:

@@ -126,8 +126,10 @@ class Peering:
         """Repeat the hello to each member that has not named a lot. Such a member is a witness, and
         blocks every failover for as long as it has not heard of this node."""
         shared = self._shared
+        if not shared.has_lot:
+            return
         admitted_ms = now.mono_ms - shared.settings.hello_retry_ms
-        for member in shared.members.alive() if shared.has_lot else ():
+        for member in shared.members.alive():
             if member.lot is None and member.alive_since_ms <= admitted_ms:
                 self.send_hello(member.address, now)
 

@@ -118,8 +118,12 @@ class Reachability:
         if reach.is_dial_failing and now_ms >= reach.redial_ms:
             reach.redial_ms = now_ms + REDIAL_MS
             self._send_hello(member.address, now)
-        ports = (member.address.port,) * reach.is_dial_failing + (member.pub_port,) * is_pub_failing
-        report = Unreachable(member.address.host, ports, now_ms - reach.fault_ms >= WARN_MS)
+        ports = []
+        if reach.is_dial_failing:
+            ports.append(member.address.port)
+        if is_pub_failing:
+            ports.append(member.pub_port)
+        report = Unreachable(member.address.host, tuple(ports), now_ms - reach.fault_ms >= WARN_MS)
         if now_ms >= reach.renew_ms:
             reach.renew_ms = now_ms + RENEW_MS
             route = reach.route if reach.is_dial_failing else None
@@ -153,8 +157,11 @@ class Reachability:
         return now_ms - reach.published_ms >= settings.suspect_after_ms + skipped_ms
 
     def _apply_leases(self, now: Now) -> None:
-        leases = self._leases.items()
-        self._leases = {name: it for name, it in leases if now.mono_ms - it[1] < LEASE_MS}
+        self._leases = {
+            name: (report, at_ms)
+            for name, (report, at_ms) in self._leases.items()
+            if now.mono_ms - at_ms < LEASE_MS
+        }
         members = map(self._shared.members.get, self._leases)
         self._shared.outbox.copies_to = [member.link for member in members if member is not None]
         others = {name for report, _ in self._leases.values() for name in report.others}

@@ -60,12 +60,12 @@ class SearchWarnings:
         if now.mono_ms < self._next_ms and not self._has_found_member():
             return
         self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
-        shared, found = self._shared, {warning.kind: warning for warning in self._causes()}
-        for kind in [kind for kind in self._since_ms if kind not in found]:
+        shared, present = self._shared, {warning.kind: warning for warning in self._causes()}
+        for kind in [kind for kind in self._since_ms if kind not in present]:
             del self._since_ms[kind]
             if shared.warnings.pop(kind, None) is not None:
                 shared.outbox.notice(Level.INFO, f"{_LOG_EVENTS[kind]}_ended")
-        for kind, warning in found.items():
+        for kind, warning in present.items():
             if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= WARN_AFTER_MS:
                 if kind not in shared.warnings:
                     shared.outbox.notice(

@@ -10,7 +10,7 @@ circulate cannot keep a dead node alive.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
@@ -24,33 +24,40 @@ to its age. If halved, the ends of a chain of five nodes declare each other dead
 failover takes longer than P5 promises."""
 
 
+class _ReportedBeat(NamedTuple):
+    """The number of a heartbeat, and when some node received it."""
+
+    beat: int
+    at_ms: int
+
+
 class Sightings:
     """The heartbeats that this node knows of only through other members."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._latest: dict[tuple[str, int], tuple[int, int]] = {}
+        self._latest: dict[tuple[str, int], _ReportedBeat] = {}
         """(name, incarnation) -> the heartbeat's number, and when a node received it."""
 
     def on_heartbeat(self, sightings: Iterable[Sighting], now: Now) -> None:
         """Record the sightings that a member reports."""
         old_ms = now.mono_ms - 2 * FRESH_MS  # No node reports such a heartbeat any more.
-        self._latest = {key: it for key, it in self._latest.items() if it[1] > old_ms}
+        self._latest = {key: it for key, it in self._latest.items() if it.at_ms > old_ms}
         for name, incarnation, beat, age_ms in sightings:
             member = self._member(name, incarnation)
             known, _ = self._latest.get((name, incarnation), (0, 0))
             if beat > max(known, 0 if member is None else member.beat):
-                self._latest[name, incarnation] = beat, now.mono_ms - age_ms
+                self._latest[name, incarnation] = _ReportedBeat(beat, now.mono_ms - age_ms)
 
     def is_sighted(self, name: str, incarnation: int, now: Now) -> bool:
         """Whether another node has just received a heartbeat of this node that did not get here."""
         latest = self._latest.get((name, incarnation))
-        return latest is not None and now.mono_ms - latest[1] < FRESH_MS
+        return latest is not None and now.mono_ms - latest.at_ms < FRESH_MS
 
     def to_report(self, now: Now) -> tuple[Sighting, ...]:
         """The sightings for this node's heartbeat: those of the nodes that a member suspects."""
         suspects = {key for member in self._shared.members.alive() for key in member.suspicions}
-        found = []
+        sightings = []
         for key in sorted(suspects):
             member = self._member(*key)
             if member is not None and member.state is ALIVE and member.beat:
@@ -58,8 +65,8 @@ class Sightings:
             else:
                 beat, at_ms = self._latest.get(key, (0, 0))
             if beat and now.mono_ms - at_ms < FRESH_MS:
-                found.append(Sighting(*key, beat, now.mono_ms - at_ms))
-        return tuple(found[:SIGHTINGS_MAX])
+                sightings.append(Sighting(*key, beat, now.mono_ms - at_ms))
+        return tuple(sightings[:SIGHTINGS_MAX])
 
     def _member(self, name: str, incarnation: int) -> Member | None:
         member = self._shared.members.get(name)

@@ -171,8 +171,9 @@ class UnknownNodes:
         needs other nodes to confirm its suspicion."""
         fresh_ms = self._shared.settings.suspicion_fresh_ms
         for key, (_, suspected_until_ms) in list(self._ended.items()):
-            member = self._shared.members.get(key[0])
-            has_ended = member is not None and _has_ended(member, key[1])
+            name, incarnation = key
+            member = self._shared.members.get(name)
+            has_ended = member is not None and _has_ended(member, incarnation)
             if now.mono_ms - suspected_until_ms > fresh_ms or not has_ended:
                 del self._ended[key]
         return [(key, refutation) for key, (refutation, _) in sorted(self._ended.items())]
