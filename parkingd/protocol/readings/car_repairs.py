@@ -24,6 +24,7 @@ from parkingd.core.events.records import (
     PLATE,
     Stay,
     dot_of,
+    effect_dot,
     stay_cause,
     time_of,
 )
@@ -96,9 +97,8 @@ class CarRepairs:
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
-            _, _, _, origin, seq, *_ = effect
             what = f"{old} is now {new}"
-            return Change((), ((origin, seq),), (WARNING_REPEATED,), what)
+            return Change((), (effect_dot(effect),), (WARNING_REPEATED,), what)
         if old == new:
             return Failure(ErrorCode.USAGE, f"{old} and {new} are the same plate")
         stays = self._shared.replica.state.stays
@@ -181,15 +181,15 @@ class CarRepairs:
         A car that entered under this plate after the exit is not affected.
         """
         stays = self._shared.replica.state.stays
-        found = find_unmatched(stays.requests, dot)
-        if found is None:
+        unmatched = find_unmatched(stays.requests, dot)
+        if unmatched is None:
             shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
             hint = "`parkingd-ctl unmatched` lists the unmatched exits"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
-        request, (time, _, left_as, *_) = found
+        request, (time, _, left_as, *_) = unmatched
         effect = stays.request_effect(settling_request(request))
         if effect is not None:
-            _, _, settled_as, *_ = effect
+            settled_as = effect[EFFECT_PLATE]
             if settled_as != plate:
                 reason = f"that exit is already settled: its car was recorded as {settled_as}"
                 return Failure(ErrorCode.EXIT_SETTLED, reason)

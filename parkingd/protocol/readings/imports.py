@@ -84,6 +84,13 @@ _LEFT: Final = _Skipped("the car has a recorded exit at that time or later")
 _TOO_OLD: Final = _Skipped("older than the exits that are still known")
 
 
+class _Reading(NamedTuple):
+    """When and where a car entered. A later reading compares greater."""
+
+    at_ms: int
+    gate: int
+
+
 class _Result:
     """The outcomes of the rows of one batch."""
 
@@ -165,7 +172,10 @@ class _UnreadableCars:
             for key, stay in inside.items()
             if (since_ms := stay_since_ms(stay)) <= row.left_ms and row.since_ms in (None, since_ms)
         ]
-        return inside.pop(min(earlier)[1])[PLATE] if earlier else unreadable_key(row.request)
+        if not earlier:
+            return unreadable_key(row.request)
+        _, oldest_key = min(earlier)
+        return inside.pop(oldest_key)[PLATE]
 
 
 def _add_to_batch(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
@@ -194,7 +204,7 @@ class Importer:
         self._slow_until: HybridTime = 0
         self._legacy: LegacyImports | None = None
         self._last_batch_ms = 0
-        self._readings: dict[str, tuple[int, int]] = {}
+        self._readings: dict[str, _Reading] = {}
         """Plate -> time and gate of its latest entry in this import, if no stay shows that entry:
         it was a second reading, or an operator has removed or corrected its stay."""
 
@@ -327,9 +337,9 @@ class Importer:
             return None
         if at is None or row.since_ms is None or row.since_ms >= self._doubtful_ms:
             return _Skipped(f"{plate} is already inside") if inside else None
-        known = [(stay_since_ms(stay), stay[GATE]) for stay in inside]
+        known = [_Reading(stay_since_ms(stay), stay[GATE]) for stay in inside]
         read = self._readings.get(plate)
-        if read is not None and hybrid.from_ms(read[0]) > state.stays.latest_mark_time(plate):
+        if read is not None and hybrid.from_ms(read.at_ms) > state.stays.latest_mark_time(plate):
             known.append(read)
         if not known:
             return None
@@ -351,7 +361,8 @@ class Importer:
         if len(self._readings) >= READINGS_MAX:
             self._readings = {}
         if row.since_ms is not None and has_own_time(row):
-            self._readings[plate] = max((row.since_ms, row.gate), self._readings.get(plate, (0, 0)))
+            previous = self._readings.get(plate, _Reading(0, 0))
+            self._readings[plate] = max(_Reading(row.since_ms, row.gate), previous)
 
     def _leave(
         self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int, now: Now
@@ -407,7 +418,8 @@ class Importer:
         stays = replica.state.stays
         request = row_request(row.plate, gate, row.since_ms, row.since_ms, has_left=False)
         at = hybrid.from_ms(row.since_ms)
-        if hybrid.physical_ms(last_exit := stays.latest_mark_time(plate)) == row.since_ms:
+        last_exit = stays.latest_mark_time(plate)
+        if hybrid.physical_ms(last_exit) == row.since_ms:
             at = hybrid.from_ms(row.since_ms + 1)  # The list rounds its times.
         earliest_ms = row.since_ms - replica.state.metadata.reread_ms
         if (

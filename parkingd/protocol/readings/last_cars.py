@@ -52,8 +52,9 @@ class LastCars:
     def correct(self, old_plate: str, plate: str, gate: int) -> None:
         """Follow the correction of an entry, if its car is the last one."""
         lane = gate, True
-        if (latest := self._latest.get(lane)) is not None and latest[0] == old_plate:
-            self._latest[lane] = plate, latest[1]
+        latest_plate, latest_ms = self._latest.get(lane, (None, 0))
+        if latest_plate == old_plate:
+            self._latest[lane] = plate, latest_ms
         if self._earlier.get(lane) == old_plate:
             self._earlier[lane] = plate
 

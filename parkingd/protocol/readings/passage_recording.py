@@ -56,11 +56,11 @@ class PassageRecording:
         outcome, shared = self._perform(command, now), self._shared
         if not isinstance(outcome, Entry | Exit):
             return outcome
-        said, text, key = outcome.warnings, command.plate, outcome.plate
-        is_new = WARNING_CORRECTED in said or _NOT_NEW.isdisjoint(said)
-        said += near_match_warnings(shared.replica.state, text, key, command.request)
-        said += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
-        return outcome if said == outcome.warnings else replace(outcome, warnings=said)
+        warnings, text, key = outcome.warnings, command.plate, outcome.plate
+        is_new = WARNING_CORRECTED in warnings or _NOT_NEW.isdisjoint(warnings)
+        warnings += near_match_warnings(shared.replica.state, text, key, command.request)
+        warnings += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
+        return outcome if warnings == outcome.warnings else replace(outcome, warnings=warnings)
 
     def _perform(self, command: Reading, now: Now) -> Outcome | None:
         if isinstance(command, BackOut):

@@ -200,10 +200,9 @@ class Recording:
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
             hand_counts.note_already_left(self._shared, inside, now)
-        for other in (
-            self._rereads.recent_similar_plates(plate, command.gate, now) if at is None else ()
-        ):
-            warnings += (just_read(other),)
+        if at is None:
+            for other in self._rereads.recent_similar_plates(plate, command.gate, now):
+                warnings += (just_read(other),)
         return Entry(
             plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
         )
@@ -243,10 +242,12 @@ class Recording:
         is_kept = stay is not None and not self._waiting_cars.is_better(plate, stay, now)
         self._note_reading(command, stay[PLATE] if stay and is_kept else plate, now)
         if stay is not None:
-            dot, said = self._waiting_cars.read_again(stay, plate, command.plate, request, now, at)
+            dot, reread_warnings = self._waiting_cars.read_again(
+                stay, plate, command.plate, request, now, at
+            )
             if is_kept and dot != dot_of(stay):
                 self._note_time_source(command, dot, at, now)
-            return Entry(plate, gate, dot, stay_since_ms(stay), said)
+            return Entry(plate, gate, dot, stay_since_ms(stay), reread_warnings)
         if at is None or command.time_ms is None:
             return None
         state = self._shared.replica.state
@@ -272,10 +273,12 @@ class Recording:
         if isinstance(at, Failure):
             return at
         read = self._read_at(command, at, now)
-        alike = self._waiting_cars.exit(plate, command.gate, read, command.earlier)
-        if alike is not None and unread:  # It must not end the stay of another unreadable car.
-            plate = unreadable_key(command.request or dot_cause(dot_of(alike)))
-        if (again := self._duplicate_exit(plate, alike, command, at, now)) is not None:
+        recent_exit = self._waiting_cars.exit(plate, command.gate, read, command.earlier)
+        if (
+            recent_exit is not None and unread
+        ):  # It must not end the stay of another unreadable car.
+            plate = unreadable_key(command.request or dot_cause(dot_of(recent_exit)))
+        if (again := self._duplicate_exit(plate, recent_exit, command, at, now)) is not None:
             return again
         physical_ms = self._shared.event_time_ms(now)
         doubtful = self._doubtful_records(command, plate, at, now)
@@ -295,10 +298,14 @@ class Recording:
         )
         self._late_readings.order(event, doubtful, now)
         self._note_time_source(command, (event.origin, event.seq), at, now)
-        warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
-        if alike is not None and (alike[MATCHED] == MATCHED_NONE or is_unreadable(alike[PLATE])):
-            self._waiting_cars.withdraw(alike, now)  # The first reading was wrong.
-            warnings += (WARNING_CORRECTED, same_car(alike[PLATE]))
+        warnings = list(unread)
+        if not self._is_gate(command.gate):
+            warnings.append(WARNING_UNKNOWN_GATE)
+        if recent_exit is not None and (
+            recent_exit[MATCHED] == MATCHED_NONE or is_unreadable(recent_exit[PLATE])
+        ):
+            self._waiting_cars.withdraw(recent_exit, now)  # The first reading was wrong.
+            warnings += (WARNING_CORRECTED, same_car(recent_exit[PLATE]))
         elif left_earlier and body.matched != MATCHED_NONE:
             self._shared.replica.mint(removals.left_earlier_note(plate, left_earlier), physical_ms)
         if body.matched == MATCHED_NONE:
@@ -315,7 +322,12 @@ class Recording:
         self._shared.counters["exits_unmatched"] += 1
 
     def _duplicate_exit(
-        self, plate: str, alike: Mark | None, command: RecordExit, at: HybridTime | None, now: Now
+        self,
+        plate: str,
+        recent_exit: Mark | None,
+        command: RecordExit,
+        at: HybridTime | None,
+        now: Now,
     ) -> Exit | None:
         """If this reading duplicates an earlier exit, the response of that exit. ``recent_exit`` is
         the exit that the gate has just recorded for this car or a look-alike."""
@@ -328,7 +340,7 @@ class Recording:
             latest = min(marks, key=lambda mark: abs(time_of(mark) - at), default=None)
         read = self._read_at(command, at, now)
         if not self._rereads.is_duplicate(latest, command.gate, read, came=False):
-            latest = alike
+            latest = recent_exit
         if self._may_be_later_visit(latest, at, now):
             latest = None
         is_inside = any(is_before(stay, at, plausible) for stay in stays.visible(plate))
@@ -341,12 +353,15 @@ class Recording:
             dot = self._rereads.left_again(latest, command.request, now, at)
             if dot != dot_of(latest):
                 self._note_time_source(command, dot, at, now)
-        elif is_late and (latest := _exit_of_stay_at(stays, plate, at, plausible)) is not None:
+        else:
+            latest = _exit_of_stay_at(stays, plate, at, plausible) if is_late else None
+            if latest is None:
+                return None
             self._rereads.record_request_id(plate, command.request, now, came=False)
             dot = dot_of(latest)
-        else:
-            return None
-        merged = (same_car(latest[PLATE]),) if latest is alike and latest[PLATE] != plate else ()
+        merged = (
+            (same_car(latest[PLATE]),) if latest is recent_exit and latest[PLATE] != plate else ()
+        )
         return replace(exit_of_mark(latest, dot, (WARNING_READ_AGAIN, *merged)), plate=plate)
 
     # --- shared by entries and exits -------------------------------------------------------

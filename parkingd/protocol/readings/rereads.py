@@ -131,8 +131,9 @@ class Rereads:
         for other in near(form, before):
             if plate_distance(plate, other):
                 return False
+        last_read_here, _ = before[-1] if before else (None, None)
         last = self.last_cars.before(gate, now.mono_ms, came=True)
-        if last is not None and (not before or before[-1][0] != last) and folded(last) == form:
+        if last is not None and last != last_read_here and folded(last) == form:
             return False  # Another node has read it.
         before.append((plate, form))
         self._note((plate, gate, True), now.mono_ms)
@@ -269,13 +270,13 @@ class Rereads:
     def recent_similar_plates(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """The cars inside that this gate has just read under a plate similar to this one."""
         before = near(folded(plate), self._recent_entries.get(gate, ()))
-        alike = {other: None for other in before if plate_distance(plate, other)}
-        if not alike:  # The common case.
+        similar = {other: None for other in before if plate_distance(plate, other)}
+        if not similar:  # The common case.
             return ()
         state = self._shared.replica.state
         return tuple(
             other
-            for other in alike
+            for other in similar
             if now.mono_ms - self._last.get((other, gate, True), 0) < state.metadata.reread_ms
             and state.stays.visible(other)
         )

@@ -40,15 +40,15 @@ def track_batch(
         is_now = command.time_ms is None and (
             command.asked_ms is None or command.asked_ms >= recent_ms
         )
+        plate = None
+        if is_now and request is not None and command.passage is None and command.view is None:
+            plate = new.key_of(text, gate, request)
         if (
-            is_now
-            and request is not None
-            and command.passage is None
-            and command.view is None
-            and (plate := new.key_of(text, gate, request)) is not None
+            plate is not None
             and not (has_list and may_be_named(state, plate))
             and rereads.note_if_distinct(plate, gate, now)
         ):
+            assert request is not None
             new.add(plate, text, gate, request)
         else:
             outcomes += _recorded(new)

@@ -48,7 +48,8 @@ class WaitingCars:
         """The stay of the car that this reading shows again; None if the car is new. ``waits``: the
         car was read at a barrier, where it waits."""
         stays, rereads = self._shared.replica.state.stays, self._rereads
-        for named in stays.visible(earlier.key) if earlier.key else ():
+        named_stays = stays.visible(earlier.key) if earlier.key else ()
+        for named in named_stays:
             is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
             if named[GATE] == gate and (plate == earlier.key or not is_other):
                 return named
@@ -103,9 +104,10 @@ class WaitingCars:
 
     def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Mark | None:
         """The earlier exit of this car, or one that the gate has just recorded for a look-alike."""
-        named = earlier.key and legs.latest_record(self._shared.replica.state.stays, earlier.key)
-        if named and len(named) != STAY_FIELDS and named[GATE] == gate:
-            return named
+        if earlier.key:
+            named = legs.latest_record(self._shared.replica.state.stays, earlier.key)
+            if named is not None and len(named) != STAY_FIELDS and named[GATE] == gate:
+                return named
         other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
         if other is None or other == plate or folded(other) != folded(plate):
             return None

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from itertools import islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import Stays, is_corrected, stay_since_ms
 from parkingd.core.events.kinds import Correction, Enter, Removal
@@ -37,6 +37,13 @@ SEARCHED_MAX: Final = 1_000
 twice as long. If doubled, each tick of a busy node delays its requests longer."""
 
 
+class _Replacement(NamedTuple):
+    """A stay, and the stay of a later leg of the same passage."""
+
+    outdated: Stay
+    later: Stay
+
+
 class DisputedPassages:
     """Finds the stays that another message of their passage has outdated, and removes them."""
 
@@ -45,7 +52,7 @@ class DisputedPassages:
         self._may_mint = may_mint
         self._unchecked: dict[bytes, None] | None = None
         """The causes that may have been withdrawn; None: all."""
-        self._search: Iterator[list[Stay]] = iter(())
+        self._search: Iterator[_Replacement | None] = iter(())
         self._searched_sum = 0
         """The checksum of the stays when the last search began."""
         self._may_have_later_legs = True
@@ -104,12 +111,12 @@ class DisputedPassages:
             steps = list(islice(self._search, SEARCHED_MAX))
         return [
             copy
-            for found in steps
-            if found and all(it in stays.seen(it[PLATE]) for it in found)
-            for copy in stays.stays_of_cause(stay_cause(found[0]))
+            for replacement in steps
+            if replacement and all(it in stays.seen(it[PLATE]) for it in replacement)
+            for copy in stays.stays_of_cause(stay_cause(replacement.outdated))
         ]
 
-    def _steps(self, stays: Stays) -> Iterator[list[Stay]]:
+    def _steps(self, stays: Stays) -> Iterator[_Replacement | None]:
         """Search for replaced stays. Each examined stay yields one step: the stay and its
         replacement, or None."""
         self._may_have_later_legs = False
@@ -118,15 +125,17 @@ class DisputedPassages:
             if is_later_leg(leg := stay_cause(stay)):
                 later.setdefault(leg[:-1], []).append(stay)
                 self._may_have_later_legs = True
-            yield []
-        for stay in stays.all_visible() if later else ():
+            yield None
+        if not later:
+            return
+        for stay in stays.all_visible():
             following = next_leg_id(stay_cause(stay))
             pairs = (
-                [stay, other]
+                _Replacement(stay, other)
                 for other in later.get(following[:-1], ())
                 if stay_cause(other) >= following and _is_same_car(stays, stay, other)
             )
-            yield next(pairs, [])
+            yield next(pairs, None)
 
 
 def _is_same_car(stays: Stays, stay: Stay, later: Stay) -> bool:

@@ -102,22 +102,22 @@ class DisputedRereads:
         ``received`` has the plates of received corrections, whose cars may have left already."""
         replica = self._shared.replica
         stays = replica.state.stays
-        held = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)
-        plates = received | {dot_of(stay): stay[PLATE] for stay in held}
+        corrected = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)
+        plates = received | {dot_of(stay): stay[PLATE] for stay in corrected}
         readings = {
-            dot: it
+            dot: request
             for dot in plates
-            if (it := removals.correcting_reading(stays, plates[dot], dot))
+            if (request := removals.correcting_reading(stays, plates[dot], dot))
         }
         if all(may_be_one_car(plates[a], plates[b]) for a, b in combinations(readings, 2)):
             readings = {dot: it for dot, it in readings.items() if _left_before(stays, cause, it)}
-        cars = {folded(it[PLATE]): it for it in held if dot_of(it) in readings}
+        cars = {folded(it[PLATE]): it for it in corrected if dot_of(it) in readings}
         for stay in cars.values():
             plate, own_cause = stay[PLATE], restamp_cause(readings[dot_of(stay)])
             is_inside = time_of(stay) > stays.latest_mark_time(plate)
             is_only = all(it == stay for it in stays.visible(plate))
             if is_inside and is_only and stays.request_effect(own_cause) is None:
-                same = tuple(it for it in held if folded(it[PLATE]) == folded(plate))
+                same = tuple(it for it in corrected if folded(it[PLATE]) == folded(plate))
                 body = reread_entry(stay, own_cause)._replace(covers=open_dots(same))
                 replica.mint_at(body, time_of(stay))
                 # No copy of the unreadable entry may take the place of the stay.
@@ -143,17 +143,21 @@ class DisputedRereads:
         replica = self._shared.replica
         stays = replica.state.stays
         cycle = merge_cycle(stays, plate)
-        held = [stay for request in cycle for stay in stays.stays_of_cause(request)]
-        held = held or [it for request in cycle if (it := _covered_stay(stays, request))]
-        if not held:
+        candidates = [stay for request in cycle for stay in stays.stays_of_cause(request)]
+        if not candidates:
+            candidates = [
+                covered for request in cycle if (covered := _covered_stay(stays, request))
+            ]
+        if not candidates:
             return
-        stay = max(held, key=stay_rank)
+        stay = max(candidates, key=stay_rank)
         cause = stay_cause(stay)
-        came = min(time_of(it) for it in held if stay_cause(it) == cause)
+        came = min(time_of(it) for it in candidates if stay_cause(it) == cause)
         if (effect := stays.requests.get(cause)) is not None:
             came = min(came, effect[EFFECT_TIME])
         if any(
-            stays.visible(it[PLATE]) or came <= stays.latest_mark_time(it[PLATE]) for it in held
+            stays.visible(it[PLATE]) or came <= stays.latest_mark_time(it[PLATE])
+            for it in candidates
         ):
             return
         while cause in cycle:
@@ -181,5 +185,5 @@ def _left_before(stays: Stays, cause: bytes, reading: bytes) -> bool:
         return False
     read = stays.requests[reading][EFFECT_TIME]
     exits = (it for it in stays.marks_of(entry[EFFECT_PLATE]) if not is_of_removal(it))
-    earlier = sum(cause in it[CAUSES] and time_of(it) < read for it in exits)
-    return 0 < earlier == stays.closing_count(cause)
+    earlier = sum(1 for mark in exits if cause in mark[CAUSES] and time_of(mark) < read)
+    return earlier > 0 and earlier == stays.closing_count(cause)

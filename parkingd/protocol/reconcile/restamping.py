@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from parkingd.core.cars.restamping import restamped_entry, restamped_exit
 from parkingd.core.cars.stays import is_corrected
@@ -55,6 +55,13 @@ SLICE_MAX: Final = 500
 """The most events that one call restamps. They take about 20 ms."""
 
 
+class _Misdated(NamedTuple):
+    """A record with a wrong time, and the period whose clock offset stamped it."""
+
+    record: Stay | Mark
+    period: Period
+
+
 class Restamping:
     """The clock repair of one node."""
 
@@ -66,7 +73,7 @@ class Restamping:
         """The monotonic time of the last jump of the cluster time."""
         self._lower_bound_ms: int | None = None
         """The offset with which this node has counted on from the time on its disk."""
-        self._waiting: deque[tuple[Stay | Mark, Period]] = deque()
+        self._waiting: deque[_Misdated] = deque()
         self._repaired: set[Period] = set()
         self._moved: dict[Dot, bool] = {}
         """An event minted by this repair -> whether the start of its stay moved too. Such an event
@@ -97,7 +104,8 @@ class Restamping:
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
             if time_of(record):
-                count += self._restamp(record, period, offset_ms - period.offset_ms)
+                if self._restamp(record, period, offset_ms - period.offset_ms):
+                    count += 1
             else:
                 self._restamp_removal(cast("Mark", record), now)
                 count += 1
@@ -127,7 +135,7 @@ class Restamping:
             self._moved = {dot: moved for dot, moved in self._moved.items() if dot in kept}
             delayed &= kept
         intended = shared.replica.intended_times_ms
-        found: list[tuple[Stay | Mark, Period]] = []
+        misdated: list[_Misdated] = []
         for record in records:
             period = shared.clock_offsets.of(record)
             if period is None:
@@ -137,7 +145,7 @@ class Restamping:
                 continue  # It is newer than the wrong clock, and its time was given or repaired.
             if not time_of(record):  # A removal's mark uses its time only for expiry.
                 if period in wrong and period.offset_ms < offset_ms:
-                    found.append((record, period))
+                    misdated.append(_Misdated(record, period))
                 continue
             is_earlier = physical_ms(time_of(record)) < period.since_ms + period.offset_ms
             is_by_clock = any(dot_of(record) in dots for dots in (self._moved, intended, delayed))
@@ -146,12 +154,12 @@ class Restamping:
             ):
                 continue  # An import or a client gave the time, not this clock.
             if period in wrong:
-                found.append((record, period))
+                misdated.append(_Misdated(record, period))
         # In this order no event is ever hidden behind an earlier event that has already been
         # restamped.
-        found.sort(key=lambda it: time_of(it[0]))
-        earlier = [it for it in found if it[1].offset_ms > offset_ms]
-        later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
+        misdated.sort(key=lambda it: time_of(it.record))
+        earlier = [it for it in misdated if it.period.offset_ms > offset_ms]
+        later = [it for it in reversed(misdated) if it.period.offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
 
     def _has_given_time(self, record: Stay | Mark) -> bool:

@@ -19,6 +19,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import (
     CAUSE,
+    CAUSES,
     Mark,
     Stay,
     dot_of,
@@ -47,7 +48,8 @@ def backdated_time(
     """
     if reported_ms is None or reported_ms >= physical_ms:
         return None
-    return hybrid.from_ms(reported_ms + is_exit) - is_exit
+    time = hybrid.from_ms(reported_ms)
+    return hybrid.end_of_ms(time) if is_exit else time
 
 
 def is_before(record: Stay | Mark, at: HybridTime | None, latest: HybridTime) -> bool:
@@ -183,8 +185,8 @@ def mint_exit(
     replaceable = () if is_provisional else stays.marks_of(plate)
     marks = [m for m in replaceable if not is_of_removal(m) and is_ended(m)]
     causes = dict.fromkeys(stays.causes_of(known))
-    for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
-        causes.update(dict.fromkeys(known_causes))
+    for mark in sorted(marks, key=time_of, reverse=True):
+        causes.update(dict.fromkeys(mark[CAUSES]))
     if replica.state.metadata.is_likely:
         earlier = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
         needed = kept_marks(earlier, replica.state.metadata.hand_count.time)

@@ -26,17 +26,23 @@ def note_unmatched_exit(
 def note_settled(shared: NodeContext, request: bytes, now: Now) -> None:
     """Note that this unmatched exit was settled or withdrawn."""
     requests, count = shared.replica.state.stays.requests, shared.replica.state.metadata.hand_count
-    if (effect := requests.get(request)) is not None:
-        is_before_count = effect[EFFECT_TIME] <= count.time
-        if count.difference < 0 if is_before_count else _counted_id(request) in requests:
-            _write(shared, count.adjusted(1), now)
+    effect = requests.get(request)
+    if effect is None:
+        return
+    if effect[EFFECT_TIME] <= count.time:
+        is_in_difference = count.difference < 0
+    else:
+        is_in_difference = _counted_id(request) in requests
+    if is_in_difference:
+        _write(shared, count.adjusted(1), now)
 
 
 def note_already_left(shared: NodeContext, stays: tuple[Stay, ...], now: Now) -> None:
     """Note that the car of these stays entered again, or that an operator removed it."""
     count = shared.replica.state.metadata.hand_count
     if count.difference < 0:
-        _write(shared, count.adjusted(sum(time_of(stay) <= count.time for stay in stays)), now)
+        before_count = sum(1 for stay in stays if time_of(stay) <= count.time)
+        _write(shared, count.adjusted(before_count), now)
 
 
 def note_change(shared: NodeContext, now: Now) -> None:

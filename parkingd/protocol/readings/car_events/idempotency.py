@@ -28,9 +28,8 @@ def repeated(
     if effect is None:
         return None
     _, known_verb, known_subject, *_ = effect
-    is_same = without_region(known_subject) == without_region(
-        subject
-    ) or known_subject == erased_key(subject)
+    is_same_text = without_region(known_subject) == without_region(subject)
+    is_same = is_same_text or known_subject == erased_key(subject)
     return effect if is_same and known_verb == verb else _reused()
 
 
@@ -51,7 +50,7 @@ def repeated_reading(
         is_like = is_unreadable(first) or may_be_misreadings(first, plate)
         if first == earlier or (is_like and state.metadata.devices.has_cameras):
             return effect
-    return effect and repeated(state, request, verb, plate)
+    return None if effect is None else repeated(state, request, verb, plate)
 
 
 def _reused() -> Failure:

@@ -198,8 +198,9 @@ def mint_correction(
         later=() if extra is None else extra[EXTRA_FIELDS:],
     )
     # The new stay must outrank what another node has corrected to a third plate.
-    is_disputed = any(it[PLATE] != old for it in stays.stays_of_cause(body.cause))
-    event = shared.replica.mint_at(body._replace(made=physical), time + is_disputed)
+    if any(it[PLATE] != old for it in stays.stays_of_cause(body.cause)):
+        time += 1
+    event = shared.replica.mint_at(body._replace(made=physical), time)
     shared.clock_offsets.note_inherited((event.origin, event.seq), (dot_of(stay),))
     return event
 
@@ -232,15 +233,16 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. A second reading replaces no visit."""
     entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
     left = stays.latest_mark_time(stay[PLATE])
-    found = [
-        _Ended(cause, effect[EFFECT_GATE], physical_ms(effect[EFFECT_TIME]))
-        for mark in stays.marks_of(stay[PLATE])
-        if is_of_removal(mark) and removals.replacing_entry(mark) in entries
-        for cause in mark[CAUSES]
-        if (effect := stays.request_effect(cause)) and effect[EFFECT_GATE]
-        if left < effect[EFFECT_TIME] < time_of(stay)
-    ]
-    return max(found, key=lambda it: it.since_ms, default=None)
+    candidates = []
+    for mark in stays.marks_of(stay[PLATE]):
+        if not is_of_removal(mark) or removals.replacing_entry(mark) not in entries:
+            continue
+        for cause in mark[CAUSES]:
+            effect = stays.request_effect(cause)
+            if effect and effect[EFFECT_GATE] and left < effect[EFFECT_TIME] < time_of(stay):
+                since_ms = physical_ms(effect[EFFECT_TIME])
+                candidates.append(_Ended(cause, effect[EFFECT_GATE], since_ms))
+    return max(candidates, key=lambda it: it.since_ms, default=None)
 
 
 def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:

@@ -122,16 +122,22 @@ def likeness_warnings(
         for it in plates.similar_plates(reading, only_denied=True)
         if state.rights_of(it, now_ms).is_blocked
     ]
-    listed = (
-        () if reading != key else plates.similar_plates(key) if is_denied else _matches(state, key)
-    )
+    if reading != key:
+        listed = []
+    elif is_denied:
+        listed = list(plates.similar_plates(key))
+    else:
+        listed = _matches(state, key)
+    allowed = [plate for plate in listed if plate not in denied]
     warnings: tuple[str, ...] = ()
-    for access, alike in (("deny", denied), ("allow", [it for it in listed if it not in denied])):
-        named = [it for it in alike if it != key][:NAMED_MAX]
+    for access, similar in (("deny", denied), ("allow", allowed)):
+        named = [plate for plate in similar if plate != key][:NAMED_MAX]
         if named:
-            warnings += (other_plates.is_like(reading, named, are_denied=alike is denied),)
+            warnings += (other_plates.is_like(reading, named, are_denied=access == "deny"),)
+        if gate is None:
+            continue
         note = partial(shared.journal.note, "similar_plate", now, plate=reading, gate=gate)
-        for plate in named if gate is not None else ():
+        for plate in named:
             shared.replies.when_decided(partial(note, detail=((LIKE, plate), ("access", access))))
     return warnings
 
@@ -146,9 +152,9 @@ def strangers_warning(state: LotState, now_ms: int) -> str:
             "strangers can be admitted as a listed plate: fill the list to get an estimate",
             "strangers_possible",
         )
-    for alike in map(plates.similar_plates, tried):
-        if len(alike) == 1:
-            rights = state.rights_of(min(alike), now_ms)
+    for similar in map(plates.similar_plates, tried):
+        if len(similar) == 1:
+            rights = state.rights_of(min(similar), now_ms)
             if rights.ticket and rights.standing is not Standing.EXPIRED:
                 matched += 1
     count = round(1_000 * matched / len(tried))
@@ -163,5 +169,5 @@ def strangers_warning(state: LotState, now_ms: int) -> str:
 def _matches(state: LotState, key: str) -> list[str]:
     """The listed plates that this reading matches under the setting ``near-match``."""
     setting = state.metadata.near_match
-    alike = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
-    return [plate for plate, cost in alike.items() if setting != LOOK_ALIKES or cost < EDIT_COST]
+    similar = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
+    return [plate for plate, cost in similar.items() if setting != LOOK_ALIKES or cost < EDIT_COST]

@@ -195,14 +195,17 @@ def _is_begun(stays: Stays, leg_id: bytes) -> bool:
 def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
     """The leg as this note describes it; None if there is no such note."""
     effect = stays.requests.get(note)
-    return effect and Leg(leg_id, effect[EFFECT_PLATE], effect[EFFECT_TIME], effect_dot(effect))
+    if effect is None:
+        return None
+    return Leg(leg_id, effect[EFFECT_PLATE], effect[EFFECT_TIME], effect_dot(effect))
 
 
 def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:
     """The revision of the last message that counted, and the id for the next one."""
     following = partial(derived_id, purpose="revision")
     ids, next_id = _chain(following(passage.id), following, stays.requests.__contains__)
-    return removals.revision_of(stays.requests[ids[-1]]) if ids else None, next_id
+    revision = removals.revision_of(stays.requests[ids[-1]]) if ids else None
+    return revision, next_id
 
 
 def _chain(
