@@ -136,7 +136,7 @@ def _grant(key: str, created_ms: int, settings: Mapping[str, Setting]) -> Grant 
     )
 
 
-def register_of(grant: Grant) -> Setting:
+def setting_for(grant: Grant) -> Setting:
     """The register write that creates this token or account."""
     key = (ACCOUNT if grant.is_account else TOKEN) + grant.id
     return Setting(key, f"{grant.role} {grant.name}", None, secret=grant.secret)

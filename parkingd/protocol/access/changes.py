@@ -131,7 +131,7 @@ class AccessChanges:
             reason = f"a car park can create at most {access.IDS_MAX:,} tokens and accounts"
             return Failure(ErrorCode.LIST_FULL, reason, "use a token file for further tokens")
         for grant in new:
-            self._write(command, grant.name, (access.register_of(grant),), now)
+            self._write(command, grant.name, (access.setting_for(grant),), now)
         return None
 
     def _remove(

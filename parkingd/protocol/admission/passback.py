@@ -24,7 +24,7 @@ from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.readings.car_events import hand_counts
-from parkingd.protocol.readings.car_events.entries import ended_without_exit, open_dots
+from parkingd.protocol.readings.car_events.entries import causes_for_missed_exit, open_dots
 from parkingd.protocol.values import removals
 
 PASSBACK_MS: Final = 300_000
@@ -68,7 +68,7 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
         return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
     request, _ = misread_exit
     known = stays.stays_of(car.key)
-    causes = removals.merged_into(car.entry_id, ended_without_exit(state, known))
+    causes = removals.merged_into(car.entry_id, causes_for_missed_exit(state, known))
     body = removals.settlement(car.key, request, open_dots(known), causes)
     # Within one millisecond, the shared past would replay the removal after the new entry.
     shared.replica.mint_at(body, from_ms(max(0, shared.event_time_ms(now) - 1)))

@@ -55,7 +55,7 @@ from parkingd.protocol.api.reading_warnings import (
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.readings.car_events import hand_counts
 from parkingd.protocol.readings.car_events.entries import (
-    ended_without_exit,
+    causes_for_missed_exit,
     mint_exit,
     open_dots,
     requests_of,
@@ -168,7 +168,7 @@ class CarRepairs:
         dots = open_dots(known)
         if not stays.visible(plate) or not dots:
             return not_inside(plate, command.dot if stays.visible(plate) else None)
-        requests = ended_without_exit(self._shared.replica.state, known)
+        requests = causes_for_missed_exit(self._shared.replica.state, known)
         body = removals.by_operator(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
             hand_counts.note_already_left(self._shared, stays.visible(plate), now)

@@ -61,10 +61,6 @@ class AddressBook:
         """Whether this is the last known address of some member."""
         return any(entry.address == address for entry in self._entries.values())
 
-    def entry_of(self, name: str) -> Whereabouts | None:
-        """The last known address of this member."""
-        return self._entries.get(name)
-
     def missing(self) -> list[str]:
         """Names of the members that are not alive and did not say goodbye in this run."""
         get = self._shared.members.get

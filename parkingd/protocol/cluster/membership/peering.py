@@ -254,7 +254,7 @@ class Peering:
         behind a partition."""
         if holder is not None and (holder.has_ended or _is_same_process(holder, sender, hello)):
             return
-        last = self.book.entry_of(sender.name)
+        last = self.book.get(sender.name)
         if last is None or last.replica != sender.replica:
             return
         if not self._is_one_machine(last.host, address.host):

@@ -84,7 +84,9 @@ def mint_entry(
     requests: tuple[bytes, ...] = ()
     if known:  # Rare: the car is already inside.
         known = tuple([s for s in known if is_before(s, at, latest) and s not in spared])
-        requests = tuple([it for it in ended_without_exit(replica.state, known) if it != request])
+        requests = tuple(
+            [it for it in causes_for_missed_exit(replica.state, known) if it != request]
+        )
     raw = text if text != plate else None
     body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
     event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
@@ -222,7 +224,7 @@ def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
 
 
-def ended_without_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
+def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     """The causes for the removal of stays whose exit was missed: the ids of their requests, and the
     notes that the count needs about them (see `core.count.notes`)."""
     notes = [since_note(known)] if known and state.metadata.is_likely else []

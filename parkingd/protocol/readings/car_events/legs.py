@@ -48,7 +48,7 @@ from parkingd.core.events.records import (
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.readings.car_events.entries import ended_without_exit, open_dots
+from parkingd.protocol.readings.car_events.entries import causes_for_missed_exit, open_dots
 from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import COVERS_MAX
 
@@ -212,7 +212,7 @@ def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now:
     replaced = _replaced_by(stays, stay)
     earlier = tuple(it for it in stays.visible(plate) if stay_cause(it) != stay_cause(stay))
     closing = removals.closing(
-        plate, ended_without_exit(shared.replica.state, earlier), open_dots(earlier)
+        plate, causes_for_missed_exit(shared.replica.state, earlier), open_dots(earlier)
     )
     event = mint_correction(shared, stay, plate, text, None, now)
     if earlier:

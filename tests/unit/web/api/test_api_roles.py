@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.core.events.kinds import Event, Setting
-from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, register_of, token_grant
+from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, setting_for, token_grant
 from parkingd.core.lot.registers import RULES
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.service import PATHS, ApiService
@@ -46,7 +46,7 @@ def replicated(*removed: str, is_confirmed: bool = True) -> Access:
     """One token for each role, named after it."""
     grants = {role: token_grant(digest_of(secret_of(role)), role, role) for role in ROLES}
     tombstones = (Setting(TOMBSTONE + grants[role].id, 1, None) for role in removed)
-    writes = (*map(register_of, grants.values()), *tombstones)
+    writes = (*map(setting_for, grants.values()), *tombstones)
     return Access({it.key: Event(1, 1, 1, it) for it in writes}, is_confirmed=is_confirmed)
 
 
