@@ -205,7 +205,8 @@ class Member:
     def move(self, address: Address, pub_port: int, now: Now) -> None:
         """Use these ports from now on."""
         if address != self.address:
-            self.reach, self.rival_links = Reach(now.mono_ms), ()
+            self.reach = Reach(now.mono_ms)
+            self.rival_links = ()
         self.address, self.pub_port = address, pub_port
 
     @property
@@ -237,7 +238,8 @@ class Member:
         direction restarts that wait: the samples of a clock that was set back agree with each
         other, and those of two backlogs do not.
         """
-        offset_ms, self._sampled_ms = wall_ms - now.mono_ms, now.mono_ms
+        offset_ms = wall_ms - now.mono_ms
+        self._sampled_ms = now.mono_ms
         if offset_ms >= self.clock_offset_ms:
             if offset_ms > self.clock_offset_ms + CLOCK_STEP_MS:
                 self._jumped_ms = now.mono_ms

@@ -75,7 +75,8 @@ class PackedStays:
             self._origins.append(origin)
         if flags is None or cause is None or seq > SEQ_MAX or gate >= 1 << _GATE_BITS:
             return None
-        number, tag = hash(cause) % BUCKETS, cause[-TAG_BYTES:]
+        number = hash(cause) % BUCKETS
+        tag = cause[-TAG_BYTES:]
         bucket = self._buckets[number]
         # `in` would first try to read the tag as an int, and take three times as long.
         if bucket.find(tag) >= 0 and self.plate_of(cause) is not None:
@@ -102,7 +103,8 @@ class PackedStays:
     def remove(self, cause: bytes, plate: str) -> None:
         """Remove a stay from the index."""
         number = hash(cause) % BUCKETS
-        bucket, line = self._buckets[number], cause[-TAG_BYTES:] + plate.encode() + _END
+        bucket = self._buckets[number]
+        line = cause[-TAG_BYTES:] + plate.encode() + _END
         offset = 0
         while not bucket.startswith(line, offset):
             offset = bucket.index(_END, offset + TAG_BYTES) + 1
@@ -141,7 +143,8 @@ class Cut:
 
     def __getitem__(self, part: slice[int, int, None]) -> list[Record]:
         start, stop, _ = part.indices(len(self))
-        unpack, count = self._packed.unpack, len(self._stays)
+        unpack = self._packed.unpack
+        count = len(self._stays)
         plates, stays = self._plates[start:stop], self._stays[start:stop]
         found: list[Record]
         if set(map(type, stays)) == {bytes}:

@@ -534,7 +534,8 @@ class Stays(StayTable):
             self.add_mark(record)
 
     def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
-        plate, cause = self.slot_key(stay[PLATE]), stay_cause(stay)
+        plate = self.slot_key(stay[PLATE])
+        cause = stay_cause(stay)
         entries, by_cause = self._entries, self._by_cause
         if entries[plate] is stay and by_cause[cause] is stay:  # The common case.
             self._uncount([plate])
@@ -563,7 +564,8 @@ class Stays(StayTable):
             self.unsaved.records.append(mark)
         if ERASED in plate:
             self.note_erased_keys(plate)
-        key, marks = self.slot_key(plate), self._marks
+        key = self.slot_key(plate)
+        marks = self._marks
         plates = self._plates_of_causes(key, causes)  # Usually none: the exit covers its stay.
         if plates:
             self._uncount(plates)

@@ -38,7 +38,8 @@ UNREAD_COST: Final = 1_000
 
 def may_have_been(stay: Stay, left: HybridTime) -> bool:
     """Whether this stay began before a car left at that time."""
-    since_ms, left_ms = stay_since_ms(stay), physical_ms(left)
+    since_ms = stay_since_ms(stay)
+    left_ms = physical_ms(left)
     return since_ms < left_ms or (since_ms == left_ms and stay[TIME] < left)
 
 

@@ -47,10 +47,8 @@ class AnonymousExits:
         claims = sorted(filter(None, map(self._claim, replaced)))
         self._claims = ExitClaims(claims, [it.end for it in history.anonymous], horizon)
         visitors, exits = history.open[Kind.VISITOR], self._claims.free
-        earlier_visitors, earlier_exits = (
-            first_after(visitors, count_time),
-            bisect(exits, count_time),
-        )
+        earlier_visitors = first_after(visitors, count_time)
+        earlier_exits = bisect(exits, count_time)
         self.before_count = VisitStack(visitors[:earlier_visitors], exits[:earlier_exits])
         self.after_count = VisitStack(visitors[earlier_visitors:], exits[earlier_exits:])
         self._plateless_exits: list[HybridTime] = []

@@ -89,7 +89,8 @@ class ExitClaims:
                 self._changes[time] -= 1
         if not self._changes:
             return [], []
-        changes, self._changes = self._changes, Counter()
+        changes = self._changes
+        self._changes = Counter()
         return list((-changes).elements()), list(changes.elements())
 
     def _take(self, claim: Claim) -> HybridTime | None:

@@ -114,7 +114,8 @@ class EvidenceTable:
         """Replace the evidence of this slot. Returns the number of its items."""
         self._marked.remove(slot)
         self.tickets.pop(slot, None)
-        old, new = set(_items(self._evidence.pop(slot, []))), set[Evidence]()
+        old = set(_items(self._evidence.pop(slot, [])))
+        new = set[Evidence]()
         if self._stays.slot_key(slot) == slot:
             has_ticket = self._read_ticket(slot)
             new.update(evidence_of(self._stays, slot, self._reading, has_ticket=has_ticket))

@@ -46,7 +46,8 @@ def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:
     horizon = horizon_of(metadata)
     if horizon is None or horizon.is_ahead_of(now):
         horizon = Horizon.first(now // DAY * DAY)
-    stay, devices = int(metadata.rule(STAY_HOURS)) * HOUR, metadata.devices
+    stay = int(metadata.rule(STAY_HOURS)) * HOUR
+    devices = metadata.devices
     is_fixed = _is_stay_fixed(metadata, devices)
     count = _hand_count(metadata, horizon, now)
     return Rules(

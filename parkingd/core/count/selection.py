@@ -98,7 +98,8 @@ class Selection:
         changed = {cohort for cohort, _ in self._oldest.items() ^ earlier._oldest.items()}
         for cohort in changed:
             kind, is_after_count, day = cohort
-            visits, next_day = self._not_ended(kind, is_after_count), ((day + 1) * DAY,)
+            visits = self._not_ended(kind, is_after_count)
+            next_day = ((day + 1) * DAY,)
             bounds = (it._oldest.get(cohort, next_day) for it in (self, earlier))
             first, end = sorted(bisect_left(visits, it) for it in bounds)
             yield from visits[first:end]
@@ -130,7 +131,8 @@ class Selection:
         self, kind: Kind, is_after_count: bool, after: HybridTime, until: HybridTime
     ) -> Iterator[_Span]:
         """The visits that began between these times, by cohort, the latest cohort first."""
-        visits, count_time = self._not_ended(kind, is_after_count), self.rules.hand_count.time
+        visits = self._not_ended(kind, is_after_count)
+        count_time = self.rules.hand_count.time
         lowest = first_after(visits, max(after, count_time) if is_after_count else after)
         end = first_after(visits, until if is_after_count else min(until, count_time))
         while end > lowest:

@@ -27,7 +27,9 @@ class VisitStack:
         """The visits that no exit has ended."""
         self.changed: list[Visit] = []
         """The visits that were ended or revived since the owner last cleared this list."""
-        remaining, pushed, count = self.remaining, 0, len(visits)
+        remaining = self.remaining
+        pushed = 0
+        count = len(visits)
         for time in exits:
             while pushed < count and visits[pushed].start < time:
                 remaining.append(visits[pushed])

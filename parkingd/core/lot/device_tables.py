@@ -156,7 +156,8 @@ def place_of_camera(name: str) -> str:
 
 
 def _gate(gate: int, given: CheckedTable) -> Devices:
-    direction, plates = given.text("direction"), given.values.get("plates", [])
+    direction = given.text("direction")
+    plates = given.values.get("plates", [])
     cameras: dict[str, Table] = {}
     for number, camera in enumerate(plates if isinstance(plates, list) else [plates], 1):
         if not isinstance(camera, dict):

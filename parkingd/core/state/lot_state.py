@@ -276,7 +276,8 @@ class LotState:
 
     def erase_up_to_now(self) -> None:
         """Advance the cut-offs that `_erase` capped because the local clock was behind."""
-        capped, erased = self._capped_erasures.items(), self.stays.erased
+        capped = self._capped_erasures.items()
+        erased = self.stays.erased
         self._capped_erasures = {key: event for key, event in capped if erased[key] < event.time}
         behind = [
             event for key, event in self._capped_erasures.items() if erased[key] < self.clock.last

@@ -67,7 +67,8 @@ class Arrivals:
         shared = self._shared
         car.waiting = None
         if car.passage is not None:
-            plate, now_ms = None if is_unreadable(car.key) else car.key, shared.event_time_ms(now)
+            plate = None if is_unreadable(car.key) else car.key
+            now_ms = shared.event_time_ms(now)
             placed = passages.place(
                 shared, Message(car.passage, car.request, plate, car.gate, True, now_ms)
             )
@@ -99,8 +100,10 @@ class Arrivals:
         leg = placed.leg
         is_old = leg is not None and now_ms - physical_ms(leg.time) >= PASSAGE_MS
         if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
-            placed, leg = Placed(placed.message, Step.RECORD, placed.next_id), None
-        car.placed, car.waiting = placed, None if leg is None else leg.stay
+            placed = Placed(placed.message, Step.RECORD, placed.next_id)
+            leg = None
+        car.placed = placed
+        car.waiting = None if leg is None else leg.stay
         if leg is not None and (placed.step is Step.KEEP or is_unreadable(car.key)):
             car.key = leg.plate
         elif is_unreadable(car.key):
@@ -162,7 +165,8 @@ class Arrivals:
 
     def admitted(self, car: PendingEnter, now: Now) -> tuple[str, ...]:
         """Note a new car. Returns the warnings about similar plates."""
-        rereads, is_final = self._rereads, self._shared.replies.acts is None
+        rereads = self._rereads
+        is_final = self._shared.replies.acts is None
         similar_plates: tuple[str, ...] = ()
         if not (is_final and rereads.note_if_distinct(car.key, car.gate, now)):
             similar_plates = rereads.recent_similar_plates(car.key, car.gate, now)
@@ -182,7 +186,8 @@ class Arrivals:
         if reason is Denial.PASSAGE_ENDED:
             return False
         passage = car.request if car.passage is None else car.passage.id
-        shared, before = self._shared, self._denied.get(car.gate)
+        shared = self._shared
+        before = self._denied.get(car.gate)
         last = shared.journal.gate_cars().last(car.gate, shared.clock.cluster_time_ms(now))
         if before and last and (last.reason, last.plate) != (before.reason, before.shown):
             before = None  # Another car has come since.

@@ -173,7 +173,8 @@ class Entering:
         claim = Claim(car.gate, answer.epoch, answer.owner, answer.incarnation, PHASE_OWNED, None)
         is_admitted = answer.answer == ADMITTED
         is_own_retry = is_admitted and car.attempts > 1
-        warnings, car.is_repeated = answer.warnings, WARNING_REPEATED in answer.warnings
+        warnings = answer.warnings
+        car.is_repeated = WARNING_REPEATED in answer.warnings
         if is_own_retry:  # This node retried, not the client.
             warnings = tuple(it for it in warnings if it != WARNING_REPEATED)
         self._respond(
@@ -334,7 +335,8 @@ class Entering:
             return True
         if car.handle is not None:  # The claim in an `EnterAnswer` is to the gate of its question.
             car.gate = effect[EFFECT_GATE] or car.gate  # A second reading has no gate on record.
-        claim, car.is_repeated = state.metadata.claim(car.gate), True
+        claim = state.metadata.claim(car.gate)
+        car.is_repeated = True
         own = (WARNING_READ_AGAIN,) if effect[EFFECT_VERB] == VERB_REREAD else ()
         warnings = own if car.attempts else (WARNING_REPEATED,)
         counted = near_match_warnings(state, car.plate, car.key, car.request)
@@ -387,7 +389,8 @@ class Entering:
 
     def _list_warnings(self, car: PendingEnter, now: Now, *, is_new: bool) -> tuple[str, ...]:
         """The warnings that the list of known plates gives for an admitted car."""
-        shared, gate = self._shared, car.gate if is_new else None
+        shared = self._shared
+        gate = car.gate if is_new else None
         warnings = near_match_warnings(shared.replica.state, car.plate, car.key, car.request)
         warnings += likeness_warnings(shared, car.plate, car.key, gate, now)
         if car.lapse:

@@ -159,7 +159,8 @@ class Forwarding:
         epoch, owner = car.known_claim
         claim = shared.replica.state.metadata.claim(car.gate)
         if claim is not None and claim.epoch >= epoch:
-            epoch, owner = claim.epoch, self._gates.owner_of(car.gate, now) or claim.target or owner
+            epoch = claim.epoch
+            owner = self._gates.owner_of(car.gate, now) or claim.target or owner
         if owner == shared.settings.name or owner in car.via:
             return False
         hops = self._hops(owner, car.via)

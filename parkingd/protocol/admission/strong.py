@@ -29,7 +29,8 @@ class StrongAdmission:
     def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. It waits for the next round if drafts may take the last space, or
         its permit."""
-        replica, now_ms = self._shared.replica, self._shared.clock.cluster_time_ms(now)
+        replica = self._shared.replica
+        now_ms = self._shared.clock.cluster_time_ms(now)
         if replica.state.metadata.mode(car.gate) == OPEN:
             return ModeResult.ADMIT
         if is_permit_drafted(replica.state, car, replica.drafts or (), now_ms):

@@ -87,7 +87,8 @@ class ClusterClock:
             self._began_ms = now.mono_ms
             if self._recorded_at_ms is None:
                 self._recorded_at_ms = now.mono_ms
-        own_ms, spread_ms = now.wall_ms - now.mono_ms, self._spread_ms_max
+        own_ms = now.wall_ms - now.mono_ms
+        spread_ms = self._spread_ms_max
         alive = self._members.alive()
         self.is_agreed = bool(alive)
         if not alive:

@@ -123,7 +123,8 @@ class ClockOffsets:
         self._noted_ms = now.mono_ms
         if self.began_ms is None:
             self.began_ms = now.mono_ms
-        replica, offset_ms = self._replica, wall_ms - now.mono_ms
+        replica = self._replica
+        offset_ms = wall_ms - now.mono_ms
         first = replica.own_seq + 1
         if self.periods:
             last = self.periods[-1]

@@ -199,7 +199,8 @@ class Consensus:
         replica = self._shared.replica
         self._expire(now)
         if self._replay.is_running:
-            number, position = self._shared.next_nonce(), self._replay.position
+            number = self._shared.next_nonce()
+            position = self._replay.position
             self._round = Round(number, now.mono_ms, None, position, None, (), {}, None, True)
             return Consult(number, None, position, None, "")
         batch = tuple(islice(self.waiting, REQUESTS_MAX))
@@ -247,7 +248,8 @@ class Consensus:
             for request in requests:
                 if len(drafts) >= RUN_EVENTS_MAX:
                     break
-                count, is_full = len(drafts), needs_own_run(drafts)
+                count = len(drafts)
+                is_full = needs_own_run(drafts)
                 acts: list[Action] = []
                 replies.acts = acts
                 request.decide(now)

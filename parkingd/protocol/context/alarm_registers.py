@@ -47,7 +47,8 @@ class AlarmRegisters:
 
     def under(self, prefix: str) -> dict[str, str]:
         """The entries whose keys have this prefix, by the rest of their keys."""
-        prefix, entries = NOTIFIED + prefix, (self._recorded | self._unrecorded).items()
+        prefix = NOTIFIED + prefix
+        entries = (self._recorded | self._unrecorded).items()
         return {key[len(prefix) :]: it for key, it in entries if it and key.startswith(prefix)}
 
     def put(self, key: str, text: str) -> None:

@@ -83,5 +83,6 @@ class DenialBudget:
             due_ms = min(bucket.last_ms + QUIET_MS, bucket.first_ms + SUMMARY_MS)
             if bucket.unshared and (is_final or now_ms >= max(due_ms, bucket.summary_ms)):
                 summaries.append((gate, bucket.unshared))
-                bucket.unshared, bucket.summary_ms = 0, now_ms + SUMMARY_MS
+                bucket.unshared = 0
+                bucket.summary_ms = now_ms + SUMMARY_MS
         return summaries

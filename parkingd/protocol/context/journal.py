@@ -236,7 +236,8 @@ class Journal:
         detail: Detail = (),
     ) -> None:
         """Add a line for a local observation that is not a replicated event."""
-        at_ms, own = self._wall_ms(now), self._replica.id
+        at_ms = self._wall_ms(now)
+        own = self._replica.id
         self.used_seq += 1
         self._new.append(
             Occurrence(
@@ -297,7 +298,9 @@ class Journal:
         self, type_: str, member: Member, now: Now, reason: str | None = None, detail: Detail = ()
     ) -> None:
         """Add a line about a member."""
-        at_ms, name, replica = self._wall_ms(now), member.name, member.replica
+        at_ms = self._wall_ms(now)
+        name = member.name
+        replica = member.replica
         self.used_seq = seq = self.used_seq + 1
         self._new.append(
             Occurrence(seq, at_ms, type_, None, None, name, replica, None, reason, None, detail)
@@ -306,7 +309,9 @@ class Journal:
     def events(self, parts: Iterable[Events], now: Now) -> set[Dot]:
         """Add the lines for events that were applied in this order. Returns the events that get no
         line because another event has recorded their request."""
-        wall_ms, more, repeats = self._wall_ms(now), 0, set[Dot]()
+        wall_ms = self._wall_ms(now)
+        more = 0
+        repeats = set[Dot]()
         # A single clock may be slow, and the earlier time of a line would win on every node.
         present_ms = wall_ms if self._is_time_agreed() else max(wall_ms, now.wall_ms)
         latest_ms = present_ms + AHEAD_MS_MAX
@@ -358,14 +363,16 @@ class Journal:
             number += 1
             fields = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
             add(Occurrence(*fields))
-        added, self.used_seq = number - self.used_seq, number
+        added = number - self.used_seq
+        self.used_seq = number
         return added
 
     def _line(self, event: Event, number: int, wall_ms: int, latest_ms: int) -> Occurrence | None:
         """The line for this event, if it has one, with ``number`` as its seq. A time after
         ``latest_ms`` is replaced by ``wall_ms``."""
         origin, seq, time, body = event
-        at_ms, reason = physical_ms(time), None
+        at_ms = physical_ms(time)
+        reason = None
         plate: str | None
         gate: int | None
         if type(body) is Enter and not body.flags & _RECORDED_AGAIN:
@@ -453,7 +460,8 @@ class Journal:
 
     def recount(self, now: Now) -> None:
         """Advance the time of the count, and add a line if the count has changed without a car."""
-        state, wall_ms = self._replica.state, self._wall_ms(now)
+        state = self._replica.state
+        wall_ms = self._wall_ms(now)
         state.count.advance(wall_ms)
         state.count.current()
         more = state.inside - self._inside
@@ -541,7 +549,8 @@ class Journal:
         because a line may move to a time before one."""
         self._moved.append(lines)
         if lines.by_ms < 0 and self._erased:
-            self._erasure_stamp, self._erased = object(), {}
+            self._erasure_stamp = object()
+            self._erased = {}
 
     def forget(self, before_ms: int) -> None:
         """The next batch deletes the lines from before this wall time."""
@@ -561,7 +570,8 @@ class Journal:
         the wall time before which lines are deleted."""
         if self._replica.state.stays.erased:
             self._new = list(map(self._without_erased_spellings, self._new))
-        gate_cars, erased = self.gate_cars(), self._newly_erased()
+        gate_cars = self.gate_cars()
+        erased = self._newly_erased()
         if erased or self._moved:
             gate_cars.clear()
         taken = tuple(self._new), tuple(self._moved), erased, self._forget_before

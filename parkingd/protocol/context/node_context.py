@@ -257,7 +257,8 @@ class NodeContext:
         """How much longer than usual a message was in transit; 0 if that is unknown. ``wall_ms`` is
         the time of sending, by the sender's clock. If that clock has jumped ahead while this node
         was paused, a message in the backlog counts as old as the pause."""
-        member, resumed_ms = self.members.get(sender.name), self.resumed_ms
+        member = self.members.get(sender.name)
+        resumed_ms = self.resumed_ms
         if member is None or wall_ms is None:
             return 0
         age_ms = member.age_ms(wall_ms, now)

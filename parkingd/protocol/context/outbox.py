@@ -224,7 +224,8 @@ class Replies:
 
     def release_reads(self) -> None:
         """Answer the waiting reads with a warning, because the disk has stalled."""
-        waiting, self._held = self._held, deque()
+        waiting = self._held
+        self._held = deque()
         for reply in waiting:
             if reply.is_read:
                 reply.deliver(_with_warning(reply.outcome, STALL_WARNING))

@@ -152,7 +152,8 @@ class Handovers:
         records = exits_first(filter(is_due, state.cut()))
         events = [it for it in self._events(own, at_refuser) if is_new(it.origin, it.seq)]
         if shared.is_strong:
-            records, events = [], list(self._exit_queue.as_events(now))
+            records = []
+            events = list(self._exit_queue.as_events(now))
         inherited = [it for it in records if self._inherited.contains(*dot_of(it))]
         newer = [self._caught_up(it) for it in records if not self._inherited.contains(*dot_of(it))]
         for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
@@ -208,7 +209,8 @@ class Handovers:
             is_of_lot = handover.lot == shared.lot  # The settings of another lot do not apply.
             events = [it for it in events if is_of_lot and it not in known]
             now_ms = shared.clock.cluster_time_ms(now)
-            error_ms, ahead_ms = handover.now_ms - now_ms, 0
+            error_ms = handover.now_ms - now_ms
+            ahead_ms = 0
             if handover.now_ms and abs(error_ms) > CLOCK_ERROR_MS:
                 correct = partial(_corrected, error_ms=error_ms, started=handover.started)
                 if handover.started > latest_of(now_ms):  # The clock was ahead before that start.

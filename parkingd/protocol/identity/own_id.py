@@ -120,7 +120,8 @@ class OwnId:
         """Check the id against the events that a member holds, and against ``announced``, the last
         event that this node has announced to that member."""
         shared = self._shared
-        their_seq, own_seq = theirs.highest(shared.replica_id), shared.replica.own_seq
+        their_seq = theirs.highest(shared.replica_id)
+        own_seq = shared.replica.own_seq
         if announced is not None and announced[DOT_ORIGIN] == shared.replica_id:
             their_seq = max(their_seq, announced[DOT_SEQ])
         if their_seq > own_seq:

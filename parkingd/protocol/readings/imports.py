@@ -414,7 +414,8 @@ class Importer:
         entry has the id that a row of its own would have, so the two forms of a list agree."""
         if row.since_ms is None:
             return
-        replica, gate = self._shared.replica, row.entry_gate or row.gate
+        replica = self._shared.replica
+        gate = row.entry_gate or row.gate
         stays = replica.state.stays
         request = row_request(row.plate, gate, row.since_ms, row.since_ms, has_left=False)
         at = hybrid.from_ms(row.since_ms)

@@ -88,7 +88,8 @@ class LateReadings:
         """Resume the decisions that an earlier process has postponed."""
         for record in self._shared.replica.state.stays.cut():
             if (read_ms := self._inherited.get(dot_of(record))) is not None:
-                doubtful, time = (cast("Stay | Mark", record),), hybrid.from_ms(read_ms)
+                doubtful = (cast("Stay | Mark", record),)
+                time = hybrid.from_ms(read_ms)
                 self._postponed.append(
                     _Postponed(doubtful, None, time, None, now.mono_ms, is_restored=True)
                 )
@@ -174,7 +175,8 @@ class LateReadings:
 
     def _decide(self, reading: _Postponed, now: Now) -> None:
         shared, plate = self._shared, reading.doubtful[0][PLATE]
-        stays, physical_ms = shared.replica.state.stays, shared.event_time_ms(now)
+        stays = shared.replica.state.stays
+        physical_ms = shared.event_time_ms(now)
         at = min(reading.time, hybrid.from_ms(physical_ms)) if reading.is_restored else reading.time
         if reading.read_ms is not None:
             at = hybrid.from_ms(max(0, physical_ms - now.mono_ms + reading.read_ms))

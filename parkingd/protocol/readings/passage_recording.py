@@ -53,7 +53,8 @@ class PassageRecording:
     def perform(self, command: Reading, now: Now) -> Outcome | None:
         """Record a reading, and return its response. None means that the events so far are drafts,
         and the command must be performed again when the quorum has confirmed them."""
-        outcome, shared = self._perform(command, now), self._shared
+        outcome = self._perform(command, now)
+        shared = self._shared
         if not isinstance(outcome, Entry | Exit):
             return outcome
         warnings, text, key = outcome.warnings, command.plate, outcome.plate
@@ -87,12 +88,14 @@ class PassageRecording:
         if command.passage is None:
             return None
         is_entry = None if isinstance(command, BackOut) else isinstance(command, Track)
-        plate, read_ms = self._key(command), self._read_ms(command, now)
+        plate = self._key(command)
+        read_ms = self._read_ms(command, now)
         message = Message(command.passage, command.request, plate, command.gate, is_entry, read_ms)
         return passages.place(self._shared, message)
 
     def _key(self, command: Reading) -> str | None:
-        key, is_entry = readable_key(self._shared, command.plate), isinstance(command, Track)
+        key = readable_key(self._shared, command.plate)
+        is_entry = isinstance(command, Track)
         return key and counted_key(self._shared, key, command.request, is_entry=is_entry)
 
     def _read_ms(self, command: Reading, now: Now) -> int:
@@ -114,7 +117,8 @@ class PassageRecording:
         return outcome
 
     def _correct(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
-        plate, stay = placed.message.plate, placed.leg and placed.leg.stay
+        plate = placed.message.plate
+        stay = placed.leg and placed.leg.stay
         assert plate is not None
         assert stay is not None
         warnings: tuple[str, ...] = (WARNING_READ_AGAIN, WARNING_CORRECTED)
@@ -138,7 +142,8 @@ class PassageRecording:
     # --- backing out ----------------------------------------------------------------------
 
     def _back_out(self, command: BackOut, now: Now) -> Outcome:
-        shared, placed = self._shared, self._place(command, now)
+        shared = self._shared
+        placed = self._place(command, now)
         plate = self._key(command)
         retried = repeated(shared.replica.state, command.request, VERB_REREAD, plate or UNREADABLE)
         if isinstance(placed, Failure):
@@ -167,7 +172,8 @@ class PassageRecording:
 
     def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
         """The gate's latest record of this plate or a look-alike."""
-        stays, read_ms = self._shared.replica.state.stays, self._read_ms(command, now)
+        stays = self._shared.replica.state.stays
+        read_ms = self._read_ms(command, now)
         age_ms = self._shared.event_time_ms(now) - read_ms
         for each in self._waiting_cars.spellings(plate, command.gate, now.mono_ms - age_ms):
             record = legs.latest_record(stays, each)

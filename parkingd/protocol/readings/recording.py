@@ -235,7 +235,9 @@ class Recording:
         self, plate: str, command: Track, at: HybridTime | None, now: Now
     ) -> Entry | None:
         """If this reading duplicates an earlier entry, the response of that entry."""
-        gate, request, read = command.gate, command.request, self._read_at(command, at, now)
+        gate = command.gate
+        request = command.request
+        read = self._read_at(command, at, now)
         stay = self._waiting_cars.entry(plate, gate, read, command.earlier)
         if self._may_be_later_visit(stay, at, now):
             stay = None
@@ -331,7 +333,8 @@ class Recording:
     ) -> Exit | None:
         """If this reading duplicates an earlier exit, the response of that exit. ``recent_exit`` is
         the exit that the gate has just recorded for this car or a look-alike."""
-        stays, plausible = self._shared.replica.state.stays, self._latest_plausible(command, now)
+        stays = self._shared.replica.state.stays
+        plausible = self._latest_plausible(command, now)
         marks = [mark for mark in stays.marks_of(plate) if not is_withdrawn(stays, mark)]
         if at is None or command.time_ms is None:
             earlier = (mark for mark in marks if is_before(mark, at, plausible))
@@ -372,7 +375,8 @@ class Recording:
             late_ms = backdating_ms(self._shared, command, now)
         else:
             late_ms = max(0, self._shared.event_time_ms(now) - command.time_ms)
-        came, read_ms = isinstance(command, Track), now.mono_ms - late_ms
+        came = isinstance(command, Track)
+        read_ms = now.mono_ms - late_ms
         note = partial(self._rereads.note, plate, command.gate, read_ms, came=came)
         self._shared.replies.when_decided(note)
 
@@ -407,7 +411,8 @@ class Recording:
         An unreadable exit is matched to an unreadable car that is inside, if there is one.
         """
         plate = key_of(self._shared, command.plate)
-        replica, came = self._shared.replica, isinstance(command, Track)
+        replica = self._shared.replica
+        came = isinstance(command, Track)
         stays, request = replica.state.stays, command.request
         if plate is not None and names_a_car(stays, plate, request, is_entry=came):
             return counted_key(self._shared, plate, request, is_entry=came), ()

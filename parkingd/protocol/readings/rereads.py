@@ -127,7 +127,8 @@ class Rereads:
     def note_if_distinct(self, plate: str, gate: int, now: Now) -> bool:
         """Note an entry and return True, unless the gate may just have read a similar plate. In
         that case, note nothing and return False."""
-        form, before = folded(plate), self._recent_entries[gate]
+        form = folded(plate)
+        before = self._recent_entries[gate]
         for other in near(form, before):
             if plate_distance(plate, other):
                 return False
@@ -178,13 +179,15 @@ class Rereads:
         """Handle a duplicate reading of an entry. Returns the dot of the event that represents it.
         ``at``: the time of the reading, if it is recorded late."""
         self.record_request_id(stay[PLATE], request, now, came=True, into=stay[CAUSE])
-        replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
+        replica = self._shared.replica
+        physical_ms = self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else restamp_cause(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
         is_earlier = at is not None and at <= time_of(stay) and not self.is_future(stay, now)
         if is_earlier and not self._is_comparable(stay):
-            is_earlier, at = False, time_of(stay) + 1
+            is_earlier = False
+            at = time_of(stay) + 1
         if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))

@@ -71,7 +71,8 @@ class WaitingCars:
     def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
         """Whether the list of known plates shows that these are two cars: it denies ``plate``, or
         both plates have an entry in effect."""
-        state, now_ms = self._shared.replica.state, self._shared.event_time_ms(now)
+        state = self._shared.replica.state
+        now_ms = self._shared.event_time_ms(now)
         rights = state.rights_of(plate, now_ms)
         return rights.is_blocked or bool(
             rights.in_effect and state.rights_of(other, now_ms).in_effect

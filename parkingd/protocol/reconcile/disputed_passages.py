@@ -107,7 +107,8 @@ class DisputedPassages:
         begins when the last one has ended and the stays have changed."""
         steps = list(islice(self._search, SEARCHED_MAX))
         if not steps and self._may_have_later_legs and stays.sums.identities != self._searched_sum:
-            self._search, self._searched_sum = self._steps(stays), stays.sums.identities
+            self._search = self._steps(stays)
+            self._searched_sum = stays.sums.identities
             steps = list(islice(self._search, SEARCHED_MAX))
         return [
             copy
@@ -143,7 +144,8 @@ def _is_same_car(stays: Stays, stay: Stay, later: Stay) -> bool:
     it is enough that all legs from one stay to the other have similar plates."""
     if abs(stay_since_ms(later) - stay_since_ms(stay)) < PASSAGE_MS:
         return True
-    plates, leg = [later[PLATE]], stay_cause(stay)
+    plates = [later[PLATE]]
+    leg = stay_cause(stay)
     while (leg := next_leg_id(leg)) != stay_cause(later):
         effect = stays.request_effect(leg) or stays.requests.get(ending_id(leg))
         if effect is None:

@@ -113,7 +113,8 @@ class DisputedRereads:
             readings = {dot: it for dot, it in readings.items() if _left_before(stays, cause, it)}
         cars = {folded(it[PLATE]): it for it in corrected if dot_of(it) in readings}
         for stay in cars.values():
-            plate, own_cause = stay[PLATE], restamp_cause(readings[dot_of(stay)])
+            plate = stay[PLATE]
+            own_cause = restamp_cause(readings[dot_of(stay)])
             is_inside = time_of(stay) > stays.latest_mark_time(plate)
             is_only = all(it == stay for it in stays.visible(plate))
             if is_inside and is_only and stays.request_effect(own_cause) is None:

@@ -258,7 +258,8 @@ class EventLog:
 
     def segment(self, origin: ReplicaId, number: int) -> list[tuple[int, bytes]]:
         """The stored events of one segment, as (seq, event)."""
-        events, first = self._events[origin], number << BLOCK_BITS
+        events = self._events[origin]
+        first = number << BLOCK_BITS
         seqs = range(first, first + BLOCK_EVENTS)
         return [(seq, packed) for seq in seqs if (packed := events.get(seq)) is not None]
 

@@ -368,7 +368,8 @@ class Replica:
                     cars[done : done + count], times[done : done + count], physical
                 )
             else:  # This entry may cross a threshold, which needs a register write.
-                body, time = plain_body(*cars[done]), times[done]
+                body = plain_body(*cars[done])
+                time = times[done]
                 event = self.mint(body, physical) if time is None else self.mint_at(body, time)
                 stays.append((event.seq, event.origin, event.time, *cars[done]))
         return stays
@@ -384,7 +385,8 @@ class Replica:
 
     def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
         """These times, with a newly minted time in place of each None."""
-        clock, count = self.state.clock, times.count(None)
+        clock = self.state.clock
+        count = times.count(None)
         if not count:
             return cast("Sequence[HybridTime]", times)
         clock.limit(physical)
@@ -420,7 +422,8 @@ class Replica:
             event = unpack_event_untrusted(origin, seq, packed)
             if erased and (without := erased_event(event, erased)) is not event:
                 self.log_erasure.keep_original(self.log, (origin, seq), packed)
-                event, packed = without, pack_event(without)
+                event = without
+                packed = pack_event(without)
             self.state.apply(event)
             self.log.add(origin, seq, packed)
             self._save(origin, seq, (packed,))
@@ -778,8 +781,10 @@ class Replica:
     def _mark_all_unsaved(self) -> None:
         state, unsaved = self.state, self.state.stays.unsaved
         self.must_save_all, self._wipe = False, True
-        unsaved.records, unsaved.dropped = state.records(), {}
-        unsaved.requests, unsaved.expired = list(state.stays.requests.items()), []
+        unsaved.records = state.records()
+        unsaved.dropped = {}
+        unsaved.requests = list(state.stays.requests.items())
+        unsaved.expired = []
         self._runs, self._floors = [], self.log.floors()
         for origin, seq, packed in self.log.entries():
             if seq % BLOCK_EVENTS == 0:

@@ -87,7 +87,8 @@ def salvage(readable: Readable) -> Persist | None:
     log = {} if is_intact and not readable.is_log_intact else dict(_events(readable.runs))
     if not (records or log or META_LOT_METADATA in meta):
         return None
-    state, trimmed = LotState(), EventLog()
+    state = LotState()
+    trimmed = EventLog()
     load_meta(meta, state, trimmed)
     requests = {
         request: packed

@@ -130,7 +130,8 @@ class PackedLot:
 
     def pack(self, record: LotMetadata) -> bytes:
         """The whole lot metadata, packed."""
-        before, packed = self._packed, dict[Key, tuple[Event, bytes]]()
+        before = self._packed
+        packed = dict[Key, tuple[Event, bytes]]()
         for key, event in record.events.items():
             cached, part = before.get(key, (None, b""))
             packed[key] = event, part if cached is event else framed(pack_metadata([event]))

@@ -74,7 +74,8 @@ class Divergence:
         self, other: str, age_ms: int, now: Now, winners: list[str], is_tie: bool
     ) -> None:
         if self._shared.settings.name not in winners:
-            source, repair = winners[0], Repair.TIED if is_tie else Repair.OUTVOTED
+            source = winners[0]
+            repair = Repair.TIED if is_tie else Repair.OUTVOTED
         elif age_ms >= COMPLETION_MS and other not in winners:
             source, repair = other, Repair.COMPLETION
         else:

@@ -71,7 +71,8 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
 def _retained_since_ms(shared: NodeContext, now: Now) -> int:
     """The wall time since which all marks must be kept. A young lot accepts entries of any age, so
     it keeps all marks. A lot that a fast clock has founded does not stay young."""
-    lot, before_ms = shared.lot, shared.clock.confirmed_ms(now) - MARKS_MS
+    lot = shared.lot
+    before_ms = shared.clock.confirmed_ms(now) - MARKS_MS
     latest_ms = shared.clock.cluster_time_ms(now) + MARKS_MS
     is_young = lot is None or before_ms <= founded_ms(lot) <= latest_ms
     return 0 if is_young else max(0, before_ms)
@@ -121,7 +122,8 @@ class ExitMarks:
         names |= known.keys() & {m.name for m in shared.peers_in_lot() if not m.is_synced_since(0)}
         if names != known.keys():
             now_ms = max(shared.clock.cluster_time_ms(now), physical_ms(replica.state.clock.last))
-            known, self._pinned = {it: known.get(it, now_ms) for it in names}, {}
+            known = {it: known.get(it, now_ms) for it in names}
+            self._pinned = {}
             replica.saved_values[META_ABSENCES] = json.dumps(sorted(known.items())).encode()
         return max(known.values(), default=0)
 

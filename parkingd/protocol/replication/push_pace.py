@@ -52,7 +52,8 @@ class PushPace:
             if self._events < STREAM_EVENTS:
                 self._events += events
                 return True
-            self.due_ms, self._commits = now_ms + BATCH_DELAY_MS, 0
+            self.due_ms = now_ms + BATCH_DELAY_MS
+            self._commits = 0
         self._commits += 1
         return False
 

@@ -89,8 +89,10 @@ def record_again(
     ``ahead_ms``: how far the clock of that node is ahead. ``age_ms``: the records are at least this
     old."""
     replica, state = shared.replica, shared.replica.state
-    now_ms, count = shared.event_time_ms(now), 0
-    known_since, latest = from_ms(exits_known_since_ms(shared, now)), latest_of(now_ms)
+    now_ms = shared.event_time_ms(now)
+    count = 0
+    known_since = from_ms(exits_known_since_ms(shared, now))
+    latest = latest_of(now_ms)
     for record in records:
         body, time = _event_of(state, record, latest)
         if body is None or (time < known_since and state.context.contains(*dot_of(record))):
@@ -192,7 +194,8 @@ def _event_of(
 
 def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correction | None:
     _, _, time, plate, gate, own_cause, extra = stay
-    stays, is_dot_used = state.stays, state.context.contains(*dot_of(stay))
+    stays = state.stays
+    is_dot_used = state.context.contains(*dot_of(stay))
     if stays.latest_mark_time(plate) >= time:
         return None
     if is_dot_used and any(other[TIME] >= time for other in stays.stays_of(plate)):

@@ -323,7 +323,8 @@ class Replication:
         self._note_held(sender, ContextReport(theirs, pull.root, None, now.mono_ms))
         self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
-        context, durable = to_wire(shown), self._durable_wire()
+        context = to_wire(shown)
+        durable = self._durable_wire()
         root = self._root()
         shares = self._listener.shares_for(sender.name)
         reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
@@ -450,7 +451,8 @@ class Replication:
         """Keep the member's report, and record how many of this node's events it holds. For that
         only a report with a root counts, because only then does it include all of the member's own
         events."""
-        member, theirs = self._shared.members.get(sender.name), report.context
+        member = self._shared.members.get(sender.name)
+        theirs = report.context
         if member is None:
             return
         before = member.report

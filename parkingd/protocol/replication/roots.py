@@ -56,7 +56,8 @@ class Roots:
         shared = self._shared
         nonce = shared.next_nonce()
         asked = [m for m in shared.members.alive() if m.lot == shared.lot]
-        waiting, states = {m.name for m in asked}, self._states(now)
+        waiting = {m.name for m in asked}
+        states = self._states(now)
         unreachable = [name for name in states if states[name] is not LEFT and name not in waiting]
         deadline_ms = now.mono_ms + shared.settings.request_timeout_ms
         self.rounds[nonce] = Round(deadline_ms, waiting, unreachable, finish)

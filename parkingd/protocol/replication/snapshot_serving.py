@@ -121,7 +121,8 @@ class SnapshotServer:
         That message arrives after all earlier ones. So the receiver can tell a lost message from a
         slow link, and no chunk is sent twice.
         """
-        serving, send = self.serving.get(route), self._shared.outbox.send
+        serving = self.serving.get(route)
+        send = self._shared.outbox.send
         if serving is None or serving.nonce != nonce:
             send(route, SnapshotAbort(nonce, "the transfer has ended"))
         elif serving.is_done:

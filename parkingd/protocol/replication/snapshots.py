@@ -387,7 +387,8 @@ class Snapshots:
     def recover(self, now: Now) -> None:
         """Record again what only this node had before a repair, also its list removals."""
         if (self._displaced or self._unshared) and self._may_mint(now):
-            records, name = exits_first(self._displaced), self._shared.settings.name
+            records = exits_first(self._displaced)
+            name = self._shared.settings.name
             record_again(self._shared, records, self._unshared, name, now)
             self._displaced, self._unshared = [], []
         has_returned = self._shared.replica.state.plate_list.returned and not self._shared.is_strong
@@ -476,7 +477,8 @@ class Snapshots:
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do."""
-        receiving, due_ms = self.receiving, self.server.next_deadline()
+        receiving = self.receiving
+        due_ms = self.server.next_deadline()
         if receiving is None:
             return due_ms
         own_ms = min(receiving.deadline_ms, receiving.repeat_ms)

@@ -97,7 +97,8 @@ class MovedLines(NamedTuple):
         """The line with its corrected time, or the same object if the correction does not apply."""
         if not self.has(line):
             return line
-        at_ms, detail = max(0, line.at_ms + self.by_ms), dict(line.detail)
+        at_ms = max(0, line.at_ms + self.by_ms)
+        detail = dict(line.detail)
         before = detail.get(MOVED, 0)
         assert isinstance(before, int)
         detail[MOVED] = before + at_ms - line.at_ms

@@ -209,7 +209,8 @@ class Claims:
     def on_claim(self, claim: Claim) -> None:
         """Handle a claim from another node."""
         self._note(claim)
-        gate, greatest = claim.gate, self.greatest(claim.gate)
+        gate = claim.gate
+        greatest = self.greatest(claim.gate)
         if greatest is None or gate not in self._known_ms:
             return
         if claim.epoch == greatest.epoch and claimant(claim) != claimant(greatest):
@@ -228,7 +229,8 @@ class Claims:
         changes: list[tuple[Claim | None, Claim]] = []
         known, greatest = self._known.get, self._shared.replica.state.metadata.claim
         for gate in self.gates():
-            before, claim = known(gate), greatest(gate)
+            before = known(gate)
+            claim = greatest(gate)
             if claim is None or claim is before:
                 continue
             self._known[gate], self._known_ms[gate] = claim, now.mono_ms
@@ -249,7 +251,8 @@ class Claims:
         """Handle a new number of gates. No heartbeat names a removed gate, but its claim is valid
         again when the gate returns."""
         if (count := self.count) != self._known_count:
-            self._known_count, self._changes = count, self._changes + 1
+            self._known_count = count
+            self._changes = self._changes + 1
             self._unnamed = {gate: it for gate, it in self._unnamed.items() if gate <= count}
 
     def _note_new_owner(self, before: Claim, claim: Claim, now: Now) -> None:

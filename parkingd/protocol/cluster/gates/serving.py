@@ -388,7 +388,8 @@ class Gates:
         if not has_changes and now.mono_ms < self._next_ms:
             return
         self._seen_count = self._claims.count
-        self._is_due, self._next_ms = False, now.mono_ms + CHECK_INTERVAL_MS
+        self._is_due = False
+        self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
         if not self._shared.has_lot:
             return
         live = self.live(now)
@@ -465,7 +466,8 @@ class Gates:
                 claim = self._claims.greatest(gate)
                 self._mint(gate, 1 if claim is None else claim.epoch + 1, now)
         if orphans:
-            self._is_polling, self._next_ms = True, now.mono_ms + RETRY_MS
+            self._is_polling = True
+            self._next_ms = now.mono_ms + RETRY_MS
             return
         if is_balanced(assigned, live):
             self._is_steady = len(assigned) == self._claims.count

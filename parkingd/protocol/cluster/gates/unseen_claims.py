@@ -78,7 +78,8 @@ class UnseenClaims:
 
     def _is_greater(self, member: Member, gate: int, epoch: int) -> bool:
         fence = _fence(gate, epoch, member)
-        claim, named = self._claim(gate), self._named.get(gate)
+        claim = self._claim(gate)
+        named = self._named.get(gate)
         if claim is not None and fence <= fence_of(claim):
             return False
         if named is not None and fence <= named.fence:

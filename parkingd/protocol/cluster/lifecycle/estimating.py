@@ -19,7 +19,8 @@ stood still for longer, marks after it may be gone."""
 
 def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) -> None:
     """Start the estimate if this setting asks for it. Call this before minting the setting."""
-    replica, now_ms = shared.replica, shared.event_time_ms(now)
+    replica = shared.replica
+    now_ms = shared.event_time_ms(now)
     metadata = replica.state.metadata
     if (key, value) != (COUNT, LIKELY) or metadata.is_likely:
         return
@@ -33,7 +34,8 @@ def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) ->
 def before_first_loop(shared: NodeContext, now: Now) -> None:
     """Record the estimate as a count by hand. With a loop no stay expires, so the stays that are
     probably gone would otherwise count again."""
-    state, now_ms = shared.replica.state, shared.event_time_ms(now)
+    state = shared.replica.state
+    now_ms = shared.event_time_ms(now)
     if state.metadata.is_likely and state.corrections.gone:
         count = state.hand_count_of(state.inside, now_ms)
         shared.replica.mint(

@@ -150,7 +150,8 @@ class Founding:
     def _is_search_over(self, deadlines_ms: Iterable[int], now: Now) -> bool:
         if self._ready_ms is None:
             return False
-        own, members = self._shared.replica_id, self._shared.members.alive()
+        own = self._shared.replica_id
+        members = self._shared.members.alive()
         is_first = not any(it.lot is None and it.replica < own for it in members)
         if is_first and now.mono_ms >= self._ready_ms + self._window_ms:
             return True

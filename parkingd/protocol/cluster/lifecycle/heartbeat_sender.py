@@ -96,7 +96,8 @@ class HeartbeatSender:
             round((shared.clock.cluster_time_ms(now) - now.wall_ms) / 1000),
         )
         if thinning.every == 1 or self._must_publish(beat, now):
-            self._published, self._clock_ms = beat, now.wall_ms - now.mono_ms
+            self._published = beat
+            self._clock_ms = now.wall_ms - now.mono_ms
             shared.outbox.publish(beat)
         else:
             for member in thinning.watchers:
@@ -117,7 +118,8 @@ class HeartbeatSender:
 
     def _must_publish(self, beat: Heartbeat, now: Now) -> bool:
         """Whether to publish this heartbeat: it has an update, or all members expect it."""
-        last, clock_ms = self._published, now.wall_ms - now.mono_ms
+        last = self._published
+        clock_ms = now.wall_ms - now.mono_ms
         is_moved = abs(clock_ms - self._clock_ms) > CLOCK_MOVED_MS
         is_wanted = self._failure_detector.beat_wanted or is_moved
         if is_wanted or last is None or _content_of(beat) != _content_of(last):

@@ -169,10 +169,8 @@ class PreMergeState:
     def is_brought(self, dot: Dot, set_ms: int) -> bool:
         """Whether a new replica has brought this write from another lot. A member that has
         taken a new id and set the value since the merge began does not count."""
-        newcomer, join = (
-            self.new_replicas.get(dot[DOT_ORIGIN]),
-            self._metadata.names.get(dot[DOT_ORIGIN]),
-        )
+        newcomer = self.new_replicas.get(dot[DOT_ORIGIN])
+        join = self._metadata.names.get(dot[DOT_ORIGIN])
         if newcomer is None or not newcomer.events.contains(*dot):
             return False
         is_member = join is not None and join.name in newcomer.members
@@ -286,10 +284,12 @@ class LotMerge:
         merge has then replaced it, although it is this lot's latest proposal.
         """
         assert isinstance(event.body, Setting)
-        before, metadata = self._recent(now), self._shared.replica.state.metadata
+        before = self._recent(now)
+        metadata = self._shared.replica.state.metadata
         if before is None or not before.is_own(event.origin):
             return
-        key, note = event.body.key, read(event.body)
+        key = event.body.key
+        note = read(event.body)
         keys = next((keys for keys in defended_keys(metadata) if key in keys), None)
         is_typed = note.source is Source.TYPED and note.behind is None
         if keys is None or not is_typed or metadata.setting_event(key) == event:
@@ -340,7 +340,8 @@ class LotMerge:
             )
 
     def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
-        state, own = self._shared.replica.state, before.proposal(keys)
+        state = self._shared.replica.state
+        own = before.proposal(keys)
         current = register_state(state.metadata, keys)
         if current.dot is None or before.context.contains(*current.dot):
             return
@@ -367,7 +368,8 @@ class LotMerge:
     ) -> None:
         """Choose between two proposals, and write what the last write lacks: the winning value and
         the dropped ones. ``reported`` holds the dropped values that the last write names."""
-        replica, physical = self._shared.replica, self._shared.event_time_ms(now)
+        replica = self._shared.replica
+        physical = self._shared.event_time_ms(now)
         own = before.proposal(keys)
         other = kept = before.proposal_of(current, behind)
         if other.values != own.values:

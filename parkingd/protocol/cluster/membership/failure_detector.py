@@ -102,7 +102,8 @@ class FailureDetector:
         shared = self._shared
         if beat.refutation > member.refutation:
             member.refutation = beat.refutation
-        passed_ms, member.beat_ms = now.mono_ms - member.beat_ms, now.mono_ms
+        passed_ms = now.mono_ms - member.beat_ms
+        member.beat_ms = now.mono_ms
         fresh_ms = shared.settings.suspicion_fresh_ms + member.pause_ms
         is_watched = beat.every == 1 or shared.settings.name in beat.watchers
         member.pause_ms = 0 if is_watched else beat.every * shared.settings.heartbeat_ms

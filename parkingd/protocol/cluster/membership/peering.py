@@ -350,7 +350,8 @@ class Peering:
             and shared.members.at(known.address) is known  # Not if another member is there now.
         ):
             shared.outbox.outgoing.append(Disconnect(known.address, known.pub_port))
-        has_changed, lot = not same or is_renewed or returned, hello.lot
+        has_changed = not same or is_renewed or returned
+        lot = hello.lot
         if known is not None and same:
             member = known
             if lot not in (None, member.lot):  # A process never goes back to having no lot.
@@ -412,7 +413,8 @@ class Peering:
     def _first_clock_offset_ms(self, hello: Hello, now: Now) -> int:
         """The clock offset of a new member. A hello that is read just after a pause may have waited
         through it, so a lag of up to that length is no evidence against the cluster time."""
-        shared, offset_ms = self._shared, hello.wall_ms - now.mono_ms
+        shared = self._shared
+        offset_ms = hello.wall_ms - now.mono_ms
         if shared.resumed_ms is None or now.mono_ms - shared.resumed_ms > BACKLOG_READ_MS:
             return offset_ms
         return max(offset_ms, min(shared.clock.offset_ms(now), offset_ms + shared.paused_for_ms))

@@ -60,7 +60,8 @@ class SearchWarnings:
         if now.mono_ms < self._next_ms and not self._has_found_member():
             return
         self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
-        shared, present = self._shared, {warning.kind: warning for warning in self._causes()}
+        shared = self._shared
+        present = {warning.kind: warning for warning in self._causes()}
         for kind in [kind for kind in self._since_ms if kind not in present]:
             del self._since_ms[kind]
             if shared.warnings.pop(kind, None) is not None:

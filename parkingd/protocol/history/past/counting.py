@@ -76,7 +76,8 @@ class Tally:
         self._more, self._high, self._rise = total, high, rise
 
     def _add_to_gate(self, line: Line, stay_s: int) -> None:
-        kind, gate = line.type, line.gate or 0
+        kind = line.type
+        gate = line.gate or 0
         if kind in ENTRIES:
             self._gates[gate].entries += ENTRIES[kind]
         elif kind in EXITS:

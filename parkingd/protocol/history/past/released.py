@@ -42,7 +42,8 @@ def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
     entries: dict[str, list[Line]] = defaultdict(list)
     doubled: set[str] = set()
     for line in lines:
-        plate, stays = line.plate, _stays(line)
+        plate = line.plate
+        stays = _stays(line)
         if plate is None:
             if line.type != CONFLICT and _counted(line) != default_more(line):
                 yield line, LineVerdict(1, _counted(line))

@@ -164,7 +164,8 @@ class Copying:
         None while this node may lack lines, or does not know the time. See `Persist.census`."""
         shared = self._shared
         if self._is_census_due and self._access.is_usable(now):
-            state, at_ms = shared.replica.state, shared.clock.cluster_time_ms(now)
+            state = shared.replica.state
+            at_ms = shared.clock.cluster_time_ms(now)
             peak = shared.journal.peak(at_ms) if state.metadata.is_likely else None
             return Census(at_ms, state.inside, peak)
         return None
@@ -207,7 +208,8 @@ class Copying:
     def _is_catching_up(self, member: Member, now: Now) -> bool:
         """Whether this node or the member lacks many events of the other, and has done so for less
         than `POSTPONED_MS_MAX`."""
-        own, theirs = self._shared.replica.state.context.vector, self._shared.durable_at(member)
+        own = self._shared.replica.state.context.vector
+        theirs = self._shared.durable_at(member)
         apart = sum(abs(own.get(it, 0) - theirs.get(it, 0)) for it in own.keys() | theirs.keys())
         progress = self._of(member)
         if apart <= CATCHING_UP_EVENTS:
@@ -237,7 +239,9 @@ class Copying:
 
     def _advance(self, round_: _Round, now: Now) -> None:
         """Send the next request, or end the round."""
-        progress, changes, nonce = round_.progress, round_.changes, self._shared.next_nonce()
+        progress = round_.progress
+        changes = round_.changes
+        nonce = self._shared.next_nonce()
         round_.until_ms = now.mono_ms + STEP_MS_MAX
         if round_.wants:
             self._send(round_, PastWant(nonce, _first_wants(round_.wants)), now)
@@ -289,7 +293,8 @@ class Copying:
             return
         context = self._shared.replica.state.context
         if self._access.is_usable(now) and context.covers(from_wire(page.context)):
-            round_.wants, round_.until_ms = _remaining(round_.wants, page.parts), None
+            round_.wants = _remaining(round_.wants, page.parts)
+            round_.until_ms = None
             self._page = None
             self._access.take(page.parts, now, partial(self._on_answer, round_))
 

@@ -39,7 +39,8 @@ class Repeats:
         origins = {it.replica for it in members if it is not None and not keeps_past(it)}
         if not (origins and self._access.is_usable(now)):
             return
-        present_ms, erased = shared.clock.cluster_time_ms(now), self._access.erased()
+        present_ms = shared.clock.cluster_time_ms(now)
+        erased = self._access.erased()
         lines = [
             as_shared(line)
             for event in events

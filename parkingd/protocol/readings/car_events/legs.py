@@ -154,7 +154,9 @@ def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
     """Take this entry or exit back. The event has the time of the record, so that both fall into
     the same period of a report."""
     replica, stays = shared.replica, shared.replica.state.stays
-    plate, request, time = record[PLATE], id_of(record), time_of(record)
+    plate = record[PLATE]
+    request = id_of(record)
+    time = time_of(record)
     # Another node may have recorded the leg too, even as an entry in place of this exit.
     causes: tuple[bytes, ...] = (request,)
     if len(record) == STAY_FIELDS:
@@ -184,7 +186,8 @@ def mint_correction(
     shared: NodeContext, stay: Stay, plate: str, text: str, request: bytes | None, now: Now
 ) -> Event:
     """Give this stay another plate. ``text``: that plate as it was given."""
-    stays, physical = shared.replica.state.stays, shared.event_time_ms(now)
+    stays = shared.replica.state.stays
+    physical = shared.event_time_ms(now)
     _, _, time, old, gate, _, extra = stay
     body = Correction(
         old,
@@ -248,5 +251,6 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
 def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:
     """Record the stay again. As for an import, it shows an earlier time than that of its event."""
     if ended is not None:
-        cause, flags = derived_id(ended.request, "restored"), FLAG_IMPORTED | FLAG_REREAD
+        cause = derived_id(ended.request, "restored")
+        flags = FLAG_IMPORTED | FLAG_REREAD
         shared.replica.mint_at(Enter(plate, ended.gate, cause, (), None, ended.since_ms, flags), at)

@@ -41,7 +41,8 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     state = shared.replica.state
     if not _was_ever_set(state):
         return key
-    stays, is_listed = state.stays, bool(state.plate_list.entries_matching(key))
+    stays = state.stays
+    is_listed = bool(state.plate_list.entries_matching(key))
     effect = None if request is None else stays.request_effect(request)
     if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
         first = effect[EFFECT_PLATE]
@@ -114,7 +115,8 @@ def likeness_warnings(
     plates = state.plate_list
     if not plates.entries or is_unreadable(key):
         return ()
-    now_ms, reading = shared.clock.cluster_time_ms(now), misread_key(text, key) or key
+    now_ms = shared.clock.cluster_time_ms(now)
+    reading = misread_key(text, key) or key
     if state.rights_of(reading, now_ms).in_effect:
         return ()
     denied = [

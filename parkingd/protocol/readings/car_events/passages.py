@@ -156,7 +156,8 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
     if placed.warning == WARNING_REPEATED:
         return
     message, stays = placed.message, shared.replica.state.stays
-    plate, revision = message.plate or UNREADABLE, message.passage.revision
+    plate = message.plate or UNREADABLE
+    revision = message.passage.revision
     own_id = _own_id(message)
     notes = [] if own_id is None else [removals.remembered_id(plate, own_id)]
     if revision is not None and placed.warning != WARNING_SUPERSEDED:

@@ -30,7 +30,8 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         return old if old is not None and stays.visible(old) else None
     if text.isascii() and not stays.spellings(key):
         return key  # Such a text names no region.
-    plate, region = without_region(key), region_of(key)
+    plate = without_region(key)
+    region = region_of(key)
     others = stays.spellings(plate)
     if others or region:
         keys = dict.fromkeys((key, plate, *others))
