@@ -161,7 +161,7 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--if-current",
         metavar="OLD",
-        choices=("open", "closed", "auto"),
+        choices=registers.MODES,
         help="change the mode only if it is OLD (open, closed or auto), else exit with status 6;"
         " default: always",
     )

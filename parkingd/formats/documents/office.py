@@ -71,9 +71,9 @@ def office_past(
             has_failed = line.request is not None and line.request.hex() in latest.failed
             cars[line.gate].append(shown(line) | ({"barrier": "failed"} if has_failed else {}))
     entries, exits = Counter[int](), Counter[int]()
-    for _, gate, came, left, *_ in latest.counts:
-        entries[gate] += came
-        exits[gate] += left
+    for traffic in latest.counts:
+        entries[traffic.gate] += traffic.entries
+        exits[traffic.gate] += traffic.exits
     return OfficePast(cars, changes, entries, exits)
 
 

@@ -25,14 +25,13 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
 from parkingd.protocol.wire.messages import (
-    REFUSED_NAME_TAKEN,
     Address,
     Hello,
-    Refused,
     Route,
     Sender,
     host_and_port,
 )
+from parkingd.protocol.wire.refusals import NameTaken
 
 RUNS_TWICE: Final = "another running node has the same replica id"
 
@@ -121,8 +120,8 @@ class NameConflicts:
         shared.counters["refused_name_taken"] += 1
         if isinstance(sender.link, Route):
             context = shared.context_wire()
-            refusal = Refused(REFUSED_NAME_TAKEN, where, context, is_holder_heard, is_for_newcomer)
-            shared.outbox.send(sender.link, refusal)
+            refusal = NameTaken(where, context, is_holder_heard, is_for_newcomer)
+            shared.outbox.send(sender.link, refusal.to_wire())
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
         """Record that the sender keeps its name. A hello reply also shows that it accepts this
@@ -163,7 +162,7 @@ class NameConflicts:
     def _outranks(self, hello: Hello, now: Now) -> bool:
         return (self.is_welcomed, self.uptime_ms(now)) >= (hello.is_welcomed, hello.uptime_ms)
 
-    def refused(self, sender: Sender, link: Address, refusal: Refused, now: Now) -> None:
+    def refused(self, sender: Sender, link: Address, refusal: NameTaken, now: Now) -> None:
         """Handle a refusal: this node's name is taken."""
         shared = self._shared
         is_rival = sender.name == shared.settings.name
@@ -173,14 +172,14 @@ class NameConflicts:
                 self._dial(link, sender.name, now)  # The verdict is on an outdated hello.
                 return
         if is_rival or not self.is_welcomed:
-            context = from_wire(refusal.held)
-            defeat = Defeat(link, str(link) if is_rival else refusal.detail, context)
+            context = from_wire(refusal.context)
+            defeat = Defeat(link, str(link) if is_rival else refusal.holder_address, context)
             self._yield(sender, defeat, now, is_final=bool(refusal.is_holder_heard))
             return
         member = shared.members.get(sender.name)
         if member is not None and member.replica == sender.replica and member.lot == shared.lot:
             self._step_down(sender, now)
-        host, port = host_and_port(refusal.detail)
+        host, port = host_and_port(refusal.holder_address)
         if host and port:
             self._dial(Address(host, port), sender.name, now)
 

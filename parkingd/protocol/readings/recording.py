@@ -276,9 +276,8 @@ class Recording:
             return at
         read = self._read_at(command, at, now)
         recent_exit = self._waiting_cars.exit(plate, command.gate, read, command.earlier)
-        if (
-            recent_exit is not None and unread
-        ):  # It must not end the stay of another unreadable car.
+        if recent_exit is not None and unread:
+            # This reading must not end the stay of another unreadable car.
             plate = unreadable_key(command.request or dot_cause(dot_of(recent_exit)))
         if (again := self._duplicate_exit(plate, recent_exit, command, at, now)) is not None:
             return again

@@ -152,14 +152,10 @@ class Refused:
 
     reason: str
     detail: str
+    """The meaning of the fields from here on depends on the reason: see `refusals`."""
     held: ContextWire = ()
-    """If the replica was forgotten: its events that are on the sender's disk, or all its events if
-    the replica is sealed. If the name is taken: the sender's context."""
     is_holder_heard: bool | None = None
-    """The holder of the name has been heard since the first refusal. None: a version up to 0.2.0,
-    or another reason."""
     is_for_newcomer: bool = False
-    """The sender has the same name, and has judged a hello that was not `Hello.is_welcomed`."""
 
 
 class Handover(NamedTuple):

@@ -252,7 +252,7 @@ class Claims:
         again when the gate returns."""
         if (count := self.count) != self._known_count:
             self._known_count = count
-            self._changes = self._changes + 1
+            self._changes += 1
             self._unnamed = {gate: it for gate, it in self._unnamed.items() if gate <= count}
 
     def _note_new_owner(self, before: Claim, claim: Claim, now: Now) -> None:

@@ -14,7 +14,8 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.candidates import Candidates
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Hello, Refused, Route, Sender
+from parkingd.protocol.wire.messages import Address, Hello, Route, Sender
+from parkingd.protocol.wire.refusals import OtherRefusal
 
 EXPIRY_MS: Final = 15_000
 """A warning ends this long after the last hello. Hellos are retried every 5 s."""
@@ -39,7 +40,7 @@ class OutdatedNodes:
         detail = f"version {hello.version} is too old for version {self._shared.settings.version}"
         self._table.mark(address, _REASON, detail)
         if isinstance(sender.link, Route):
-            self._shared.outbox.send(sender.link, Refused(_REASON, detail))
+            self._shared.outbox.send(sender.link, OtherRefusal(_REASON, detail).to_wire())
         if sender.name in self._heard or len(self._heard) < HELLO_PEERS_MAX:
             self._heard[sender.name] = hello.version, now.mono_ms
         self.tick(now)

@@ -30,7 +30,6 @@ from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, Member, Reac
 from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import (
-    REFUSED_FENCED,
     REFUSED_NAME_TAKEN,
     Address,
     Hello,
@@ -39,6 +38,7 @@ from parkingd.protocol.wire.messages import (
     Sender,
     host_and_port,
 )
+from parkingd.protocol.wire.refusals import IdFenced, NameTaken, refusal_of
 
 GOSSIP_INTERVAL_MS: Final = 10_000
 """How often a node gossips its member list to one random member. The first hellos carry the list
@@ -317,17 +317,20 @@ class Peering:
 
     def receive_refused(self, sender: Sender, refused: Refused, now: Now) -> None:
         """Handle the rejection of a hello from this node."""
-        shared = self._shared
-        if refused.reason == REFUSED_FENCED:
-            if refused.detail == replica_hex(shared.replica_id):
+        refusal = refusal_of(refused)
+        if isinstance(refusal, IdFenced):
+            if refusal.replica_hex == replica_hex(self._shared.replica_id):
                 self._listener.on_own_id_refused(REFUSED_BY_MEMBERS)
             return
         if not isinstance(sender.link, Address):
             return
-        self.table.mark(sender.link, refused.reason, refused.detail)
-        is_outdated = refused.is_holder_heard is None
-        if refused.reason == REFUSED_NAME_TAKEN and not is_outdated:
-            self.name_conflicts.refused(sender, sender.link, refused, now)
+        if isinstance(refusal, NameTaken):
+            self.table.mark(sender.link, REFUSED_NAME_TAKEN, refusal.holder_address)
+            is_outdated = refusal.is_holder_heard is None
+            if not is_outdated:
+                self.name_conflicts.refused(sender, sender.link, refusal, now)
+        else:
+            self.table.mark(sender.link, refusal.code, refusal.explanation)
 
     def _admit(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared

@@ -73,9 +73,8 @@ class Repairs:
             for wanted, cost, plate in search(index, plates[start : start + SLICE_PLATES]):
                 similar_plates[wanted].append((cost, plate))
             for plate in filter(is_unreadable, plates[start : start + SLICE_PLATES]):
-                for (
-                    candidates
-                ) in similar_plates.values():  # An unreadable plate may match any exit.
+                # An unreadable plate may match any exit.
+                for candidates in similar_plates.values():
                     candidates.append((UNREAD_COST, plate))
             yield UnmatchedList(())
         for found in similar_plates.values():

@@ -1,0 +1,51 @@
+"""The kinds of a refused hello, and their conversion to and from the message `Refused`."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from parkingd.protocol.wire.messages import REFUSED_FENCED, REFUSED_NAME_TAKEN, ContextWire, Refused
+
+
+class IdFenced(NamedTuple):
+    """A member of version 0.1.0 has decommissioned the replica id in the hello."""
+
+    replica_hex: str
+
+
+class NameTaken(NamedTuple):
+    """Another process has the name in the hello."""
+
+    holder_address: str
+    context: ContextWire
+    """The causal context of the node that refuses."""
+    is_holder_heard: bool | None
+    """Whether the holder has been heard since the first refusal; None from versions up to 0.2.0."""
+    is_for_newcomer: bool
+    """The sender has the same name, and has judged a hello that was not `Hello.is_welcomed`."""
+
+    def to_wire(self) -> Refused:
+        """The refusal as it is sent."""
+        return Refused(REFUSED_NAME_TAKEN, *self)
+
+
+class OtherRefusal(NamedTuple):
+    """A refusal that `discover` only displays, such as that of an outdated version."""
+
+    code: str
+    explanation: str
+
+    def to_wire(self) -> Refused:
+        """The refusal as it is sent."""
+        return Refused(self.code, self.explanation)
+
+
+def refusal_of(message: Refused) -> IdFenced | NameTaken | OtherRefusal:
+    """Convert a received message to the type of its reason."""
+    if message.reason == REFUSED_FENCED:
+        return IdFenced(message.detail)
+    if message.reason == REFUSED_NAME_TAKEN:
+        return NameTaken(
+            message.detail, message.held, message.is_holder_heard, message.is_for_newcomer
+        )
+    return OtherRefusal(message.reason, message.detail)
