@@ -13,3 +13,6 @@ class Result(NamedTuple):
     error: str = ""
     is_permanent: bool = False
     is_partial: bool = False
+    is_finished: bool = True
+    """False if the process gave no final result, because it did not start, or was ended."""
+    has_timed_out: bool = False

@@ -99,6 +99,9 @@ class NotificationService:
 
         async def check() -> None:
             result = await self._run(given, None)
+            if not result.is_finished:
+                done(_unchecked(result))
+                return
             if result.error:
                 hint = "it begins with https:// or http://" if given.kind else _EXAMPLES
                 reason = f"the URL cannot be used: {result.error}"
@@ -137,7 +140,8 @@ class NotificationService:
                     *command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment
                 )
             except OSError as failure:
-                return Result(error=f"cannot start {sys.executable}: {failure.strerror}")
+                error = f"cannot start {sys.executable}: {failure.strerror}"
+                return Result(error=error, is_finished=False)
             try:
                 output, _ = await process.communicate(json.dumps(job).encode())
             finally:
@@ -147,12 +151,26 @@ class NotificationService:
         return _result_of(output, process.returncode)
 
 
+def _unchecked(result: Result) -> Failure:
+    """The failure for a check that did not finish. A check sends nothing, so the cause is on this
+    machine."""
+    if result.has_timed_out:
+        code = ErrorCode.TIMED_OUT
+        reason = f"this machine has not checked the URL within {TIMEOUT_S} s"
+    else:
+        code = ErrorCode.OVERLOADED
+        reason = f"this machine could not check the URL: {result.error}"
+    hint = "nothing was changed; check the machine's load and memory, or use another node"
+    return Failure(code, Coded(reason, "url_unchecked"), hint)
+
+
 def _result_of(output: bytes, status: int | None) -> Result:
     result = Result()
     with suppress(ValueError, IndexError):
         result = Result(*json.loads(output.splitlines()[-1]))
         if status == 0:
             return result._replace(error=printable(result.error))
+    result = result._replace(is_finished=False)
     if status == -signal.SIGALRM:
-        return result._replace(error=f"no response within {TIMEOUT_S} s")
+        return result._replace(error=f"no response within {TIMEOUT_S} s", has_timed_out=True)
     return result._replace(error=f"the sending process has ended with status {status}")

@@ -18,6 +18,7 @@ from parkingd.core.lot.devices import Devices, Recipient
 from parkingd.devices.notifications import service
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified
+from parkingd.protocol.api.notify_commands import AddRecipient
 from tests.support.certificates import make_certificate
 from tests.support.inbox import inbox, received
 
@@ -210,3 +211,28 @@ def test_the_process_of_a_service_that_hangs_is_ended(
 ) -> None:
     monkeypatch.setattr(service, "TIMEOUT_S", 1)
     assert deliver(f"http://{servers.web}/after99s") == Notified(1, "no response within 1 s")
+
+
+@pytest.mark.parametrize(
+    ("script", "code"),
+    [("kill -ALRM $$", "timed_out"), ("kill -KILL $$", "overloaded"), ("", "overloaded")],
+    ids=["too slow", "killed", "not started"],
+)
+def test_a_check_that_does_not_finish_does_not_blame_the_url(
+    script: str, code: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    worker = tmp_path / "python"
+    if script:
+        worker.write_text(f"#!/bin/sh\n{script}\n")
+        worker.chmod(0o755)
+    monkeypatch.setattr(sys, "executable", str(worker))
+
+    async def add():
+        results = asyncio.Queue()
+        command = AddRecipient(Recipient(name="x", kind="", password="json://127.0.0.1/"))
+        service.NotificationService("gary", str, None, None).prepare(command, results.put_nowait)
+        return await results.get()
+
+    failure = asyncio.run(add())
+    assert (failure.code, failure.reason.code) == (code, "url_unchecked")
+    assert "mailtos" not in failure.hint

@@ -284,6 +284,10 @@ export const REMARKS = {
     en: "This URL cannot be used.",
     de: "Diese URL ist nicht verwendbar.",
   },
+  "remark.url_unchecked": {
+    en: "The machine could not check the URL, and has saved nothing. Try again.",
+    de: "Der Rechner konnte die URL nicht prüfen und hat nichts gespeichert. Versuchen Sie es erneut.",
+  },
   "remark.wrong_old_password": {
     en: "The old password is wrong.",
     de: "Das alte Passwort ist falsch.",
