@@ -72,7 +72,9 @@ def examine(readings: Readings) -> Document:
     """The `Checkup` for these answers. Every check has at least one finding."""
     status = readings["status"]
     items: list[Finding] = []
-    warnings = [*_warnings(status), *older_daemons.unreported_faults(readings)]
+    warnings = list(_warnings(status))
+    reported_codes = {it.code for it in warnings}
+    warnings += [it for it in _revealed_faults(readings) if it.code not in reported_codes]
     for check, (verbs, measure) in _CHECKS.items():
         warned = [it for it in warnings if it.check == check]
         lacking = [verb for verb in verbs.split() if verb not in readings]
@@ -101,6 +103,22 @@ def _warnings(status: Document) -> Iterator[Finding]:
         return map(older_daemons.of_text, status["warnings"])
     rows = warning_rows(status["warnings"], status["warning_codes"], status["warning_remedies"])
     return map(findings.of_row, rows)
+
+
+def _revealed_faults(readings: Readings) -> Iterator[Finding]:
+    """The faults that the answers show even without a warning. A node warns of them only after
+    some seconds, and versions up to 0.4.0 never do."""
+    machine = readings.get("machine")
+    if machine and machine["data_dir"] and machine["free_bytes"] is None:
+        yield findings.of_warning(WarningKind.DATA_DIR_LOST.of(folder=machine["data_dir"]))
+    for camera in readings.get("cameras", {}).get("items", ()):
+        if camera["state"] == "unreachable":
+            nodes = ", ".join(camera["nodes"])
+            warning = WarningKind.CAMERA_UNREACHABLE.of(name=camera["name"], nodes=nodes)
+            yield findings.of_warning(warning)
+    for row in readings.get("devices", {}).get("items", ()):
+        if findings.is_camera(row["device"]) and row["node"] is None:
+            yield findings.of_warning(WarningKind.CAMERA_UNSERVED.of(name=row["device"]))
 
 
 def _ok(text: str) -> Result:

@@ -76,32 +76,29 @@ def test_a_missing_member_is_one_finding_however_the_node_words_it() -> None:
     assert findings == [("warning", "member_missing")]
 
 
-def test_a_stopped_member_is_a_fault() -> None:
+def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
     members = [("gary", "alive"), ("joe", "left")]
     items = [{"name": name, "state": state, "version": ""} for name, state in members]
     assert found("members", members={"items": items}) == [("warning", "member_stopped")]
+    devices = {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]}
+    cameras = found("cameras", cameras={"items": []}, devices=devices)
+    assert cameras == [("warning", "camera_unserved")]
 
 
-@pytest.mark.parametrize(
-    ("version", "codes"),
-    [
-        ("0.4.0", {"camera_unserved", "camera_unreachable", "data_dir_lost"}),
-        ("0.5.0", set()),
-    ],
-)
-def test_only_an_old_daemon_is_searched_for_faults_that_a_new_one_warns_of(
-    version: str, codes: set[str]
-) -> None:
+@pytest.mark.parametrize("does_node_warn", [False, True])
+def test_a_fault_that_the_answers_reveal_is_one_finding(does_node_warn: bool) -> None:
+    codes = ["camera_unreachable", "camera_unserved", "data_dir_lost"]
+    warned = dict.fromkeys(("warnings", "warning_codes", "warning_remedies"), codes)
     readings = {
-        "status": STATUS,
+        "status": STATUS | warned if does_node_warn else STATUS,
         "machine": MACHINE | {"data_dir": "/lost", "free_bytes": None, "api_port": None},
         "settings": {"items": []},
-        "members": {"items": [{"name": "gary", "state": "alive", "version": version}]},
+        "members": {"items": [{"name": "gary", "state": "alive", "version": ""}]},
         "devices": {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]},
         "cameras": {"items": [{"name": "north", "state": "unreachable", "nodes": ["joe"]}]},
     }
     items = examine(readings)["items"]
-    assert {it["code"] for it in items if it["state"] in ("warning", "critical")} == codes
+    assert sorted(it["code"] for it in items if it["state"] in ("warning", "critical")) == codes
     assert {it["check"] for it in items if it["state"] != "ok"} >= {"disk", "cameras"}
 
 
