@@ -42,11 +42,14 @@ class Decommissioning:
             if name in (state.metadata.name_of(replica), replica_hex(replica))
             and replica not in current
         ]
+        is_alive = name == shared.settings.name or (member is not None and member.state is ALIVE)
         if gone:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
+            if is_alive:
+                text = f"{name} is alive and stays a member; its earlier replica ids are forgotten"
             return Change((), dots, (), text)
-        if name == shared.settings.name or (member is not None and member.state is ALIVE):
+        if is_alive:
             return Failure(
                 ErrorCode.MEMBER_ALIVE,
                 f"{name} is alive",

@@ -56,7 +56,9 @@ def test_the_earlier_id_of_a_node_that_lost_its_disk_can_be_forgotten_once() -> 
     b.start(knows=["a"])
     stage.pass_ms(6_000)
     assert b.replica != before
-    assert len(a.ask(ForgetMember("b"), Change).created) == 1
+    forgotten = a.ask(ForgetMember("b"), Change)
+    assert len(forgotten.created) == 1
+    assert forgotten.what.startswith("b is alive and stays a member")
     assert a.ask(ForgetMember("b"), Failure).code == ErrorCode.MEMBER_ALIVE
 
 
