@@ -290,7 +290,8 @@ class Importer:
         if isinstance(effect, Failure):
             return RowFailure(row.line, REUSED)
         if is_ended or effect is not None:
-            if not stays.visible(plate) and not stays.latest_mark_time(plate):
+            has_exit = stays.latest_mark_time(plate) > 0
+            if not stays.visible(plate) and not has_exit:
                 self._note_reading(row, plate)
             return _KNOWN
         at = backdated_time(row.since_ms, physical_ms)

@@ -7,10 +7,11 @@ import pytest
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.records import GATE
 from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
-from parkingd.protocol.api.commands import ImportRows, Remove
+from parkingd.protocol.api.commands import Correct, ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, ImportResult, SkippedRows
+from parkingd.protocol.readings.imports import BATCH_GAP_MS
 from tests.support.scripted import Box, Stage
 
 
@@ -113,6 +114,18 @@ def test_a_second_reading_does_not_bring_back_a_car_that_was_removed(log: Log) -
     log.run("+KA1@0 +KA1@2")
     log.box.ask(Remove("KA1", None, None), Change)
     assert log.run("+KA1@0 +KA1@2").accepted == 0
+
+
+@pytest.mark.parametrize(
+    ("repair", "seconds"), [(Remove("KA1", None, None), []), (Correct("KA1", "KA7", None), [0])]
+)
+def test_a_second_reading_in_a_later_import_does_not_undo_a_repair(
+    stage: Stage, log: Log, repair: Remove | Correct, seconds: list[int]
+) -> None:
+    log.run("+KA1@0 +KA1@2")
+    log.box.ask(repair, Change)
+    stage.pass_ms(BATCH_GAP_MS + 1_000)
+    assert (log.run("+KA1@0 +KA1@2").accepted, log.seconds()) == (0, seconds)
 
 
 def test_an_unreadable_exit_ends_one_stay_even_after_its_request_id_has_expired(log: Log) -> None:
