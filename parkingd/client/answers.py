@@ -135,7 +135,8 @@ class Exit(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Thresholds:
-    """Percent of the spaces."""
+    """When a lot becomes almost full or full, and when it ceases to be, in percent of the
+    spaces."""
 
     almost_full: int = 90
     almost_full_clear: int = 88
