@@ -25,8 +25,8 @@ from tests.support.samples import (
     is_in,
 )
 
-LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local")
-CAMERAS = ("0.3.0/cameras", "0.4.0/cameras")
+LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local", "0.5.0/local")
+CAMERAS = ("0.3.0/cameras", "0.4.0/cameras", "0.5.0/cameras")
 
 
 @pytest.fixture(params=(*LOCAL, *CAMERAS))
@@ -45,7 +45,7 @@ def test_the_stored_record_has_the_root_that_the_release_showed(cluster, sample)
     store, stored = SqliteStore.open(data_dir, wall_ms=0, on_fact=lambda _: None)
     store.close(timeout_s=60)
     replica = Replica(NodeSettings(name="gary"), stored)
-    assert replica.state.root().hex() == sample.answers["root"]
+    assert replica.state.combined_checksum().hex() == sample.answers["root"]
 
 
 @pytest.mark.slow
