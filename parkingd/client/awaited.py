@@ -3,8 +3,9 @@
 Each call runs in a worker thread on its own connection. Calls can therefore overlap, a long list
 does not block the event loop, and all guarantees of `CarPark` apply.
 
-Cars, calls that wait, and all other calls have separate threads, so none of them delays another
-class. The wait for a thread is part of a call's timeout.
+Three classes of calls have separate threads, so that no class delays another: calls that record a
+car, calls that wait (`watch`, `log`, `wait`), and all others. The wait for a thread is part of a
+call's timeout.
 """
 
 from __future__ import annotations

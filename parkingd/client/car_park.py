@@ -300,8 +300,11 @@ class Requests:
         reason: str = "",
         request: str | None = None,
     ) -> Change:
-        """Remove a car that is recorded as inside but is not: all its stays, the stay with this
-        ``dot``, or the stays that an unmatched ``exit`` has ended."""
+        """Remove a car that is recorded as inside but is not. By default all its stays are removed.
+
+        ``dot``: remove only the stay with this event id. ``exit``: the event id of an exit that
+        matched no car; remove only the stays that began before that exit.
+        """
         named = {"dot": _pair(dot), "exit": _pair(exit), "reason": reason or None}
         return self._change(Change, "remove", request, plate=plate, **named)
 
@@ -410,7 +413,7 @@ class Requests:
 
     @_request
     def device_check(self, gate: int) -> EndpointList:
-        """Let every node read the barrier of a gate, without switching it."""
+        """Let every node query the relay of this gate's barrier, without switching it."""
         return self._ask(EndpointList, "device_check", gate=gate)
 
     @_request
@@ -644,7 +647,8 @@ class Requests:
 
     @_request
     def leave(self) -> Left:
-        """Make the node hand over and its daemon stop. Returns when its files are released."""
+        """Make the node hand over its gates, and stop its daemon. Returns when the daemon has
+        released its files."""
         left = self._once(Left, "leave")
         self._connections.await_end()
         return left

@@ -115,7 +115,8 @@ def coming_events(
 
 
 def shared_events(pages: Iterator[list[Document] | Trouble]) -> Events:
-    """The events of these pages of the shared past. Raises Refused or NoAnswer."""
+    """The events of these pages of the combined journal of all nodes. Raises Refused or
+    NoAnswer."""
 
     def events_of(page: list[Document] | Trouble) -> list[Event]:
         if isinstance(page, Trouble):

@@ -56,7 +56,8 @@ def camera_warnings(config: Config, cameras: Sequence[Camera]) -> Iterator[str]:
 
 
 def unverified_gate_warnings(config: Config) -> Iterator[str]:
-    """Warnings for the gates of cameras that only the lot of other nodes can confirm."""
+    """A warning for each camera whose gate may not exist. A node that joins a car park learns the
+    number of gates only from the other nodes, so the gate cannot be checked yet."""
     for camera in config.cameras if inherits_gates(config) else ():
         if isinstance(camera.gate, int) and camera.gate > config.gates:
             yield (

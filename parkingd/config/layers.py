@@ -92,7 +92,8 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
 
 
 def _refuse_settings_in_tables(path: str, section: str, tables: object) -> None:
-    """TOML assigns a line that is appended to a file to the last table."""
+    """Raise ConfigError if a setting of the node is inside the table of a device. This happens when
+    a line is appended to the file, because TOML assigns that line to the last table."""
     for name, table in tables.items() if isinstance(tables, dict) else ():
         is_table = isinstance(table, dict)
         for key in table if is_table else (name,):

@@ -1,7 +1,8 @@
 """Sends a backup to a client, one part for each request.
 
-A thread holds the copy as an open file without a name, so the event loop waits for no disk, one
-part is in memory, and the copy vanishes with the thread: after the last part, or after `IDLE_S`.
+A thread reads the copy of the database, so the event loop never waits for the disk. Only one part
+is in memory at a time. The copy is an open file without a name, so it vanishes when the thread
+ends: after the last part, or after `IDLE_S` without a request.
 """
 
 from __future__ import annotations

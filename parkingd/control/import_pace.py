@@ -1,9 +1,9 @@
-"""Slows imports down while the car park has a barrier, so that no car waits behind one.
+"""Slows imports down while the car park has a barrier, so that no car waits behind an import.
 
 A node records rows faster than its peers apply them. At full speed a backlog therefore grows on
-each link and at each disk, and the request of a car waits at its end. An importing client has a
-bounded number of batches in flight, so the spacing of their replies sets its speed. The requests
-themselves are never delayed or reordered.
+each link and at each disk, and the request of a car waits behind that backlog. An importing client
+has a bounded number of batches in flight, so delaying the replies slows the client down. The
+requests themselves are never delayed or reordered.
 """
 
 from __future__ import annotations

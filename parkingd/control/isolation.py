@@ -1,7 +1,7 @@
 """Serves the verb `isolate`: cuts the transport off for a time, and reports that.
 
-The node is not told, so it behaves as in any other partition. It only writes the journal lines that
-it is handed, and the daemon adds the remaining time to its status.
+The node is not told, so it behaves as in any other partition. The daemon reports the isolation: it
+gives the node the journal lines to write, and adds the remaining time to the node's status.
 """
 
 from __future__ import annotations
@@ -49,8 +49,9 @@ class IsolationSwitch:
         return Isolation(None)
 
     def annotate(self, status: Status) -> Status:
-        """The node's status with the isolation. The verdict names it, because it is the cause of
-        the missing members; only a critical warning takes precedence."""
+        """The node's status, with the remaining time of the isolation added. The summary line
+        (``verdict``) then names the isolation, because that explains the missing members. Only a
+        critical warning keeps its place in that line."""
         remaining_s, verdict = self._transport.isolated_s, status.verdict
         if remaining_s is None:
             return status

@@ -1,8 +1,9 @@
 """The latest pictures of the cameras that send to this node: only in memory, and for minutes.
 
-A body is only copied while it arrives. Its picture is extracted after the car's decision and pulse.
-Each is an anonymous memory map, which returns to the system when it is dropped. A picture is shown
-with the journal line that has the gate, the plate and the id of its own request.
+While a camera's message arrives, its body is only copied. The picture is extracted later, after the
+decision about the car and the pulse of the barrier. Each picture is in an anonymous memory map, so
+dropping the picture returns its memory to the system. A picture is shown with the journal line that
+has the same gate, plate and request id.
 """
 
 from __future__ import annotations
@@ -165,6 +166,7 @@ class Pictures:
 
 
 def identified(car: Car) -> dict[str, object]:
-    """The arguments of a car, with a request id by which its picture finds its line."""
+    """The request arguments of a car, with a random request id added if there is none. That id
+    links the car's picture to its journal line."""
     car.args.setdefault("request", os.urandom(REQUEST_ID_BYTES))
     return car.args

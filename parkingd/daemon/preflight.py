@@ -169,8 +169,8 @@ def _missing_programs(config: Config) -> Iterator[ConfigError]:
 
 
 def _unusable_backup_dir(config: Config) -> Iterator[ConfigError]:
-    """Yield a fault if the backup directory cannot be written. A start skips this check and leaves
-    it to the backups, because the directory may hang."""
+    """Yield a fault if the backup directory cannot be written. A starting daemon skips this check,
+    because an access to the directory may hang. The backup itself then reports the fault."""
     try:
         if config.backup_dir is not None:
             require_writable_directory(config.backup_dir)

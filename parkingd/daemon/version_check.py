@@ -46,8 +46,8 @@ def is_first_start(config: Config) -> bool:
 async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candidate]:
     """Raise ConfigError if a node below `LEVEL_MIN` answers.
 
-    Returns the nodes that were found by multicast, which would delay their response to a second
-    query by a second.
+    Returns the nodes that were found by multicast DNS. Discovery needs this list to start quickly,
+    because those nodes would answer a repeated query only after a second.
     """
     data_dir = config.data_dir
     is_upgrade = data_dir is not None and (data_dir / DATABASE_FILE).exists()

@@ -52,8 +52,9 @@ def _unsealed_secrets(relay: Relay) -> Iterator[str]:
 
 
 def _check_secrets(relay: Relay) -> Iterator[str]:
-    """Check that the secret of a command is given as its password. A table can seal only one text,
-    so a second secret gets only a warning."""
+    """Raise UsageError if a relay's command has a secret in clear text instead of ``{password}``,
+    or if nothing uses the password. A relay has only one encrypted password, so a second secret
+    only yields a warning."""
     for what in _unsealed_secrets(relay):
         if not relay.uses(PASSWORD):
             raise UsageError(

@@ -1,4 +1,5 @@
-"""Hands the replicated devices, with their passwords unsealed, to the adapters of one daemon."""
+"""Keeps the adapters of one daemon up to date with the replicated device settings, and decrypts
+(unseals) the passwords for them."""
 
 from __future__ import annotations
 

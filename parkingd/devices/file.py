@@ -163,8 +163,8 @@ def _check_topics(devices: Devices) -> Iterator[str]:
 
 
 def _check_outputs(devices: Devices) -> Iterator[str]:
-    """Check the relays and displays, and yield warnings. Refuses a lamp on the relay of a barrier,
-    which it would hold open."""
+    """Check the relays and displays, and yield warnings. Raises UsageError if a lamp shares the
+    relay of a barrier, because a lit lamp would hold the barrier open."""
     users: dict[object, str] = {}
     for device in devices.endpoints():
         if isinstance(device, Display) and device.register in MANUAL_REGISTERS:

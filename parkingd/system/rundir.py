@@ -126,8 +126,11 @@ def ensure_runtime_dir(path: Path) -> None:
 
 
 def check_runtime_dir(socket: Path) -> None:
-    """Raise the ConfigError that `ControlLock.acquire` would raise, except for a lock that is held.
-    Changes nothing."""
+    """Check that the runtime directory and the lock file can be used, without changing anything.
+
+    Raises the same ConfigError as `ControlLock.acquire`. The lock itself is not tested, so the
+    check also passes while a daemon runs.
+    """
     path = socket.parent
     try:
         if os.path.lexists(path.parent):

@@ -37,8 +37,11 @@ def for_service(hint: str, advice: str) -> str:
 
 
 def replaced_python() -> Path | None:
-    """The interpreter of this process, if it is the service's, and the system has removed it or has
-    moved on to a newer one. `apt autoremove` turns the second case into the first."""
+    """The path of the service's Python interpreter, if that interpreter is gone or outdated.
+
+    None otherwise, or if this process is not the service's program. Outdated means that the
+    system's default Python is newer. `apt autoremove` would then remove the old interpreter.
+    """
     if not Path(sys.prefix).is_relative_to(INSTALLED_PROGRAM.parent):
         return None
     default = re.search(r"/python3\.(\d+)$", os.path.realpath(_PYTHON.with_name("python3")))

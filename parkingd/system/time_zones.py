@@ -61,7 +61,7 @@ def used_zone() -> str:
 
 
 def machine_zone() -> tzinfo | None:
-    """The zone of this machine; None while that is the local time."""
+    """The time zone of this machine; None if this process already uses it as its local time."""
     return _loaded(*_local_zone(os.environ)) if _used else None
 
 

@@ -71,8 +71,8 @@ def _back_out(session: Session) -> int:
 
 
 def _reading(session: Session) -> dict[str, Any]:
-    """The request arguments for a plate reading. An older daemon rejects those that it does not
-    know, so only the given ones are sent."""
+    """The request arguments for a plate reading. Arguments that the user has not given are left
+    out, because an older daemon rejects an argument that it does not know."""
     given = session.args
     args = {"plate": session.plate, "gate": given.gate}
     args |= {"passage": given.passage, "revision": given.revision}

@@ -77,7 +77,7 @@ def _export(session: Session) -> int:
 
 
 def _test(session: Session) -> int:
-    """Run `devices test`. Returns `EXIT_NO` unless every node has read the barrier."""
+    """Run `devices test`. Returns `EXIT_NO` unless every node could query the barrier's relay."""
     answer = session.call("device_check", {"gate": int(session.args.subject)})
     status = session.emit(answer)
     if isinstance(answer, Trouble):

@@ -56,7 +56,8 @@ def _lines(session: Session, found: Document) -> Iterator[str]:
 
 
 def _block(session: Session, items: list[Finding]) -> Iterator[str]:
-    """The findings, with each remedy below those that share it."""
+    """The lines of these findings, grouped by remedy. Each remedy is shown once, below its
+    group."""
     margin, columns = len("critical  certificates  "), shutil.get_terminal_size().columns
 
     def row(head: str, text: str) -> Iterator[str]:

@@ -94,7 +94,8 @@ def run_import(session: Session) -> int:
 
 
 def _refuse_file(session: Session, tally: Tally, error: UsageError) -> int:
-    """Report a file of which no row can be read, with the result and the status of failed rows."""
+    """Report a file of which no row can be read. The result and the exit status are the same as for
+    an import with a failed row."""
     tally.fail(BadRow(1, f"{error}; {error.hint}" if session.wants_json else str(error)))
     session.show(local_document("ImportResult", tally.body(), tally.node))
     session.fail(Trouble(CODE_USAGE, str(error), error.hint))
@@ -184,8 +185,11 @@ def _send_all(
 def _wire_rows(
     rows: Iterator[Row | LeftRow], written_ms: int, cars: CarList, client: ControlClient
 ) -> Iterator[SentRow]:
-    """The rows to send. Only a list in which the order matters is held in memory: one with exits,
-    or one that begins like a log of entries and not like a list of the cars inside."""
+    """The rows to send. They are streamed, unless their order matters.
+
+    The whole list is held in memory and sorted if it has exits, or if it looks like a log of
+    entries: its first rows repeat a plate, or have the newest first.
+    """
     day = _local(written_ms)[:10]
     first = list(islice(rows, SAMPLE_ROWS))
     has_repeats = len({normalise_plate(row.plate) for row in first}) < len(first)

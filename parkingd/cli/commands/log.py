@@ -1,8 +1,13 @@
 """`log`: past events as a table, CSV or JSON lines.
 
-It lists the node's own journal, with ``--shared`` the past that all nodes share, and for one plate
-the journal together with what only other nodes have recorded. Pages are streamed, so memory holds
-only one page, the newest `--limit` events, or those of one plate.
+The events come from:
+
+- by default, the node's own journal;
+- with ``--shared``, the combined journal of all nodes;
+- for one plate, the node's own journal plus the events that only other nodes have recorded.
+
+Pages are streamed, so memory holds only one page, the newest `--limit` events, or the events of one
+plate.
 """
 
 from __future__ import annotations
@@ -100,7 +105,8 @@ def _shared_pages(session: Session, chosen: Selection) -> _Pages:
 
 
 def _copies(session: Session, chosen: Selection, limit: int | None) -> list[Document] | Trouble:
-    """The shared events that the journal lacks. An older or ephemeral node has none."""
+    """The events that this node has only as copies from the journals of other nodes. Empty for an
+    older or ephemeral node."""
     found = newest_past(session.call_batch, chosen, limit, only_copies=True)
     if isinstance(found, Trouble) and found.code in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
         return []

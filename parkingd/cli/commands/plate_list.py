@@ -174,7 +174,7 @@ def _import(session: Session) -> int:
 
 
 def _column_hints(known: KnownList) -> list[str]:
-    """The remedy of the first warning, which names the unused columns."""
+    """The hint for the warning about unused columns: the flags that would read those columns."""
     if known.advice:
         return ["; ".join(known.advice)]
     flags = [column_flag(field, "COLUMN") for field in JOINED if field not in known.columns]
@@ -263,7 +263,8 @@ def _beyond_plan(answer: Document) -> list[str]:
 
 def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:
     """The rows of `list_rows` for one plate, one for each period. Several periods are sent in the
-    long form of a row, which version 0.3.0 refuses; of short rows it would keep only the last."""
+    long form of a row, so that version 0.3.0 refuses them. That version would accept rows of the
+    short form, but keep only the last period."""
     line, plate = planned.lines[0], planned.plate
     periods = [it._replace(zone=it.zone and plan.stored_zone(it.zone)) for it in planned.after]
     if len(periods) > 1:

@@ -1,7 +1,7 @@
 """The lanes of the demo: at each gate a camera that posts to every node, and a barrier.
 
-The barriers hang on one stand-in relay, which the daemons pulse over the network. The picture of
-the arms is drawn from that relay's contacts, so it shows nothing that a node only claims.
+All barriers are wired to one simulated relay, which the daemons pulse over the network. The picture
+of the barrier arms is drawn from that relay's contacts, and not from what the nodes report.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""The office of the demo: tickets, a link for the visitor, and a driver who waits for him.
+"""The office of the demo: tickets, a sign-in link for the user, and a driver who needs help.
 
-Every car has a ticket. The driver's plate is misread too badly for `near-match look-alikes`. He has
-a gate of his own, because at the others a denial would be gone before anybody looks.
+Every car has a ticket. One driver is denied, because the plate is misread too badly for
+`near-match look-alikes`. This driver waits at a separate gate: at a busy gate, the next car would
+replace the denial before the user sees it.
 """
 
 from __future__ import annotations

@@ -1,10 +1,11 @@
-"""The visitor's way into the demo's office: a reverse proxy on loopback that holds his session.
+"""A reverse proxy on loopback, through which the user of the demo is signed in to the office.
 
-It stands in for a shared address, so the page survives any node and needs one forwarded port. The
-daemons see an ordinary account with a random password.
+The proxy takes the place of a shared address (virtual IP). So the page survives the loss of any
+node, and only one port has to be forwarded. The proxy holds the session; the daemons see an
+ordinary account with a random password.
 
-Other users of the machine can reach the port, so the page is below a secret path. A link leads
-there only once, because they can also read it in the command line of a browser.
+Other users of the machine can reach the port, so the page is below a secret path. Each link to that
+path works only once, because other users can read the link in the browser's command line.
 """
 
 from __future__ import annotations
@@ -106,7 +107,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.do_GET()
 
     def log_message(self, *_: object) -> None:
-        """The terminal belongs to the dashboard."""
+        """Log nothing, because the dashboard is using the terminal."""
 
 
 def _secret() -> str:

@@ -161,8 +161,11 @@ class Show:
         return self._dashboard.wait(due_s - time.monotonic())
 
     def _incident(self) -> None:
-        """Take the next step of the schedule. The time until the next kill counts from the moment
-        when the restarted daemon has joined, so that even a busy machine shows all three alive."""
+        """Take the next scheduled step: kill a daemon, restart it, or check that it has rejoined.
+
+        The time until the next kill counts from the moment when the restarted daemon has joined, so
+        that even a busy machine shows all three alive.
+        """
         down_s = self._kill_every_s * DOWN_SHARE
         pause_s = 0.0
         if self._down is not None:
@@ -274,7 +277,7 @@ def run_demo(session: Session) -> int:
 
 
 def _play(session: Session) -> int:
-    """Raises Unexpected."""
+    """Start the daemons, replay the day, and return the exit status. Raises Unexpected."""
     args = session.args
     park = DAYS[args.day]
     readings = read_day(DATA / park.file, park.spaces)

@@ -173,7 +173,8 @@ def _request(given: argparse.Namespace) -> Request:
 
 
 def _joining(text: str) -> Flags:
-    """The flags for a value of --join. A whole line of `parkingd-ctl invite` has a name too."""
+    """The flags for a value of --join. If the value is a whole line that `parkingd-ctl invite` has
+    printed, the flags include the --name in that line."""
     if text == "-" and sys.stdin.isatty():
         with contextlib.suppress(EOFError):
             text = getpass.getpass("Paste the line that `parkingd-ctl invite` prints: ")

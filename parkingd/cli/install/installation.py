@@ -140,8 +140,9 @@ class Installation:
             yield Step("give the cameras of this node to all nodes", self._adopt_cameras)
 
     def _remember_members(self, control: Path) -> None:
-        """Add the addresses of the trial's members to the setting ``peers``. A trial that joined
-        by invitation knows them only while it runs."""
+        """Add the addresses of the other members to the service's setting ``peers``. They are read
+        from the trial (the daemon that was started by hand) before it stops: a trial that joined by
+        invitation knows them only while it runs."""
         with service.connect(control) as park:
             others = [it for it in park.members().items if it.name != self._config.name]
         known = (it.address for it in others if it.address and "%" not in it.address)
@@ -176,7 +177,8 @@ class Installation:
             raise ConfigError(str(error), self._go_back()) from error
 
     def _go_back(self) -> str:
-        """Undo the installation as far as no car is lost by that, and say what was done."""
+        """Undo the installation, except where that would lose recorded cars. Returns a sentence
+        about the result for the operator."""
         again = f"correct the cause (the settings are in {ETC}), and run `parkingd install` again"
         if self._restore:
             service.stop()

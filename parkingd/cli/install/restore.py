@@ -61,7 +61,12 @@ class Restore:
         return own
 
     def check_cookie(self, settings: Settings) -> None:
-        """Refuse to start a second car park, with the same barriers, beside a living member."""
+        """Check a restore without the cookie (the cluster secret), which no backup contains.
+
+        Raises ConfigError if a member of the car park still answers. With a new cookie, this node
+        would become a second car park that drives the same barriers. If no member answers, the
+        operator only gets a note.
+        """
         if settings.has_record or settings.is_cookie_given:
             return
         address = next(filter(is_listening, stored_addresses(self._copy.parent)), None)

@@ -49,7 +49,8 @@ def resist_signals() -> None:
 
 
 def stop() -> None:
-    """Stop the service until `start`, or until `LOCK` is free. Its node hands over its gates."""
+    """Stop the service; its node hands over its gates. If this process ends without calling
+    `start`, `LOCK` becomes free and systemd starts the service again."""
     resist_signals()
     if not is_active(GUARD):
         script = f"flock {LOCK} true; systemctl daemon-reload; systemctl start --no-block {SERVICE}"

@@ -39,8 +39,9 @@ PROBE_S: Final = 0.4
 def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) -> None:
     """Raise ConfigError if the shared address would not work on this machine.
 
-    ``is_given``: the address comes from --address. Otherwise it is no error that this node takes no
-    cameras. ``may_be_held``: another machine of the car park may hold the address already.
+    ``is_given``: the address comes from --address. If it does not, a node that cannot hold the
+    address (for example, one without a port for cameras) passes the check. ``may_be_held``: another
+    machine of the car park may hold the address already.
     """
     if address == NO_ADDRESS:
         return
@@ -85,7 +86,8 @@ def keepalived_conf(address: str, config: Config) -> str:
 
 
 def steps(address: str, config: Config) -> Iterator[Step]:
-    """The steps that make the unit agree with the setting. Raises ConfigError."""
+    """The steps that install, update or remove the keepalived unit, as this shared address
+    requires. Raises ConfigError."""
     if address == NO_ADDRESS or _has_address(SET_UP_BY_HAND, address):
         yield from removal()
         return

@@ -1,7 +1,7 @@
 """Finds what the service continues: an earlier service, a trial of the caller, or nothing.
 
-A *trial* is a daemon that a user has started by hand. The settings of a running one are read from
-its process. Of a stopped one, only the record is left.
+A *trial* is a daemon that a user has started by hand. The settings of a running trial are read from
+its process. A stopped trial has left only its data directory.
 """
 
 from __future__ import annotations

@@ -1,4 +1,5 @@
-"""Moves the record of a trial to the service, and replicates its tokens and cameras."""
+"""Moves the database of a trial (a daemon that was started by hand) to the service, and replicates
+the trial's tokens and cameras."""
 
 from __future__ import annotations
 
@@ -24,8 +25,8 @@ def retired(trial: Path) -> Path:
 
 
 def move_record(config: Config) -> None:
-    """Copy the record of the stopped trial. The copy keeps the replica id, and the original loses
-    it, so that two disks never create events under one id."""
+    """Copy the database of the stopped trial daemon to the service. The copy keeps the replica id,
+    and the original loses it, so that two disks never create events under one id."""
     trial, owner = config.data_dir, {"cluster": config.cluster, "name": config.name}
     assert trial is not None
     names = (f"{DATABASE_FILE}-wal", "incarnation", KEYS_FILE, DATABASE_FILE, "identity")

@@ -40,7 +40,7 @@ _FaultT = TypeVar("_FaultT", bound=_Fault)
 
 
 def by_remedy(faults: Iterable[_FaultT]) -> dict[str, list[_FaultT]]:
-    """The faults that share each remedy, in the order of their first one."""
+    """The faults, grouped by remedy. The groups are in the order of their first fault."""
     groups: dict[str, list[_FaultT]] = {}
     for fault in faults:
         groups.setdefault(fault.remedy, []).append(fault)

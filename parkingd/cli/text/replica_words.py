@@ -73,7 +73,8 @@ def _sentence(row: Replica, isolated_s: float | None) -> str:
 
 
 def state_of(row: Replica) -> str:
-    """The state of one row. A silent node is never current: it may have recorded events."""
+    """The state of one replica, in words. A node that does not respond is never shown as current,
+    because it may have recorded events since its last report."""
     if row.state == ReplicaState.BEHIND:
         return f"lacks {row.lacks}"
     if row.state == ReplicaState.CURRENT and not is_well(row):
@@ -96,7 +97,7 @@ def origin_title(origin: str, replicas: ReplicaList) -> str:
 
 
 def path_words(path: str) -> str:
-    """The name of a path for people."""
+    """The display name of a delivery path: the way in which an event arrived, such as a push."""
     return _PATHS.get(path, path)
 
 
@@ -113,7 +114,8 @@ def delivery_words(delivery: Delivery) -> str:
 
 
 def kept(replicas: ReplicaList, names_max: int | None = None) -> tuple[str, str]:
-    """The log and the tombstones, each with up to ``names_max`` members for which it waits."""
+    """Two texts: how many log events, and how many tombstones, the node still keeps. Each text
+    names up to ``names_max`` members that must catch up before this data can be dropped."""
     return (
         _retained(replicas.log, "log event", names_max, None),
         _retained(replicas.tombstones, "tombstone", names_max, TOMBSTONES_COUNTED_MAX),
@@ -121,8 +123,8 @@ def kept(replicas: ReplicaList, names_max: int | None = None) -> tuple[str, str]
 
 
 def kept_briefly(replicas: ReplicaList) -> str:
-    """The log and the tombstones, and the members for which either waits, the furthest behind
-    first."""
+    """One text: how many log events and tombstones the node still keeps, and which members must
+    catch up before this data can be dropped. The member that is furthest behind comes first."""
     waits = Counter(replicas.log.waits_for) + Counter(replicas.tombstones.waits_for)
     names = ", ".join(name for name, _ in waits.most_common())
     log = _counted(replicas.log.kept, "log event")

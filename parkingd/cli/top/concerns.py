@@ -1,8 +1,8 @@
 """Health concerns: what looks wrong, for how long, and what an operator can do. Pure.
 
-The dashboard follows the verdict of the node, and shows every warning at once. What the node
-merely waits for, and roots that differ, are normally transient. Those concerns have a grace period,
-and call for an operator only when they outlast it.
+The node decides what is a fault, and the dashboard shows each of its warnings at once. Two other
+concerns are normally transient: the node waits for something, or the state checksums (roots) of the
+replicas differ. These two call for an operator only after a grace period.
 """
 
 from __future__ import annotations
@@ -52,8 +52,8 @@ class Concern(NamedTuple):
 
 
 def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
-    """A concern for each warning of the node, the most severe first. If the node only waits for
-    something, that is the concern."""
+    """A concern for each warning of the node, the most severe first. A node that has no warning but
+    waits, for example for a silent member, gets one concern for that wait."""
     for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
         advice = "act now" if row.is_critical else "see below"
         yield Concern(
@@ -69,7 +69,7 @@ def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
 
 
 def of_roots(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
-    """A concern if the roots of the replicas differ."""
+    """A concern if the state checksums (roots) of the replicas differ."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
         text = f"the replica of {names} differs from the others"

@@ -211,7 +211,8 @@ class Feed:
         return None
 
     def _compare(self, client: ControlClient) -> Trouble | None:
-        """Poll the replicas at every interval, and after new events, whose paths they have."""
+        """Poll the verb `replicas` at every interval. Also poll it after new events, because its
+        answer says how each event has reached the node."""
         while not self._stopping.is_set():
             begun_s = time.monotonic()
             answer = self._ask(client, "replicas")

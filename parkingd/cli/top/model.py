@@ -85,7 +85,7 @@ class Polled:
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """The roots of all members, from a daemon that lacks the verb `replicas`."""
+    """The state checksums (roots) of all members, from a daemon that lacks the verb `replicas`."""
 
     at: Moment
     digest: Document
@@ -232,7 +232,7 @@ class Model:
     """Since when the daemon has been gone, and why."""
 
     def root_of(self, name: str) -> str | None:
-        """The root of this member's replica, if the member has reported it."""
+        """The state checksum (root) of this member's replica, if the member has reported it."""
         for group in self.groups or ():
             if name in group.nodes:
                 return group.root
@@ -244,8 +244,8 @@ class Model:
         return {**self.isolated_s, **own}
 
     def path_of(self, event: Event) -> str:
-        """How this event has reached the node: `LOCAL`, or the path of a delivery. It is empty for
-        a line that is not replicated, and for one from before the node's start."""
+        """How this event has reached the node: `LOCAL`, or a delivery path such as ``push``. Empty
+        for an event that is not replicated, and for one from before the node's start."""
         if event.dot is None or self.replicas is None:
             return ""
         replica, seq = event.dot
@@ -285,8 +285,8 @@ class Model:
         return self.lost is None and age_s is not None and age_s > limit_s
 
     def without_states(self) -> Model:
-        """The model with the states of members and gates unknown, and without roots. It is shown
-        while the daemon does not respond."""
+        """The model with the states of members and gates unknown, and without state checksums. It
+        is shown while the daemon does not respond."""
         members = tuple(replace(each, state=UNKNOWN, rtt_ms=None) for each in self.members)
         gates = tuple(replace(each, state=UNKNOWN) for each in self.gates)
         return replace(self, members=members, gates=gates, groups=None)
@@ -343,14 +343,15 @@ def _folded(model: Model, message: Message) -> Model:
 
 
 def _compared(model: Model, digest: Digest) -> Model:
-    """The model with the groups of equal roots from this digest, the largest first. Among groups of
-    equal size, that of the connected node is first."""
+    """The model with the nodes grouped by equal state checksums, as this digest reports them. The
+    largest group is first. Among groups of equal size, the group of the connected node is first."""
     groups = sorted(digest, key=lambda group: (-len(group.nodes), digest.node not in group.nodes))
     return replace(model, groups=tuple(groups), silent=digest.unreachable, replicas=None)
 
 
 def _replicated(model: Model, message: Replicated) -> Model:
-    """The model with these version vectors, and with the live nodes grouped by their roots."""
+    """The model with these version vectors, and with the live nodes grouped by their state
+    checksums."""
     replicas = message.replicas
     names: dict[str, tuple[str, ...]] = {}
     for row in replicas:

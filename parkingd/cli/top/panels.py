@@ -165,12 +165,14 @@ def matches(text: str, words: Iterable[object]) -> bool:
 
 
 def do_roots_differ(model: Model) -> bool:
-    """Whether the roots have differed for longer than events in transit can explain."""
+    """Whether the state checksums (roots) of the replicas have differed for longer than events in
+    transit can explain."""
     return any(concern.key == ROOTS for concern in model.concerns())
 
 
 def path_style(path: str) -> str:
-    """The style of a delivery path. Those that make up for a missed push stand out."""
+    """The style for the way in which an event has arrived. A repair after a missed push is
+    highlighted."""
     return "plain" if path in ("push", "etcd", LOCAL) else "repair"
 
 

@@ -1,7 +1,7 @@
 """The panel of the replicas: their version vectors, how events arrive, and what is kept. Pure.
 
 The title and the rows come from one answer of the daemon, so they cannot disagree. A daemon before
-0.5.0 has no version vectors to show, and the panel then groups the nodes by their roots.
+0.5.0 has no version vectors to show, and the panel then groups the nodes by their state checksums.
 """
 
 from __future__ import annotations

@@ -1,9 +1,12 @@
-"""The version vectors as a table of nodes by origins, in the fullest form that fits. Pure.
+"""The version vectors as a table, with a row for each node and a column for each origin. Pure.
 
-1. Each cell has the sequence number, and what is missing after a minus sign. The origins are named.
-2. The same, but the nodes are numbered, and the numbers stand for the origins.
-3. A cell has only what is missing, and the column OWN has the diagonal. If even that is too wide,
-   the origins of which nobody lacks anything are left out first.
+The table has the first of these forms that fits:
+
+1. Each cell has the sequence number, then a minus sign and the number of missing events. The
+   headings are the names of the origins.
+2. The same, but the nodes are numbered, and the headings are those numbers.
+3. A cell has only the number of missing events. The column OWN has each node's own sequence number.
+   If even that is too wide, origins are left out: first those whose events every node has.
 """
 
 from __future__ import annotations

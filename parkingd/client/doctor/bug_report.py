@@ -1,8 +1,8 @@
 """The file for a bug report: the node's answers without any text that a person or device chose.
 
 A plate or a password can be typed into any name, reason or path, and no pattern recognises all of
-them. So nothing is searched for. The report keeps numbers, and the texts of a few fields whose
-values the program itself chooses. Every name is replaced by an alias, and all else is dropped.
+them. So the report uses an allowlist. It keeps numbers, and the texts of a few fields whose values
+the program itself chooses. Every name is replaced by an alias, and all else is dropped.
 """
 
 from __future__ import annotations

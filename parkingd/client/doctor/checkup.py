@@ -286,8 +286,8 @@ def _try_address(host: str, port: int) -> Result:
 
 
 def _failover(readings: Readings) -> Results:
-    """Report whether the lanes would survive the loss of a machine. A "no" is only a note, because
-    other checks warn of its causes."""
+    """Report whether the lanes would survive the loss of a machine. If they would not, the finding
+    is only a note, because other checks already warn of the reasons."""
     remedy = "See what a lane needs in docs/operate/troubleshooting.md."
     match readings["status"].get("failover"):
         case {"state": "yes", "text": text}:

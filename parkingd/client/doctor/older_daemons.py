@@ -1,4 +1,4 @@
-"""The warnings of a released daemon, completed to what this version would report.
+"""Adds the code and the remedy to the warnings of an older daemon.
 
 Versions 0.1.0 and 0.2.0 send only the text of a warning. Their common warnings are recognised by
 that text, which can no longer change.

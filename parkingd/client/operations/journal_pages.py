@@ -1,14 +1,18 @@
 """Cursor-based pagination of the daemon's journal, for `watch`, `log` and programs.
 
 Each request carries the reader's cursor, so the daemon keeps no state between requests. A slow
-reader delays no one: the daemon reports how many events it has missed. A reader that follows the
-journal long-polls, and the daemon replies when there is a new event.
+reader delays no one: the daemon reports how many events the reader has missed. A reader that
+follows the journal long-polls, and the daemon replies when there is a new event.
 
 When the daemon stops, the reader retries for up to `reconnect_s` and then resumes at its cursor,
-because sequence numbers survive restarts. They do not survive a new data directory (the journal id
-changes) or a restore from an older backup (the last event read no longer matches). The reader then
-reports a reset and starts from the first event. It skips the events from before its last page,
-which a new or restored journal may have too: a hook must not open a barrier for them again.
+because sequence numbers survive restarts. The numbers become invalid in two cases:
+
+- The daemon has a new data directory. The journal id then changes.
+- An older backup was restored. The last event that was read then no longer matches.
+
+In both cases the reader reports a reset and starts from the first event. A new or restored journal
+may contain events that the reader has handled already, and a hook must not open a barrier for them
+again. So the reader skips all events that are older than the last page that it read.
 
 Invariants: every wait is bounded; sequence numbers increase unless a reset is reported.
 """

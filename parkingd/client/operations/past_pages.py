@@ -1,4 +1,4 @@
-"""The procedure that reads the shared past page by page, for `log` and programs."""
+"""Reads the combined journal of all nodes (the shared past) in pages, for `log` and programs."""
 
 from __future__ import annotations
 

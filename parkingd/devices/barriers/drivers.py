@@ -31,7 +31,8 @@ class Driver(Protocol):
         """Close a relay for ``value`` milliseconds, or show ``value`` on a display."""
 
     def read(self, not_after_ms: int, /) -> str | None:
-        """Read the device without switching it. Returns a remark if that proves little."""
+        """Query the device without switching it. Returns a remark if the test was incomplete, for
+        example if only the connection could be tested."""
 
 
 def driver_of(device: Relay | Display) -> Driver:
@@ -47,10 +48,10 @@ def driver_of(device: Relay | Display) -> Driver:
 
 @dataclass(frozen=True, slots=True)
 class _AfreshAfterFailure:
-    """Makes a driver forget what it knows of its device after any failure.
+    """Wraps a driver. After a failure, it drops the device's cached address and login nonce.
 
-    A device does not always say that a nonce or an address is the cause. For example, a Shelly
-    whose table of nonces is full answers an expired nonce with 429, for as long as it is sent.
+    The error does not always show that one of the two is outdated. For example, a Shelly relay
+    whose table of nonces is full answers every request that has an expired nonce with status 429.
     """
 
     driver: Driver

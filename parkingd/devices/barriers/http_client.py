@@ -73,8 +73,9 @@ class HttpClient:
                 raise DeviceError(BarrierFault.NEEDS_TLS)
 
     def with_fingerprint(self, error: DeviceError, not_after_ms: int) -> DeviceError:
-        """Add the fingerprint of the device's certificate to the error of a read, if configuring it
-        would end the error. This makes only a TLS handshake, and only with the configured host."""
+        """The error of a failed query, with the fingerprint of the device's certificate added if
+        trusting that fingerprint would fix the error. This makes only a TLS handshake, and only
+        with the configured host."""
         relay, port = self._relay, self._https_port
         if port is None or (relay.tls and error.fault is not BarrierFault.UNTRUSTED):
             return error

@@ -1,7 +1,8 @@
 """Which journal events a node publishes, so that the broker gets each of them once.
 
-Every node follows its own journal, and sees the events that reach the broker. An event that it has
-not seen there is *pending*. So the node that takes over knows what its predecessor left out.
+One node at a time is the *publisher*. Every node follows its own journal, and sees the events that
+reach the broker. An event that it has not seen there is *pending*. So a new publisher knows what
+its predecessor left out.
 
 | the event is                              | it is published by                 |
 |-------------------------------------------|------------------------------------|
@@ -65,8 +66,11 @@ class PendingEvents:
             return [it for it in self._pending.values() if is_publisher or it["type"] in OWN_TYPES]
 
     def leave_to_publisher(self, before: str) -> None:
-        """Forget what another node publishes from its own view, and the shared events with a
-        time before this one."""
+        """Drop the pending events that this node need not publish, even if it takes over later:
+
+        - observations such as warnings, which the present publisher reports from its own journal;
+        - events that several nodes have, if they are older than ``before``.
+        """
         with self._lock:
             self._pending = {
                 id_: it

@@ -1,11 +1,11 @@
 """Records the cars in the MQTT messages of one camera, as the camera endpoint does for a POST.
 
-Every node gets every message and records it. The passage and the request id come from the message,
-so the copies count once. A message without an id could not be recognised at another node, so only
-the owner of its gate records it. After a start or a pause the gate has no owner for a moment, and
-the message waits for one.
+Every node gets every message and records it. The id of the car's passage and the request id come
+from the message, so the copies count once. A message without an id could not be recognised at
+another node, so only the node that owns its gate records it. After a start or a pause the gate has
+no owner for a moment, and the message waits for one.
 
-A retained message is never a car. Any other message that has waited is a late request
+A retained message never records a car. Any other message that has waited is a late request
 (`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival.
 """
 

@@ -166,8 +166,9 @@ class Link:
         self._client.publish(topic, text, qos=1, retain=retain)
 
     def flush(self) -> bool:
-        """Wait until the broker has every queued message, and this link everything that the broker
-        had for it. False if the link was closed first."""
+        """Wait for one round trip to the broker. Afterwards the broker has every queued message,
+        and this link has received every message that was waiting at the broker. False if the link
+        was closed first."""
         with self._changed:
             number = self._probe()
             self._changed.wait_for(lambda: self._confirmed >= number or not self.is_open)

@@ -1,16 +1,16 @@
-"""Publishes the count, the verdict, the gates and the events of a lot.
+"""Publishes the count, the health summary, the gates and the events of a lot.
 
-One node is the *publisher*, and a retained topic names it. A node is *able* if the broker has it
-online and the cluster does not take it for dead. When the publisher is not able, the able node with
-the lowest name writes its own. So a node that cannot reach the broker is never chosen, and one that
-returns does not take the role back.
+One node is the *publisher*, and a retained topic names it. A node is *able* if the broker shows it
+as online and the cluster does not consider it dead. When the publisher is not able, the able node
+with the lowest name writes its own name to that topic. So a node that cannot reach the broker is
+never chosen, and a former publisher that returns does not take the role back.
 
 Each round waits for the broker twice (`Link.flush`): first to learn what other nodes have
 published, and then for its own events. A slow broker therefore slows only this thread, and the
 journal is the queue.
 
-No retained message has a plate, or a free text that could hold one: a node could not take it back
-after its broker or prefix has changed.
+No retained message has a plate, or a free text that could hold one: a node could not delete the
+message after its broker or prefix has changed.
 """
 
 from __future__ import annotations
@@ -142,16 +142,22 @@ class Publisher:
         return bool(self._ask("status")["ready"])
 
     def _read_journal(self) -> None:
-        """Wait a second for new events, unless that would hold back the first round."""
+        """Add the next page of the journal to the pending events. Waits up to a second for new
+        events, except in the first call, so that publishing starts at once."""
         wait_s = 1 if self._position else 0
         page = self._ask("journal", {**self._position, "limit": PAGE_LINES, "wait": wait_s})
         self._position = {"after": page["next"]}
         self._events.add(page["items"])
 
     def _declare_offline(self, link: Link, living: set[str]) -> None:
-        """Publish that the dead nodes are offline. A broker that was down when a node died has not
-        published its will. This is done once for each death, because a node behind a partition
-        would announce itself again."""
+        """Publish that the dead nodes are offline.
+
+        Normally the broker does that with a node's last will, but not if the broker was down when
+        the node died.
+
+        Each death is published only once. A node that is merely partitioned from the cluster
+        announces itself as online again, and the two messages would otherwise alternate forever.
+        """
         dead = self._online - living
         for name in dead - self._declared_offline:
             link.publish(self._topics.nodes + name, OFFLINE, retain=True)

@@ -1,8 +1,10 @@
 """A process that makes one delivery: a job on standard input, and its `Result` on standard output.
 
-A process returns the memory of Apprise, shares no interpreter lock with the lanes, and can be ended
-whatever a service does. It prints a provisional result after each piece that a target has got, and
-its time limit then starts again. The last line counts.
+A separate process has three advantages. The memory of the library Apprise is freed when it exits,
+it does not hold the daemon's interpreter lock, and it can be killed if a service hangs.
+
+A long message is sent in pieces. After each delivered piece, the process prints a provisional
+result, and its time limit starts again. The last line of the output is the final result.
 """
 
 from __future__ import annotations

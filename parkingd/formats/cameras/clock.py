@@ -1,18 +1,21 @@
 """Tells live messages from buffered ones, although the camera's clock may be wrong.
 
-A message with an old time stamp was either buffered while the camera was cut off, or stamped by a
-clock that is behind. The *lead* of a message is its stamp minus the time of its arrival. The lead
-of a live message is the *offset* of the camera's clock, and a buffered message has a smaller one.
+A *live* message is sent at once. A *buffered* message has waited in a camera that was cut off. An
+old time stamp means either a buffered message or a clock that is behind. The *lead* of a message is
+its stamp minus the time of its arrival. The lead of a live message is the *offset* of the camera's
+clock, and a buffered message has a smaller lead.
 
-1. A message is live if its lead is near zero, or not below the offset, or too small for any buffer.
-2. A message is live if it has the lead of the previous one. A wrong clock keeps pace with the
-   node's, while a buffer is sent faster than it was filled. This *confirms* the offset.
+1. A message is live if its lead is near zero or not below the offset. It is also live if it seems
+   older than any buffered message can be.
+2. A message is live if it has the same lead as the previous message. A wrong clock gives a constant
+   lead. A buffer gives growing leads, because it is sent faster than it was filled. Equal leads
+   *confirm* the offset.
 3. Otherwise the message is buffered, and happened at its stamp minus the offset.
 
-The camera's own statement that a message is, or is not, a retransmission overrides these rules.
-Nothing is known at the first message, so the caller says how old a live one may seem. An offset
-that is not confirmed is dropped when later messages catch up with the node's clock, as a buffer
-does.
+The camera's own statement that a message is, or is not, a retransmission overrides these rules. At
+the first message no offset is known. That message is live if it seems at most `DRIFT_S_MAX` old, or
+if the caller marks it as urgent. An offset that is not confirmed is dropped when later stamps catch
+up with the node's clock, because that shows that the offset came from a buffered message.
 """
 
 from __future__ import annotations
@@ -102,8 +105,11 @@ class CameraClock:
     _previous: _Sample | None = None
 
     def late_s(self, stamp: Stamp, arrived_s: float, car: str) -> float | None:
-        """By how many seconds this message is late. None if it is not late, or if the camera's
-        clock was set back (rule 2 above). Unlike `age_s`, this changes no state."""
+        """By how many seconds this message is late. Unlike `age_s`, this changes no state.
+
+        None if the message is not late, if the clock's offset is unknown, or if the camera's clock
+        was set back. Also None for a delay above `TOLERANCE_S`, which `age_s` handles.
+        """
         sample, previous = _Sample(stamp.at_s - arrived_s, arrived_s, car), self._previous
         if self.offset_s is None or previous is None:
             return None
@@ -151,7 +157,8 @@ class CameraClock:
         return True
 
     def _is_another_zone(self, stamp: Stamp, sample: _Sample) -> bool:
-        """Whether a first stamp without a zone is the present time in some zone."""
+        """Whether the camera's clock seems to be right, but set to another time zone. Only the
+        first message can show this, and only if its stamp names no zone."""
         off_s = -sample.lead_s % _ZONE_STEP_S
         is_near = min(off_s, _ZONE_STEP_S - off_s) <= TOLERANCE_S / 2
         return self._previous is None and stamp.is_zone_assumed and is_near

@@ -1,13 +1,16 @@
 """Translates the messages of one camera into requests.
 
-The camera's id of a car becomes the id of its *passage*, under which the node corrects the plate
-and the direction. The request id is derived from the message, so a camera's retry is idempotent.
-Cars that share an id within one message are numbered. A camera that posts to two nodes must have
-the same name on both. A replicated camera without ids gets its request ids from the text and the
-time of arrival, so that the copies of one message are one request.
+A *passage* is one car at one gate. The camera's id of the car becomes the id of the passage, so a
+later message with that id can correct the plate and the direction. The request id is derived from
+the message, so a camera's retry is idempotent. Cars that share an id within one message are
+numbered.
+
+A camera that posts to two nodes must have the same name on both. If a camera of the replicated
+settings sends no ids, the request id is derived from the plate's text and the time of arrival. So
+the copies of one message at several nodes are one request.
 
 The reader remembers the camera's clock (see `clock`) and its latest cars. It loses both at a
-restart, which costs no record.
+restart, but no entry or exit is lost by that.
 """
 
 from __future__ import annotations
@@ -69,7 +72,7 @@ class _Seen(NamedTuple):
         return folded(normalise_plate(self.text) or self.text)
 
     def is_same_car(self, other: _Seen) -> bool:
-        """Whether both have one passage, or one readable plate."""
+        """Whether both messages have the same passage id, or the same readable plate."""
         is_same_plate = self.form == other.form and self.text != UNREADABLE
         return is_same_plate or (self.passage is not None and self.passage == other.passage)
 
@@ -225,8 +228,9 @@ class CameraReader:
         return Car(entry if way == IN else "exit", args, ("the loop reports a car",))
 
     def _id_of_copies(self, verb: str, gate: int, seen: _Seen) -> bytes:
-        """The request id that every node gives to this message. Equal messages to one node are
-        numbered, because they are no copies."""
+        """A request id for a message without one, computed so that the copies at all nodes get the
+        same id. Equal messages that reach the same node are separate readings, and get different
+        ids."""
         period = seen.arrived_s // COPIES_S
         number = sum(
             1 for it in self._recent if it.text == seen.text and it.arrived_s // COPIES_S == period
@@ -238,9 +242,14 @@ class CameraReader:
         return (it for it in reversed(self._recent) if arrived_s - it.arrived_s <= RECENT_S)
 
     def _may_have_recorded(self, seen: _Seen) -> bool:
-        """Whether this camera may have recorded the car before. If not, any record is from another
-        camera, which faces the other way. Always true for a format with several messages per car,
-        because the first may have gone to another node."""
+        """Whether this camera may have reported the car before.
+
+        If not, this camera must not withdraw the car's entry or exit: that came from another
+        camera, which faces the other way.
+
+        Always true for a format with several messages per car, because the first message may have
+        gone to another node.
+        """
         return bool(self.camera.format.last) or any(
             it.form == seen.form or (seen.passage and it.passage == seen.passage)
             for it in self._newest(seen.arrived_s)
@@ -255,8 +264,12 @@ class CameraReader:
         return id_ if numbers[id_] == 1 else _hash(f"{id_!r}\0{numbers[id_] - 1}")
 
     def _is_backing_out(self, seen: _Seen, notes: Notes) -> bool:
-        """Whether the car moves against a one-way lane. Unless the table says which way is forward,
-        the camera may be reading rear plates, so this car or most cars must have approached it."""
+        """Whether the car moves against a one-way lane.
+
+        A car that moves away from the camera may be backing out, or the camera may be reading rear
+        plates. The camera's setting ``directions`` decides that. Without the setting, the car
+        counts as backing out only if the camera has seen this car, or else most cars, approach.
+        """
         camera = self.camera
         if camera.is_two_way or seen.direction is None:
             return False

@@ -1,6 +1,7 @@
 """Finds what is wrong with a camera's table although each of its values has a valid type.
 
-Version 0.2.0 starts with such tables, so they stop ``--check-config`` but not the daemon.
+These faults make ``--check-config`` fail. The daemon still starts, because version 0.2.0 accepted
+such tables.
 """
 
 from __future__ import annotations
@@ -99,8 +100,10 @@ def _direction_faults(camera: Camera) -> Iterator[tuple[str, str]]:
 
 
 def _single_word_paths(camera: Camera) -> Iterator[tuple[str, str]]:
-    """Paths that were probably meant as a value: a vendor's top-level field rarely holds a gate
-    number, or the word ``in`` or ``out``. Those that are faults are left out."""
+    """The settings ``gate`` and ``direction``, if they are read as the name of a message field but
+    were probably meant as a fixed value. A name without a dot is suspect, because a vendor's
+    top-level field rarely holds a gate number, or the word ``in`` or ``out``. Settings that are
+    already reported as faults are left out."""
     if "format" not in camera.given:
         return
     gate, path = str(camera.gate), camera.format.motion

@@ -1,7 +1,7 @@
-"""What a client sees that may not read the plates of the record: a lane, or the ops port.
+"""Hides the plates of other cars from restricted clients: lane devices, and the ops port.
 
-Such a client gets no plate but the one of its own request. The verb table keeps it from the lists;
-`without_other_plates` covers the fields of the responses that it does get.
+Such a client may see only the plate of its own request. The roles in the verb table deny it the
+lists of plates. `without_other_plates` removes other plates from the responses that it does get.
 """
 
 from __future__ import annotations

@@ -1,15 +1,16 @@
 """Entries and exits by gate during the last 24 hours.
 
-The day is divided into slots of equal length that hold only sums. Events may therefore arrive in
-any order, and memory does not grow with traffic. The sums are changes, so past occupancy is
+The day is divided into time slots of equal length that hold only sums. Events may therefore arrive
+in any order, and memory does not grow with traffic. The sums are changes, so past occupancy is
 computed backwards from the current one.
 
-The shared counts, which every node has alike, decide the sums of each quarter of an hour. The
-node's own journal only distributes them over shorter slots; what it lacks goes into the first slot
-of the quarter.
+The sums of each quarter of an hour come from the traffic counts that all nodes share. The node's
+own journal only distributes those sums over shorter slots. Cars that the journal lacks go into the
+first slot of their quarter of an hour.
 
 A node without counts (``--ephemeral``, version 0.1.0) has only its journal. Its occupancy is
-unknown before the first line or car, and before its last snapshot transfer (``snapshot_joined``).
+unknown before the first journal line or car, and before its last snapshot transfer
+(``snapshot_joined``).
 
 Invariant: no plate is stored.
 """

@@ -80,7 +80,7 @@ def office_past(
 def with_record(
     past: OfficePast, queries: OfficeQueries, picture_of: Callable[[Document], str | None], now: Now
 ) -> OfficePast:
-    """Add to each car its picture, and what the record has about its plate."""
+    """Add to each car its picture, and what the replicated state knows about its plate."""
     by_hand = [it for cars in past.cars.values() for it in cars if "author" in it and "plate" in it]
 
     def completed(event: Document) -> Document:
@@ -111,7 +111,7 @@ def _gate_event(
 def _with_plate(
     queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document]
 ) -> Document:
-    """The event with what the record has about its plate."""
+    """The event, with what the replicated state knows about its plate, such as its list entry."""
     plate = event["plate"]
     facts = queries.plate(plate)
     listed = _listed(queries, plate, now)

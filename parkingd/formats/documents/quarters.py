@@ -18,7 +18,7 @@ from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, QUARTER_MS
 
 
 class GateCount(NamedTuple):
-    """The traffic of one gate in one quarter. Quarters are numbered since 1970."""
+    """The traffic of one gate in one quarter of an hour. Quarters are numbered since 1970."""
 
     quarter: int
     gate: int
@@ -33,7 +33,7 @@ class GateCount(NamedTuple):
 
 
 class LotCount(NamedTuple):
-    """The change in occupancy during one quarter."""
+    """The change in occupancy during one quarter of an hour."""
 
     quarter: int
     more: int
@@ -43,7 +43,7 @@ class LotCount(NamedTuple):
 
 
 class Quarters(NamedTuple):
-    """The counts of a period. One gate and quarter may have several counts."""
+    """The counts of a period. One gate may have several counts for the same quarter of an hour."""
 
     gates: list[GateCount]
     lot: list[LotCount]

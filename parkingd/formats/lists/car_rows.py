@@ -1,7 +1,8 @@
 """Reads the rows of a list of cars, after its columns are chosen.
 
-`RowReader.read` has every rule. `RowReader.entries` gives the same rows for a whole table, in any
-format, if none of them is an exit or needs a message.
+`RowReader.read` reads one row, and implements every rule. `RowReader.entries` is a fast path that
+gives the same result for a whole table, in any format. It applies only if no row is an exit or
+causes a warning or an error.
 """
 
 from __future__ import annotations
@@ -160,7 +161,8 @@ class RowReader:
         return None if isinstance(since_ms, str) and is_empty(came) else since_ms
 
     def _stay(self, row: Row, left: str, is_exit: bool) -> LeftRow | BadRow | None:
-        """The row with this exit time; None if that does not end the stay."""
+        """The row with the exit time ``left`` added, or a `BadRow`. None if that time is ignored,
+        because it is a placeholder or a planned exit in the future."""
         line, _, _, since_ms = row
         if since_ms is not None and is_clock(left):
             left_ms, is_next_day = next_clock_ms(left, since_ms, self._left.is_utc)

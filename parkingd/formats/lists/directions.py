@@ -1,8 +1,8 @@
 """Finds the column that distinguishes entries from exits, and what its words mean.
 
-A column that is overlooked puts every car inside that has left. So a column is *decisive* if its
-name, its words or the way in which they alternate suggest a direction, and every word of a decisive
-column must be understood.
+If this column were overlooked, every exit would be imported as an entry. So a column counts as
+*decisive* as soon as its name, its words or the alternation of its words suggest a direction. The
+list is refused unless every word of a decisive column is understood.
 """
 
 from __future__ import annotations

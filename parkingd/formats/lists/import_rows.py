@@ -88,10 +88,12 @@ def in_order(rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> Iterat
     """The rows in the order of their events. Where times are equal or missing, the order of the
     rows decides. ``written_ms``, ``day``: when the list was written.
 
-    A row without a time happened just before the next row of its car that has one, or else when the
-    list was written. The daemon sorts an exit after an entry of the same millisecond, so an entry
-    that follows such an exit moves by one millisecond. So does a last entry without a time that
-    follows another entry of its car, unless the two rows are equal.
+    - A row without a time happened just before the same car's next row that has a time. If there is
+      no such row, it happened when the list was written.
+    - An entry that follows an exit of the same millisecond moves by one millisecond. Otherwise the
+      daemon would sort that exit after the entry.
+    - A car's last entry also moves by one millisecond if it has no time and follows another entry
+      of that car, unless the two rows are equal.
     """
     events = _Events(rows, written_ms, day)
     events.sort()

@@ -140,7 +140,8 @@ def _groupings(pieces: Sequence[str]) -> Iterator[list[str]]:
 
 @lru_cache(maxsize=256)
 def is_whole_plate(text: str) -> bool:
-    """Whether this text is a plate by itself. Each half of a Japanese plate has five characters."""
+    """Whether this text is a complete plate, and not a part of one. Text that is not ASCII must be
+    longer, because half of a Japanese plate already has five characters."""
     if _WORD.search(text):  # Such as Flat 12.
         return False
     key = normalise_plate(text) or ""

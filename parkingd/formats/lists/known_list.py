@@ -212,8 +212,8 @@ class KnownList:
         return ()
 
     def _drop_title(self, records: list[Record]) -> None:
-        """Remove the title above a list that has no known header. Raises UsageError if it has
-        several cells, because it is then a header."""
+        """Remove the title above a list that has no known header. Raises UsageError if that first
+        row has several cells, because the row is then a header with unknown names."""
         first, *below = records
         title = " ".join(filter(None, first.cells))
         with_digits = [_DIGIT.search("".join(record.cells)) for record in below]
@@ -396,7 +396,7 @@ class KnownList:
         )
 
     def _plate(self, cell: str, region: str, others: str) -> str:
-        """Raises ValueError."""
+        """The one plate in this cell, with its region. Raises ValueError."""
         plate = read_plate(cell, region, others, self._text)
         if isinstance(plate, BadPlate):
             raise ValueError(plate.reason)

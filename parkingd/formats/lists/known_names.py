@@ -131,6 +131,7 @@ def names_tags(name: str) -> bool:
 
 
 def suggested_field(name: str) -> str | None:
-    """The decisive field that a column with this unknown name may hold."""
+    """The field that a column with this unknown name may hold, judged by parts of the name. Only
+    fields that decide whether or when a plate may enter are considered."""
     letters = plain(name)
     return next((it for it, stems in _STEMS.items() if any(s in letters for s in stems)), None)

@@ -209,7 +209,7 @@ def _moment(text: str, order: str | None) -> datetime | str:
 
 
 def _parse(text: str, order: str | None) -> datetime | str:
-    """Raises ValueError for a date that does not exist."""
+    """The time in this text, or an error text. Raises ValueError for a date that does not exist."""
     if _UNIX.fullmatch(text):
         seconds = float(text)
         while seconds >= _UNIX_MAX_S:  # Milliseconds or microseconds.

@@ -2,7 +2,7 @@
 
 A *shape* is a cell with ``A`` for each ASCII letter and ``0`` for each ASCII digit. Thousands of
 plates or times have a few shapes. So a pattern that does not tell one letter or digit from another
-needs to be tried only on those.
+needs to be tried only on the shapes, and not on every cell.
 """
 
 from __future__ import annotations

@@ -43,7 +43,7 @@ class Workbook(Records):
     """The sheet with the list."""
 
     def __init__(self, source: IO[bytes], choices: Choices, line_break: str = " ") -> None:
-        """Raises UsageError."""
+        """Convert the file, and choose its sheet. Raises UsageError."""
         self._line_break = line_break
         self._lines = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
         weakref.finalize(self, self._lines.close)

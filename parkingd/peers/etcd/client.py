@@ -1,9 +1,13 @@
 """The agreed log in etcd, appended by compare-and-swap. Only this module knows the etcd keys.
 
-Under `/parkingd/<cluster>/`, the key `head` identifies the end of the log, `log/<position of the
-last event>` holds a run of events, and `turn` holds the latest request to append next. Each
-`Consult` is one transaction: it compares the value of `head`, and then either appends or reads the
-new runs. It compares values and never revisions, so an etcd that was restored from a backup, or
+The keys under `/parkingd/<cluster>/` are:
+
+- `head`: identifies the end of the log.
+- `log/<position of the last event>`: a *run*, which is a batch of consecutive events.
+- `turn`: the latest request of a node to be the next that appends.
+
+Each `Consult` is one transaction: it compares the value of `head`, and then either appends or reads
+the new runs. It compares values and never revisions, so an etcd that was restored from a backup, or
 that belongs to another car park, cannot match by accident.
 
 Invariant: both branches of every transaction contain a range or a put that needs a quorum. A
@@ -149,7 +153,8 @@ class Etcd:
         self._gateways.append(self._gateways.pop(0))
 
     async def _trim(self, upto: int) -> None:
-        """Delete the runs up to this position. If that fails, the next trim deletes them."""
+        """Delete the log's events up to this position. If that fails, the next trim deletes
+        them."""
         body = {"key": self._run_key(0), "range_end": self._run_key(upto + 1)}
         with contextlib.suppress(OSError), SteppedTimeout(TIMEOUT_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
@@ -258,7 +263,8 @@ class SteppedTimeout:
 
 
 def _is_trim_due(run: LogRun) -> bool:
-    """Whether this run crosses a multiple of `TRIM_EVERY` and there are old runs to delete."""
+    """Whether old events should be deleted now: this batch of events crosses a multiple of
+    `TRIM_EVERY`, and the log is longer than `KEPT_EVENTS`."""
     is_due = run.last // TRIM_EVERY > (run.first - 1) // TRIM_EVERY
     return is_due and run.last > KEPT_EVENTS
 
@@ -310,7 +316,7 @@ def _value_of(response: dict[str, Any]) -> str:
 
 
 def pack_run(run: LogRun) -> bytes:
-    """Encode a run as an etcd value."""
+    """Encode a batch of events as an etcd value."""
     return framed(
         (FORMAT, *(t.encode() for t in (run.after, run.head, str(run.first))), *run.events)
     )

@@ -62,8 +62,11 @@ class Authority:
 
     def issue(self, host: str, year: int) -> bytes:
         """The certificate of an IP address, as PEM. It is valid from the December before this year
-        to the end of the next year. That of a public address is self-signed, because a browser lets
-        nobody accept a certificate that violates a constraint."""
+        to the end of the next year.
+
+        The certificate of a public address is self-signed. The authority's name constraints exclude
+        that address, and a browser lets nobody accept a certificate that violates a constraint.
+        """
         address = ip_address(host)
         first, last = datetime(year - 1, 12, 1, tzinfo=UTC), datetime(year + 2, 1, 1, tzinfo=UTC)
         draft = self._draft(

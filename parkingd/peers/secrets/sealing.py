@@ -71,7 +71,8 @@ def _bound(device: Endpoint) -> bytes:
 
 
 def _with_earlier_keys(key: bytes, file: Path) -> list[bytes]:
-    """This key and those in the file, the newest first. The file then has them all."""
+    """This key and the earlier keys in the file, the newest first. Also saves the newest `KEYS_MAX`
+    keys to the file."""
     keys = [key]
     try:
         stored = file.read_bytes() if file.exists() else b""

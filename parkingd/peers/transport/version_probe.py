@@ -1,11 +1,11 @@
-"""Asks running nodes of any release for their hello, without becoming their member.
+"""Asks running nodes of any release for their hello message, without joining their cluster.
 
-An ordinary hello would make the receiver admit its sender, and store that. But every release
-answers two frames without changing its state:
+An ordinary hello would make the receiver store the sender as a member. So the probe sends two
+frames that every release answers without changing its state:
 
-1. A frame of another cluster gets a refusal, whose envelope has the receiver's replica id.
-2. A hello under that replica id gets the receiver's hello. The receiver keeps its id, because the
-   probe claims the later incarnation.
+1. A frame with another cluster name. The refusal reveals the receiver's replica id.
+2. A hello that claims the receiver's own replica id. The receiver answers with its hello. It keeps
+   its id in this conflict, because the probe claims the later incarnation.
 """
 
 from __future__ import annotations

@@ -295,7 +295,7 @@ def _fence(value: object, where: str) -> FencingToken:
 
 
 def past_cursor(key: tuple[int, int, int]) -> str:
-    """The text of a position in the shared past, which `PAST_CURSOR` reads."""
+    """The text of a position in the combined journal of all nodes, which `PAST_CURSOR` reads."""
     return "{}.{:016x}.{}".format(*key)
 
 

@@ -177,7 +177,8 @@ class ReadConflicts:
 
 @dataclass(frozen=True, slots=True)
 class ReadUnmatched:
-    """Read the exits that matched no car: all that are not settled, or the one with this dot."""
+    """Read the exits that matched no car: all that are still unresolved, or the one with this dot
+    (event id)."""
 
     dot: tuple[int, int] | None
 
@@ -339,7 +340,7 @@ class DismissDriver(Attributed):
 
 @dataclass(frozen=True, slots=True)
 class CheckDevice:
-    """Let every node read the barrier of a gate without switching it."""
+    """Let every node query the relay of this gate's barrier, without switching it."""
 
     gate: int
 
@@ -413,8 +414,12 @@ class CorrectToExit(Attributed):
 
 @dataclass(frozen=True, slots=True)
 class Remove(Attributed):
-    """Remove a car that is not there: all stays of the plate that this node knows, or the stay with
-    one dot, or the stays that began before an unmatched exit. That settles the exit."""
+    """Remove a car that is recorded as inside but is not.
+
+    - By default: all stays of the plate that this node knows.
+    - With ``dot``: only the stay with this event id.
+    - With ``exit``: the stays that began before this unmatched exit. That exit is then resolved.
+    """
 
     plate: str
     dot: tuple[int, int] | None

@@ -48,8 +48,8 @@ class Cause(Enum):
     # fmt: on
 
     def __init__(self, text: str, hint: str, is_about_content: bool = False) -> None:
-        """``is_about_content`` means that the fault may spare heartbeats, so only an accepted car
-        shows that it is over."""
+        """``is_about_content``: the fault is in the content of a message, so the device's
+        heartbeats may still be accepted. Only an accepted car then shows that the fault is over."""
         self.code = self.name.lower()
         self.text, self.hint, self.is_about_content = text, hint, is_about_content
 

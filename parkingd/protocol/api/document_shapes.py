@@ -271,7 +271,8 @@ class Note:
 
 @dataclass(frozen=True, slots=True)
 class PastEvent:
-    """An event of the shared past. It has the fields of its ``type``, as in the journal."""
+    """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
+    journal."""
 
     time: WallMs
     type: str
@@ -410,7 +411,7 @@ class ListPreview:
 
 @dataclass(frozen=True, slots=True)
 class PastList:
-    """One page of the shared past."""
+    """One page of the combined journal of all nodes."""
 
     items: tuple[PastEvent, ...]
     next: str | None
@@ -531,7 +532,7 @@ class FoundPlate:
 
 @dataclass(frozen=True, slots=True)
 class SearchResult:
-    """The plates by their match, and then the most recently seen first."""
+    """The plates that were found: the best match first, then the most recently seen."""
 
     items: tuple[FoundPlate, ...]
     more: bool

@@ -191,7 +191,7 @@ class Stop:
 
 
 class Consult(NamedTuple):
-    """A compare-and-swap in etcd: if the agreed log ends with ``end``, append ``run``.
+    """A compare-and-swap in etcd: if the agreed log ends with ``end``, append the events ``run``.
 
     `facts.Consulted` or `facts.ConsultFailed` follows. Only a lot in the mode `strong` has this
     log.
@@ -211,8 +211,9 @@ class Consult(NamedTuple):
 
 
 class PastJob(NamedTuple):
-    """A query of the store, to be run after every batch that was submitted before. One
-    `facts.PastDone` follows. Its lines never become `Effects.occurrences`."""
+    """A query of the stored journal and traffic counts. It runs after every batch that was
+    submitted before, and one `facts.PastDone` follows. The journal lines of the query are never
+    reported as new lines in `Effects.occurrences`."""
 
     number: int
     query: PastQuery
@@ -231,7 +232,8 @@ class Pulse(NamedTuple):
 
 
 class CheckBarrier(NamedTuple):
-    """Read the barrier of this gate without switching it. One `facts.BarrierAnswered` follows."""
+    """Query the relay of this gate's barrier, without switching it. One `facts.BarrierAnswered`
+    follows."""
 
     gate: int
     number: int
@@ -254,7 +256,7 @@ class LightLamp(NamedTuple):
 
 
 class CheckSign(NamedTuple):
-    """Read a display or a lamp without changing it."""
+    """Query a display or a lamp without changing it."""
 
     name: str
     not_after_ms: int

@@ -130,14 +130,16 @@ class DiscoveryReady:
 
 @dataclass(frozen=True, slots=True)
 class MachineWarnings:
-    """The driver's current warnings of some kinds, about things that only the driver can see."""
+    """The current warnings of these kinds, about faults that the daemon sees and the node
+    cannot."""
 
     kinds: tuple[WarningKind, ...]
     warnings: tuple[NodeWarning, ...]
 
 
 class MachineNotice(NamedTuple):
-    """Something that only the driver can see, and that gets one line in the journal and the log."""
+    """Something that the daemon sees and the node cannot. It gets one line in the journal and the
+    log."""
 
     notice: NodeWarning
 
@@ -310,7 +312,7 @@ class Consulted(NamedTuple):
 
 
 class ConsultFailed(NamedTuple):
-    """The request to etcd failed or timed out. Its run may still be committed."""
+    """The request to etcd failed or timed out. Its events may still be committed."""
 
     number: int
     reason: str

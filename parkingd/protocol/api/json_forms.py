@@ -46,7 +46,7 @@ class Key(NamedTuple):
 
 
 class Remark(NamedTuple):
-    """A sentence of the answer, in the form for programs."""
+    """A sentence of the answer, with a code and values from which a program can translate it."""
 
     code: str
     text: str

@@ -1,9 +1,10 @@
 """The one table of warnings. Every screen, metric and notification shows its rows.
 
 A row has a severity, a sentence that says what is wrong and gives no advice, a remedy, and the
-evidence that ends the warning. The first step of a remedy destroys nothing. A row *notifies* only
-if a person would get up for it, and if no other row already reports the same fault. A row of the
-severity ``INFO`` is a notice, which gets a journal line and is not shown by `status`.
+evidence that ends the warning. The first step of a remedy destroys nothing. A row sends a
+notification only if the fault is worth waking a person, and if no other row already reports the
+same fault. A row of the severity ``INFO`` is a notice, which gets a journal line and is not shown
+by `status`.
 
 Code recognises a warning by its `WarningKind` or its code, never by its text. A released code keeps
 its meaning; a text may be reworded. `docs/reference/warnings.md` is generated from this table.

@@ -2,7 +2,8 @@
 
 Responses to `enter`, `track` and `exit` go to lanes, which may not learn other plates. Such a
 response names another plate only in a sentence of this module, so `withhold` can remove it. The
-sentences also arrive from owners of version 0.2.0, so their wording has to stay recognisable.
+sentences also arrive from gate owners that run version 0.2.0, so their wording has to stay
+recognisable.
 """
 
 from __future__ import annotations
@@ -43,7 +44,8 @@ def same_car(other: str) -> str:
 
 
 def left_as(other: str, command: str) -> str:
-    """The hint that the car may have left under this plate; ``command`` settles that exit."""
+    """The hint that the car may have left under this plate; ``command`` assigns that exit to the
+    car."""
     return f"if it left as {other}, `{command}`, then ask again"
 
 

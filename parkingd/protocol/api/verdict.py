@@ -28,8 +28,8 @@ def verdict_of(
     is_checking: bool = False,
 ) -> Verdict:
     """Decide whether an operator has to act. ``warnings``: the severity and text of each.
-    ``silent``: the members that do not respond. ``stopped``: the members that have left, and for
-    which the record waits. ``is_checking``: it is not known yet whether some lane works."""
+    ``silent``: the members that do not respond. ``stopped``: the members that have shut down, and
+    are expected to return. ``is_checking``: it is not known yet whether some lane works."""
     if warnings:
         severity, text = max(warnings, key=lambda warning: warning[0])
         more = f" (and {len(warnings) - 1} more)" if len(warnings) > 1 else ""

@@ -261,7 +261,8 @@ def unpack_record_untrusted(packed: bytes) -> Record:
 
 
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
-    """The records that `pack_rows` packed: stays, then marks, then unread events."""
+    """The records that `pack_rows` packed: stays, then exit marks (tombstones), then events of
+    unknown kinds, then known plates."""
     return [record for array in _arrays_untrusted(rows) for record in records_of_rows(array)]
 
 
@@ -271,12 +272,14 @@ def pack_records(records: Sequence[Record]) -> bytes:
 
 
 def unpack_records_untrusted(packed: bytes) -> list[Record]:
-    """The records that `pack_records` packed: stays, then marks, then unread events."""
+    """The records that `pack_records` packed: stays, then exit marks (tombstones), then events of
+    unknown kinds, then known plates."""
     return records_of(_unpack(packed))
 
 
 def pack_request(effect: RequestEffect) -> bytes:
-    """The effect of one request, as the disk keeps it."""
+    """What one request did, packed for the disk, so that a retry of the request can be
+    recognised."""
     return _pack(effect)
 
 

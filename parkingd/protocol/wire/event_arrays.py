@@ -1,12 +1,13 @@
 """The table of event layouts. An event is the array [kind, time, *fields of the body].
 
-The dot is not in the array: it follows from the run that carries the event. Covers are flat,
-[origin, seq, ...], and the origin 0 stands for the origin of the event, because most events close
-records of their own origin. Trailing defaults are omitted, so a plain entry takes 39 bytes.
+The event's id (dot) is not in the array: it follows from the event's position in its batch (`Run`).
+An event *covers* the stays and exit marks that it replaces or ends. Their dots are written flat, as
+[origin, seq, ...]. The origin 0 stands for the event's own origin, which is the most common one.
+Trailing defaults are omitted, so a plain entry takes 39 bytes.
 
 A node forwards an event as the bytes that it received, so fields appended by a later version reach
-the other nodes. Those of an entry or a correction are also stored with the stay. An event of an
-unknown kind has the body `Unknown`.
+the other nodes. The appended fields of an entry or a correction are also stored with the stay. An
+event of an unknown kind has the body `Unknown`.
 """
 
 from __future__ import annotations

@@ -1,8 +1,9 @@
 """The messages between nodes. `codec` turns them into bytes and back.
 
 Every message travels in an envelope [wire, kind, cluster, name, replica, incarnation, body]. Events
-travel as packed bytes inside runs. A node that lacks them decodes them one by one, and forwards the
-bytes unchanged."""
+travel as packed bytes in batches (`Run`). A node decodes only the events that it lacks, and
+forwards their bytes unchanged.
+"""
 
 from __future__ import annotations
 
@@ -159,7 +160,8 @@ class Refused:
 
 
 class Handover(NamedTuple):
-    """Records of a node that has lost its name, for the node that refused it."""
+    """The data of a node that was refused because its name is taken, for the node that refused
+    it."""
 
     nonce: int
     lot: bytes
@@ -184,8 +186,8 @@ class HandoverAck:
 
 
 def forgotten_refusal(replica: ReplicaId, held: ContextWire) -> Refused:
-    """The refusal of a replica that was forgotten. It names the replica, because it may arrive
-    late."""
+    """The refusal for a replica that was decommissioned. It contains the replica id, because it may
+    arrive when the receiver already has a new id."""
     return Refused(REFUSED_FENCED, f"{replica:016x}", held)
 
 
@@ -256,7 +258,7 @@ class Goodbye:
 
 class Unreachable(NamedTuple):
     """The sender cannot connect to these ports of the receiver, and asks for a copy of each
-    publication for 3 s."""
+    broadcast for 3 s."""
 
     host: str
     ports: tuple[int, ...]
@@ -362,7 +364,7 @@ class SnapshotHeader:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotChunk:
-    """Lot metadata, records (stays and marks) or remembered requests, packed by `codec`."""
+    """Lot metadata, records (stays and exit marks) or remembered requests, packed by `codec`."""
 
     nonce: int
     index: int
@@ -382,8 +384,8 @@ class SnapshotAck:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotTrailer:
-    """The end of a snapshot: the numbers that the receiver must have counted, and the root of the
-    frozen state."""
+    """The end of a snapshot: the numbers that the receiver must have counted, and the checksum of
+    the frozen state."""
 
     nonce: int
     chunks: int
@@ -432,7 +434,7 @@ class FreezeReport(NamedTuple):
 
 
 class Earlier(NamedTuple):
-    """What the earlier readings of a car at its gate have led to."""
+    """The result of the earlier readings of a car at its gate: a recorded plate, or a denial."""
 
     key: str = ""
     """The plate of its entry or exit."""
@@ -453,9 +455,10 @@ class Passage(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class EnterAsk:
-    """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter.
+    """Asks the node that the sender takes for the gate's owner to decide whether a car may enter.
 
-    ``epoch`` and ``owner`` are those of the greatest claim that the sender knows.
+    ``epoch`` and ``owner`` come from the greatest ownership claim for this gate that the sender
+    knows.
     """
 
     nonce: int
@@ -718,7 +721,7 @@ class Approach(NamedTuple):
 
 
 class ApproachSeen(NamedTuple):
-    """The sender has decided a reading of this car, or has got its pulse."""
+    """The sender has decided on a reading of this car, or the barrier has opened for the car."""
 
     car: Approach
     mono_ms: int
@@ -731,13 +734,13 @@ class ApproachSeen(NamedTuple):
 
 
 class BarrierQuery(NamedTuple):
-    """Asks a member to read the barrier of this gate, and to report its state."""
+    """Asks a member to query the relay of this gate's barrier, and to report the relay's state."""
 
     gate: int
 
 
 class PastAsk(NamedTuple):
-    """Asks which quarters of the shared past have changed."""
+    """Asks which 15-minute periods of the combined journal have changed at the receiver."""
 
     nonce: int
     epoch: int
@@ -747,7 +750,7 @@ class PastAsk(NamedTuple):
 
 
 class PastChanges(NamedTuple):
-    """The response to `PastAsk`: the digest of each changed quarter."""
+    """The response to `PastAsk`: the digest of each changed 15-minute period."""
 
     nonce: int
     epoch: int
@@ -759,14 +762,14 @@ class PastChanges(NamedTuple):
 
 
 class PastWant(NamedTuple):
-    """Asks for the counts and lines of quarters that differ."""
+    """Asks for the traffic counts and journal lines of the 15-minute periods that differ."""
 
     nonce: int
     wants: tuple[past.Want, ...]
 
 
 class PastPage(NamedTuple):
-    """The response to `PastWant`, for its first quarters."""
+    """The response to `PastWant`: counts and journal lines, as many periods as fit on a page."""
 
     nonce: int
     parts: tuple[past.Part, ...]
@@ -775,14 +778,14 @@ class PastPage(NamedTuple):
 
 
 class PastPush(NamedTuple):
-    """New denials of the sender, or any shared lines of an ephemeral one."""
+    """New journal lines to store: the sender's denials, or all shared lines if it has no disk."""
 
     nonce: int
     lines: tuple[Occurrence, ...]
 
 
 class PastAck(NamedTuple):
-    """The lines of this `PastPush` are on the sender's disk."""
+    """The journal lines of this `PastPush` are on the sender's disk."""
 
     nonce: int
 

@@ -1,8 +1,8 @@
-"""Structured values inside messages, as arrays: causal contexts, runs of events, addresses.
+"""Structured values inside messages, as arrays: causal contexts, event batches, addresses.
 
 A context is an array of [origin, upto, first, last, first, last, ...], in ascending order of
 origin. A function that validates an untrusted value raises WireError and no other exception. Named
-tuples, such as runs and fencing tokens, are their own wire form and need no writer.
+tuples, such as `Run` and fencing tokens, are their own wire form and need no writer.
 """
 
 from __future__ import annotations
@@ -157,7 +157,7 @@ def owner(value: object) -> str:
 
 
 def run(value: object) -> Run:
-    """A run of at least one packed event."""
+    """A batch of consecutive packed events of one origin. It must not be empty."""
     fields = checks.fields(value, 3, "run")
     packed = packed_events(fields[2])
     if not packed:

@@ -1,7 +1,8 @@
-"""The values of the shared past inside messages. Each is a tuple, and so its own wire form.
+"""The journal lines and traffic counts inside messages. Each is a tuple, and needs no conversion.
 
-A line may have been written by any version, and one refused line would block all later ones. So its
-fields are only checked for their types and sizes; the store skips a line that makes no sense.
+A journal line may have been written by any version, and one refused line would block all later
+lines. So the fields of a line are only checked for their types and sizes; the store skips a line
+that makes no sense.
 """
 
 from __future__ import annotations

@@ -1,11 +1,14 @@
 """Records and remembered requests as rows and as columns.
 
-A single record is a row, [tag, *fields]. Many records are stored by column: seqs and times are
-delta-encoded, and origins are indexes into a table. Deflated columns are little larger than their
-random causes. Both forms pass the same checks.
+A *record* is a stay, an exit mark (tombstone), an event of an unknown kind, or an entry of the list
+of known plates. A single record is a row, [tag, *fields]. Many records are stored by column: seqs
+and times are delta-encoded, and origins are indexes into a table. Deflated columns are little
+larger than the random request ids in them, which cannot be compressed. Both forms pass the same
+checks.
 
 Unpacked records share their origins: there is one int object for each replica, and not for each
-car."""
+car.
+"""
 
 from __future__ import annotations
 
@@ -104,8 +107,8 @@ def record_of(row: object) -> Record:
 
 
 def records_of_rows(rows: object) -> list[Record]:
-    """The records of an array of rows: stays, then marks, then unread events, then entries of the
-    list of known plates. Raises WireError."""
+    """The records of an array of rows: stays, then exit marks (tombstones), then events of unknown
+    kinds, then entries of the list of known plates. Raises WireError."""
     by_tag: dict[int, list[Column]] = {tag: [] for tag in _FIELDS}
     for row in checks.array(rows, CHUNK_RECORDS_MAX, "rows"):
         if type(row) is not tuple or not row or type(tag := row[0]) is not int or tag not in by_tag:
@@ -122,9 +125,13 @@ def records_of_rows(rows: object) -> list[Record]:
 
 
 def record_columns(records: Sequence[Record]) -> tuple[Column, ...]:
-    """Two groups of columns: those of the stays and those of the marks. Unread events follow as a
-    third group, and entries of the list of known plates as a fourth, in rows; version 0.1.0 writes
-    and reads two groups."""
+    """The records in up to four groups. Version 0.1.0 writes and reads only the first two.
+
+    1. The stays, by column.
+    2. The exit marks (tombstones), by column.
+    3. The events of unknown kinds, by row.
+    4. The entries of the list of known plates, by row.
+    """
     stays = [record for record in records if len(record) == STAY_FIELDS]
     if len(stays) == len(records):
         return (_packed(stays, SEQ, ORIGIN, TIME), ())
@@ -138,8 +145,8 @@ def record_columns(records: Sequence[Record]) -> tuple[Column, ...]:
 
 
 def records_of(groups: object) -> list[Record]:
-    """All stays, then all marks, then all unread events, then all entries of the list of known
-    plates, each in the order in which they were packed. Raises WireError."""
+    """The records that `record_columns` packed: stays, then exit marks (tombstones), then events of
+    unknown kinds, then known plates. Each group keeps its order. Raises WireError."""
     stays, marks, *more = checks.fields(groups, 2, "records")
     records: list[Record] = []
     if stays != ():
@@ -266,7 +273,7 @@ def _listed(row: object) -> Listed:
 
 
 def _check_common_fields(row: tuple[object, ...]) -> None:
-    """Check the fields that stays and marks have in common."""
+    """Check the fields that stays and exit marks (tombstones) have in common."""
     checks.integer(row[SEQ], 1, SEQ_MAX, "seq")
     checks.replica_id(row[ORIGIN])
     checks.integer(row[TIME], 0, checks.TIME_MAX, "time")

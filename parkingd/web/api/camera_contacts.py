@@ -1,8 +1,11 @@
 """Tells the node what cameras send, and why they are refused. Runs on the event loop.
 
 A camera that is set up wrongly may reach any path, or none. A failed request therefore counts as a
-camera's if its path is one of `camera_paths`; on a node with cameras, also if it sends data to an
-unknown path, or fails before its path is known.
+camera's in these cases:
+
+- Its path is one of `camera_paths`.
+- The node has cameras, and the request sends data to an unknown path or fails before its path is
+  known.
 """
 
 from __future__ import annotations
@@ -56,8 +59,9 @@ class CameraContacts:
         self._observe(contact._replace(message=message_excerpt(text, self._tokens.is_token)))
 
     def on_token(self, request: Request) -> None:
-        """Note a request with a token. The sender's recent requests for this path without one then
-        do not count as refused."""
+        """Note that a request has a token. A camera may send its token only after a challenge
+        (401). So this sender's recent requests for this path without a token no longer count as
+        refused."""
         for timer in self._challenges.pop((request.host, request.path), ()):
             timer.cancel()
 

@@ -85,7 +85,8 @@ class CameraEndpoint:
         return Trouble("unknown_path", "unknown camera", hint)
 
     def too_large(self, reader: CameraReader, reason: str) -> Response:
-        """The refusal of a large message, with the fields that prevent its repetition."""
+        """The refusal of a message that is too large. It has the fields that the camera expects as
+        an acknowledgement, so that the camera does not send the message again."""
         trouble = Trouble("usage", reason, Cause.TOO_LARGE.hint)
         response = self._answers.refusal(trouble, (CLOSE,), reader.answer)
         return replace(response, status=HTTPStatus.REQUEST_ENTITY_TOO_LARGE)

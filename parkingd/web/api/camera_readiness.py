@@ -1,8 +1,9 @@
 """Whether this node should hold an address that cameras share.
 
-``/readyz`` of the ops port tells a rollout whether to go on, and stays 200 while the disk fails.
-This check is on the port that cameras post to, so a response also shows that this port answers. A
-node that can still record something gives the address up only for one that can do more.
+``/readyz`` of the ops port cannot decide that: it tells a rollout whether to go on, and stays 200
+while the disk fails. This check is on the port that cameras post to, so a response also shows that
+this port answers. A node that can still record some cars gives the address up only if another node
+can do more, such as reach the etcd quorum.
 """
 
 from __future__ import annotations

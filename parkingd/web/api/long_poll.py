@@ -1,8 +1,8 @@
 """Waits for journal events on behalf of all long polls and event streams.
 
-A client that waits holds no place in the journal, so nothing remains when it has gone. One shared
-request waits for the next event of any kind. Then each client reads the journal with its own
-filter, without waiting.
+A waiting client has no pending request at the journal, so a client that disconnects leaves nothing
+behind. One shared request waits for the next event of any kind. Then each client reads the journal
+with its own filter, without waiting.
 """
 
 from __future__ import annotations
@@ -57,7 +57,8 @@ class LongPolls:
             return Trouble(ErrorCode.OVERLOADED, str(error), "try again in a moment")
 
     async def _wait_beyond(self, seq: int) -> None:
-        """Return when the journal has an event after this one, or earlier."""
+        """Wait until the journal has an event after ``seq``. May return early, so the caller must
+        check again."""
         if self._shared is None or self._shared.done():
             args: dict[str, object] = {"after": seq, "limit": 1, "wait": JOURNAL_WAIT_S_MAX}
             self._shared = asyncio.create_task(self._read(args))

@@ -3,8 +3,11 @@
 The stream long-polls the journal, each time from the end of the previous page, and writes each
 event as one block. A block's id is the journal id and the event's sequence number. A reconnecting
 client sends its last id (``Last-Event-ID``), so it misses nothing and the node keeps no state for
-it. An id that is not of this journal comes from another node or a lost disk. That client gets the
-event ``begun_anew`` and then only what happens from now on, because it may act on each admission.
+it.
+
+An id of another journal comes from another node or a lost disk. A client with such an id gets the
+event ``begun_anew``, and then only new events. Old events are not replayed, because the client
+might act on the same admission twice.
 
 While there are no events, a block with an id and no data serves as a keepalive. It also advances
 the client's position past the events that its filter excludes.

@@ -2,9 +2,10 @@
 
 The kernel accepts connections and data for a process that is paused or busy, so the time of a read
 says nothing about the age of a request. Linux reports the age of the newest data of a connection.
-That age is sampled before each read, because a read lets the client send more. A request has
-arrived at its last read, less the longest time that a part of it waited. The parts include the TLS
-handshake and the beginning of a body that did not fit into the kernel's buffer.
+That age is sampled before each read, because a read lets the client send more. The arrival time of
+a request is the time of its last read, minus the longest time that any part of the request waited
+in the kernel. The parts include the TLS handshake and the beginning of a body that did not fit into
+the kernel's buffer.
 
 On a system without ``TCP_INFO`` a request arrives when it is read.
 

@@ -192,8 +192,9 @@ class Exchange:
         """Return, or raise OSError, when the client can no longer receive the response.
 
         A client that has closed and one that has only finished sending look alike. So the server
-        sends a few bytes, which only the system of the first answers with a reset: the start of the
-        status line, which all responses have in common, or the padding of a stream.
+        sends a few bytes: only a closed client's system answers them with a TCP reset. These bytes
+        are the start of the status line, which all responses have in common, or the padding of a
+        stream.
         """
         if self._padding is None:
             async with self._writing:

@@ -226,7 +226,8 @@ class HttpServer:
             await self._take_turn()
 
     async def _take_turn(self) -> None:
-        """Let the event loop run, and every other large body have a piece processed."""
+        """Yield to the event loop, and wait until every other large upload has processed one
+        piece."""
         async with self._uploading:
             await asyncio.sleep(0)
 
@@ -264,8 +265,9 @@ class HttpServer:
         return current.is_reusable
 
     def _admit(self, client: Client, request: Request) -> Route | Response:
-        """Route the request, and give its connection a place in the route's share. Returns a
-        response instead if the request is refused or answered at once."""
+        """Route the request, and count its connection against the limit of the route's class of
+        clients (`Share`). Returns a response instead if the request is refused or answered at
+        once."""
         try:
             route = self._route(request)
         except Exception as error:  # noqa: BLE001 - see `request_errors`

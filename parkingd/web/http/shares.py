@@ -94,7 +94,9 @@ class Share:
         return sum(1 for each in self.clients if each.is_large)
 
     def admit(self, client: Client, unidentified: Share) -> bool:
-        """Give the client a place for one request; False if there is none."""
+        """Move the connection into this class for one request. If the class is full, an idle
+        connection moves to ``unidentified``, or an expendable one is closed. False if neither
+        exists."""
         if client.share is not self and self.is_full:
             if idle := [each for each in self.clients if each.is_idle]:
                 unidentified.force(min(idle, key=_heard_s))

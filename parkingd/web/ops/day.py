@@ -1,7 +1,8 @@
 """Occupancy and per-gate traffic of the last 24 hours, in 15-minute slots.
 
-They are the shared counts. A node without counts has only its journal: `Day` then keeps a cursor
-and reads only new events. `LastDay` explains from when the occupancy is known.
+The numbers come from the traffic counts that all nodes share. A node without counts has only its
+journal: `Day` then keeps a cursor and reads only new events. `LastDay` explains from when the
+occupancy is known.
 """
 
 from __future__ import annotations
