@@ -1,4 +1,4 @@
-"""The store of this run: on disk, or in memory where there is no data directory.
+"""The store of this process: on disk, or in memory where there is no data directory.
 
 A store reports from its writer thread. This module passes each report to the event loop as a fact.
 
@@ -48,7 +48,7 @@ _log = logging.getLogger("parkingd")
 
 
 class CurrentStore:
-    """Holds the store of this run, and hands its reports to the loop."""
+    """Holds the store of this process, and passes its reports to the event loop."""
 
     def __init__(
         self,
@@ -95,8 +95,8 @@ class CurrentStore:
         return stored
 
     def load(self, stored: StoredState, decode: Callable[[StoredState], _T]) -> _T:
-        """Return the result of ``decode`` for the state that `open` has returned. An exception from
-        it is damage: the database is then rebuilt, and decoded once more."""
+        """Return the result of ``decode`` for the state that `open` has returned. If ``decode``
+        raises, the database counts as damaged: it is rebuilt, and decoded once more."""
         try:
             return decode(stored)
         except (LocalError, MemoryError):

@@ -64,7 +64,7 @@ class EphemeralStore:
         on_done(StorageError("an ephemeral node keeps no counts", hint="drop --ephemeral"))
 
     def query_past(self, query: PastQuery, on_done: OnPast) -> None:
-        """This store keeps no shared past."""
+        """Report an error, because this store does not keep the combined journal of all nodes."""
         on_done(StorageError("an ephemeral node keeps no shared past", hint="ask another node"))
 
     def close(self, timeout_s: float) -> bool:

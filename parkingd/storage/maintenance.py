@@ -63,7 +63,9 @@ class Maintenance:
         return max(0.0, due_s - time.monotonic())
 
     def on_commit(self, *, may_lack_cars: bool) -> None:
-        """Look at the files after the first commit, and erase those that waited for a repair."""
+        """Schedule the work on the files that were set aside. They are inspected after the first
+        commit. When ``may_lack_cars`` becomes false, the erasure of the files that were kept for a
+        repair is scheduled too."""
         if may_lack_cars != self._may_lack_cars:
             self._files_due_s = time.monotonic()
         if self._may_lack_cars and not may_lack_cars:
@@ -72,8 +74,9 @@ class Maintenance:
         self._may_lack_cars = may_lack_cars
 
     def request_scrub(self, *, is_new_erasure: bool) -> None:
-        """Schedule a scrub, because a commit has erased plates. ``is_new_erasure``: the node has
-        just learned of a plate, so the files that were set aside may contain it."""
+        """Schedule a scrub (overwriting deleted data in the file), because a commit has erased
+        plates. ``is_new_erasure``: the node has just learned that a plate is erased, so the files
+        that were set aside may still contain that plate."""
         now_s = time.monotonic()
         if self._scrub_due_s is None:
             self._scrub_latest_s = now_s + SCRUB_DELAY_S_MAX

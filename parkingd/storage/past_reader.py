@@ -1,4 +1,7 @@
-"""Serves reads of the shared past from the store. Nothing waits, and nothing is kept in memory."""
+"""Serves reads of the shared past (the combined journal of all nodes) from the store.
+
+No request waits for new lines, and nothing is kept in memory.
+"""
 
 from __future__ import annotations
 
@@ -23,14 +26,15 @@ _T = TypeVar("_T")
 
 
 class PastReader:
-    """Serves the verbs that read the shared past. Replies to each request exactly once, when the
-    store's thread has read the disk."""
+    """Serves the verbs that read the combined journal of all nodes. Replies to each request exactly
+    once, when the store's thread has read the disk."""
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, store: CurrentStore, oldest_ms: Callable[[], int]
     ) -> None:
-        """``oldest_ms``: older lines are not shown. Deletion waits for a confirmed clock, so nodes
-        differ in how many of those they still have."""
+        """``oldest_ms`` returns the time before which journal lines are not shown. A node deletes
+        expired lines only once its clock is confirmed, so without this limit nodes would show
+        different lines."""
         self._oldest_ms = oldest_ms
         self._loop = loop
         self._store = store

@@ -225,7 +225,8 @@ class SqliteStore:
         self._queue.put(_Work("count the cars", lambda it: it.counts(since_ms), on_done))
 
     def query_past(self, query: PastQuery, on_done: OnPast) -> None:
-        """Answer a query of the shared past. ``on_done`` is called as for `read_journal`."""
+        """Answer a query about the combined journal of all nodes. ``on_done`` is called as for
+        `read_journal`."""
         is_take = isinstance(query, TakePage)
         what = "store copies" if is_take else "read the past"
         is_background = not isinstance(query, ReadPast | FindPlates | ReadLatest)

@@ -22,7 +22,8 @@ from parkingd.core.events.records import (
 
 
 def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
-    """Plate -> erased key, for the stored plates that do not share a slot with their key yet.
+    """Plate -> erased key (the hash that replaces it), for each stored plate that has one of these
+    keys and is not yet stored under that key.
 
     Hashes every stored plate: 0.1 s for 100,000.
     """

@@ -1,7 +1,8 @@
 """Garbage collection of exit marks (tombstones): which are old, and what each still hides.
 
 A mark may be dropped only when `hidden_by` finds nothing; otherwise a car that has left would
-reappear. `protocol.replication.exit_marks` decides when marks are thinned and dropped.
+reappear. `protocol.replication.exit_marks` decides when marks lose their request ids, and when they
+are dropped.
 """
 
 from __future__ import annotations
@@ -27,10 +28,11 @@ from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 def oldest_marks(
     stays: Stays, before: HybridTime, limit: int, latest: HybridTime = HYBRID_MAX
 ) -> list[Mark]:
-    """At most ``limit`` marks older than ``before``, the oldest first.
+    """At most ``limit`` exit marks (tombstones) older than ``before``, the oldest first.
 
-    An origin creates its marks in time order, unless its clock was wrong. So marks later than
-    ``latest``, the current time, are skipped.
+    An origin normally creates its marks in time order, so its scan ends at the first mark that is
+    too young. A mark later than ``latest``, the current time, was dated by a wrong clock. Such a
+    mark is skipped, because older marks may follow it.
     """
     old_marks: list[Mark] = []
     skipped = 0
@@ -56,7 +58,7 @@ def oldest_marks(
 def marks_of_origin(
     stays: Stays, origin: ReplicaId, after: int, upto: int, limit: int
 ) -> list[Mark]:
-    """At most ``limit`` marks of this origin with ``after`` < seq <= ``upto``."""
+    """At most ``limit`` exit marks (tombstones) of this origin with ``after`` < seq <= ``upto``."""
     found: list[Mark] = []
     order = stays.mark_order.get(origin, [])
     for index in range(bisect_left(order, (after + 1, "")), len(order)):
@@ -70,8 +72,8 @@ def marks_of_origin(
 
 
 def hidden_by(stays: Stays, mark: Mark) -> dict[str, list[Dot]]:
-    """The dots of the stays that this mark hides, by plate. The result includes the stays that
-    would represent the same car if the hidden ones were removed."""
+    """The dots of the stays that this exit mark (tombstone) hides, by plate. The result includes
+    the stays that would represent the same car if the hidden ones were removed."""
     hidden: dict[str, dict[Dot, None]] = {}
     for stay in stays.stays_of(mark[PLATE]):
         if stay[TIME] <= mark[TIME]:

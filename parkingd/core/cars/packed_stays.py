@@ -1,7 +1,8 @@
 """Packed stays: a third of the memory for stays that are not being read, which is nearly all.
 
-A stay that shares neither its plate nor its cause is packed into 31 bytes, which replace the tuple
-in the slot of its plate. `StayTable` unpacks it again when that plate is looked up.
+The *cause* of a stay is the id of the request that created it. A stay that shares neither its plate
+nor its cause with another stay is packed into 31 bytes, which replace its tuple in `StayTable`. The
+table unpacks the stay again when its plate is looked up.
 
 `PackedStays` also indexes these stays by cause. A dict would take more memory than the stays
 themselves, so the index is a hash table whose buckets are byte strings. Each line of a bucket is a
@@ -48,24 +49,25 @@ _EXTRAS: Final = {flags: extra for extra, flags in _FLAGS.items()}
 
 
 def cause_of(packed: bytes) -> bytes:
-    """The cause of a packed stay."""
+    """The cause of a packed stay: the id of the request that created it."""
     return packed[8:24]
 
 
 class PackedStays:
-    """Packs and unpacks stays, and finds a packed stay by its cause."""
+    """Packs and unpacks stays, and finds a packed stay by its cause (request id)."""
 
     def __init__(self, entries: Mapping[str, object]) -> None:
-        """Begin with an empty index. ``entries`` are the table's slots by plate, some of which hold
-        packed stays."""
+        """Begin with an empty index. ``entries`` has the table's stays by plate; some of them are
+        packed."""
         self._entries = entries
         self._origins: list[ReplicaId] = []
         self._origin_indexes: dict[ReplicaId, int] = {}
         self._buckets = [b""] * BUCKETS
 
     def put(self, stay: Stay, plate: bytes) -> bytes | None:
-        """Pack the stay without its plate, and index it by cause. ``plate`` is the encoded plate.
-        Returns None if the stay does not fit the format, or a stay of the same cause is packed."""
+        """Pack the stay without its plate, and index it by cause (request id). ``plate`` is the
+        encoded plate. Returns None if the stay does not fit the format, or a stay of the same cause
+        is packed."""
         seq, origin, time, _, gate, cause, extra = stay
         index, flags = self._origin_indexes.get(origin), _FLAGS.get(extra)
         if index is None:
@@ -111,7 +113,7 @@ class PackedStays:
         self._buckets[number] = bucket[:offset] + bucket[offset + len(line) :]
 
     def plate_of(self, cause: bytes) -> str | None:
-        """The plate of the packed stay with this cause, if there is one."""
+        """The plate of the packed stay with this cause (request id), if there is one."""
         bucket, tag = self._buckets[hash(cause) % BUCKETS], cause[-TAG_BYTES:]
         offset = bucket.find(tag)
         while offset >= 0:

@@ -1,17 +1,19 @@
 """The list of known plates (season tickets, staff, denied plates), an observed-remove map.
 
-An entry is one period of a plate (see `tickets`). Its event covers the entries that it replaces,
-as far as its origin had seen them; a removal puts nothing in their place. So the list needs no
-tombstones, and its entries are a pure function of the applied events. If two nodes list one plate
-concurrently, both entries are kept, and the later one hides the other if it would have replaced it
+An entry is one period of a plate (see `tickets`). The event that writes an entry names the dots of
+the entries to replace, as far as its origin had seen them. A removal does the same, but adds no
+entry. So the list needs no tombstones, and its entries are a pure function of the applied events.
+If two nodes list one plate concurrently, both entries are kept, and the later entry hides the
+earlier one if a sequential write would have replaced that one
 (docs/internals/cars.md#known-plates).
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions. `rights` says what it means for a car.
 
-Two machines may have used one dot, so the list also has a checksum. A repair then brings back the
-entries that only one side had, including those that the other side has removed. Fingerprints of the
-latest removed entries, kept in memory, identify those.
+Two machines may have used one dot for different events. Version vectors cannot show that, so the
+list also has a checksum. The repair of a mismatch brings back every entry that only one side had,
+even an entry that the other side has removed. To recognise such an entry, the list keeps the
+fingerprints of the latest removed entries in memory.
 """
 
 from __future__ import annotations
@@ -213,8 +215,11 @@ class PlateList:
             watcher(text)
 
     def cover(self, plate: str, dot: Dot) -> None:
-        """Drop an entry that a change of this plate replaces or removes. If two machines have used
-        the dot, the entry here may be of another plate, and then it stays."""
+        """Drop the entry with this dot, because a change of this plate replaces or removes it.
+
+        If two machines have used the same dot, the local entry may belong to another plate. That
+        entry is kept.
+        """
         entry = self.entries.get(dot)
         if entry is not None and (is_erased(plate) or may_be_same_car(entry[PLATE], plate)):
             self._removed[_fingerprint(entry)] = None
@@ -236,7 +241,7 @@ class PlateList:
 
     @property
     def texts(self) -> Set[str]:
-        """The bare keys of all entries."""
+        """The plate keys of all entries, without their regions."""
         return self._by_plate.keys()
 
     def entries_matching(self, key: str) -> tuple[Listed, ...]:

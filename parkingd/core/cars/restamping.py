@@ -48,10 +48,13 @@ def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
 
 
 def next_visit(stays: StayTable, mark: Mark, latest: HybridTime) -> HybridTime | None:
-    """When the car came back after an exit whose time is unknown; None if it did not.
+    """When the car came back after the exit of ``mark``, whose true time is unknown; None if the
+    car did not come back.
 
-    The result is the time of the latest entry that the exit did not know, and that follows the stay
-    which the exit ended. Entries after ``latest`` are in the future, and are ignored.
+    The result is the time of the plate's latest entry that meets three conditions:
+      - The exit does not name the entry's request.
+      - The entry is later than the start of the stay that the exit ended.
+      - The entry is not in the future, that is, not after ``latest``.
     """
     began = from_ms(mark[SINCE] or 0)
     earliest = began if began <= latest else 0

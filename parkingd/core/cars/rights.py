@@ -118,8 +118,8 @@ def ticket_end_ms(periods: Sequence[Ticket]) -> int | None:
 
 
 def _distance(rights: Rights) -> tuple[bool, int]:
-    """The sort key that selects which entry explains a car's standing when none is in effect. A
-    ticket comes before a block."""
+    """The sort key among a car's list entries when none is in effect. The first entry is used to
+    explain why. An entry that allows the car comes before one that blocks it."""
     return rights.ticket is None, list(Standing).index(rights.standing)
 
 

@@ -1,9 +1,9 @@
 """The memory layout of stays and exit marks, and the indexes that find them.
 
 Records are exact tuples (see `records`) in one dict for stays and one for marks. The *slot* of a
-plate holds a single record without a container, or a tuple of several. A stay that was not read
-recently is packed into bytes (see `packed_stays`). 100,000 cars take about 20 MB this way, and the
-garbage collector tracks none of them.
+plate is its value in such a dict. It holds a single record without a container, or a tuple of
+several. A stay that was not read recently is packed into bytes (see `packed_stays`). 100,000 cars
+take about 20 MB this way, and the garbage collector tracks none of them.
 
 An erased plate and its erased key share one slot (see `erased`), and every method accepts either.
 The subclass `stays.Stays` inserts and removes records, and decides which stays are visible.
@@ -52,7 +52,8 @@ _K = TypeVar("_K", str, bytes)
 
 
 def slot_records(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
-    """The records of a slot as a tuple. A slot holds nothing, a bare record, or several records."""
+    """The records of a slot (one value of a dict of records) as a tuple. A slot holds nothing, a
+    bare record, or several records."""
     if entry is None:
         return ()
     if isinstance(entry[SEQ], int):
@@ -68,7 +69,8 @@ def _all_records(slots: dict[str, _R | tuple[_R, ...]], count: int) -> Iterable[
 
 
 def slot_of(records: tuple[_R, ...]) -> _R | tuple[_R, ...]:
-    """The content of a slot with these records: a single record is stored without a tuple."""
+    """The form in which a dict stores these records under one key: a single record is stored
+    without a tuple."""
     return records[0] if len(records) == 1 else records
 
 
@@ -151,7 +153,8 @@ class StayTable:
     # --- lookups -------------------------------------------------------------------------
 
     def slot_key(self, plate: str) -> str:
-        """The key of this plate's slot: its erased key if it was ever erased, else the plate."""
+        """The key under which this plate's records are stored: its erased key (a hash) if the plate
+        was ever erased, else the plate."""
         if not self.erased:
             return plate
         key = erased_key(plate)
@@ -162,25 +165,27 @@ class StayTable:
         return slot_records(self._entry(self.slot_key(plate)))
 
     def marks_of(self, plate: str) -> tuple[Mark, ...]:
-        """The stored marks of this plate."""
+        """The stored exit marks (tombstones) of this plate."""
         return slot_records(self._marks.get(self.slot_key(plate)))
 
     def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
-        """All stored stays with this cause."""
+        """All stored stays with this cause (the id of the request that created them)."""
         entry = self._by_cause.get(cause)
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._entry(plate)
         return slot_records(entry)
 
     def dots_of_cause(self, cause: bytes) -> list[Dot]:
-        """The dots of all stored stays with this cause. A packed stay remains packed."""
+        """The dots of all stored stays with this cause (request id). A packed stay remains
+        packed."""
         entry = self._by_cause.get(cause)
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._packed.unpack(plate, cast("bytes", self._entries[plate]))
         return list(map(dot_of, slot_records(entry)))
 
     def is_packed_alone(self, stay: Stay) -> bool:
-        """Whether this stay is packed, and no other has its cause. Faster than `dots_of_cause`."""
+        """Whether this stay is packed, and no other stay has its cause (request id). Faster than
+        `dots_of_cause`."""
         packed = self._entries.get(plate := stay[PLATE])
         return (
             type(packed) is bytes
@@ -208,20 +213,21 @@ class StayTable:
         return max([mark[TIME] for mark in slot_records(entry)])
 
     def is_stored(self, key: str) -> bool:
-        """Whether the slot with exactly this key has a stay or a mark."""
+        """Whether a stay or an exit mark is stored under exactly this key."""
         return key in self._entries or key in self._marks
 
     def bare_keys(self) -> Iterable[str]:
-        """The bare keys of the plates that are stored under another spelling: with a region, or as
-        version 0.1.0 normalised them."""
+        """The plates that are stored under another spelling: with a region, or as version 0.1.0
+        normalised them. Each is given as its bare key: normalised, and without a region."""
         return self._spellings.keys()
 
     def spellings(self, key: str) -> tuple[str, ...]:
-        """The other keys under which a stay or mark of this bare key may be stored."""
+        """The other keys under which a stay or exit mark of this plate may be stored. ``key`` has
+        no region."""
         return tuple(self._spellings.get(key, ()))
 
     def occupied(self, keys: Set[str]) -> Set[str]:
-        """The subset of these slot keys that have a stay, visible or hidden."""
+        """The subset of these keys under which a stay is stored, visible or hidden."""
         return self._entries.keys() & keys
 
     # --- scans ---------------------------------------------------------------------------
@@ -231,7 +237,7 @@ class StayTable:
         return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
 
     def keys_with_several_marks(self) -> list[str]:
-        """The keys of the slots that have more than one mark."""
+        """The keys under which more than one exit mark is stored."""
         return [key for key, entry in self._marks.items() if not isinstance(entry[SEQ], int)]
 
     def entry_plates(self) -> list[str]:
@@ -294,8 +300,8 @@ class StayTable:
     # --- maintenance ---------------------------------------------------------------------
 
     def _entry(self, key: str) -> Stay | tuple[Stay, ...] | None:
-        """The stays in this slot. A packed stay is unpacked, and remains so until the next
-        `pack`."""
+        """The stays that are stored under this key. A packed stay is unpacked, and remains so until
+        the next `pack`."""
         entry = self._entries.get(key)
         if type(entry) is not bytes:
             return cast("Stay | tuple[Stay, ...] | None", entry)
@@ -351,18 +357,19 @@ class StayTable:
             order[:] = [entry for entry in order if entry[SEQ] in seqs]
 
     def merge_slots(self, plate: str, key: str) -> None:
-        """Move the records of this plate into the slot of its erased key."""
+        """Move the stays and exit marks of this plate, so that they are stored under ``key``, the
+        hash that replaces the erased plate."""
         _move(self._slots, plate, key)
         _move(self._marks, plate, key)
 
     def replace_stay(self, key: str, stay: Stay, erased: Stay) -> None:
-        """Replace a stay in the slot of this erased key with its erased form."""
+        """Replace ``stay``, which is stored under ``key``, with its copy whose plate is erased."""
         _replace_in_slot(self._slots, key, stay, erased)
         _replace_in_slot(self._by_cause, stay_cause(stay), stay, erased)
         self._note_replaced(stay[PLATE], erased)
 
     def replace_mark(self, key: str, mark: Mark, erased: Mark) -> None:
-        """Replace a mark in the slot of this erased key with its erased form."""
+        """Replace ``mark``, which is stored under ``key``, with its copy whose plate is erased."""
         _replace_in_slot(self._marks, key, mark, erased)
         order = self.mark_order[mark[ORIGIN]]
         order[bisect_left(order, (mark[SEQ], ""))] = (mark[SEQ], key)

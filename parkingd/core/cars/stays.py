@@ -1,20 +1,26 @@
 """Which cars are inside: an observed-remove set of stays, with exit marks as tombstones.
 
-The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018). The rules
+The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018).
+
+Terms:
+  - An entry creates a *stay*, and an exit leaves a *mark*.
+  - Any event may *cover* the dots of other events, which removes their stays and marks.
+  - The *cause* of a stay is the id of the request that created it, or else the stay's own dot.
+    Stays with the same cause are one car. There are several if a request was retried on another
+    node, or a stay was corrected twice.
+  - An event *closes* a cause by naming it. That hides the stays of this cause, also those that
+    arrive later.
+
+A stay is *visible*, that is, its car is inside, if it meets three conditions
 (docs/internals/cars.md#stays-and-exit-marks):
-  - An entry creates a stay, and an exit leaves a mark. Any event may *cover* dots, which removes
-    their stays and marks.
-  - A stay is a *candidate* if it is later than the latest mark of its plate and no exit has closed
-    its cause.
-  - Stays with the same cause are one car, as when a request was retried on another node or a stay
-    was corrected twice. The greatest of them *represents* the car, even if it is not a candidate. A
-    corrected stay is greater than an uncorrected one; then (time, origin, seq) decides.
-  - A representative that is a candidate is *visible*. So when a car has left under its corrected
-    plate, a stay that another node recorded under the misread plate does not take its place.
-  - The earliest record of a request gives the time of entry. A car that left after that time stays
-    out, however late another node records the same request.
-  - A removal, and an entry that replaces an older one, also close a cause, except for stays that an
-    operator has corrected on another node.
+  1. It is later than the latest mark of its plate. If several nodes have recorded its request, the
+     earliest time counts. So a late retry does not bring back a car that has left.
+  2. Its cause is not closed. An exit closes a cause for all stays. A removal, or an entry that
+     replaces an older entry, spares the stays that an operator has corrected on another node.
+  3. It *represents* its car: it is the greatest stay of its cause. A corrected stay is greater than
+     an uncorrected one; then (time, origin, seq) decides. Hidden stays take part in this comparison
+     too. So when a car has left under its corrected plate, another node's stay under the misread
+     plate remains hidden.
 
 Invariants:
   1. Visibility depends only on the set of applied events, not on their order.
@@ -116,7 +122,8 @@ SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
-    """The interned form of this extra if there is one, else the extra itself."""
+    """The interned copy of these optional fields of a stay, if there is one; else ``extra``
+    itself."""
     return SHARED_EXTRAS.get(extra, extra)
 
 
@@ -137,12 +144,13 @@ def is_imported(stay: Stay) -> bool:
 
 
 def is_read_again(stay: Stay) -> bool:
-    """Whether a further reading of its car has recorded this stay again."""
+    """Whether this stay was recorded again because a camera read its car once more."""
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REREAD)
 
 
 def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
-    """The sort key among the stays of one cause. The greatest represents the car."""
+    """The sort key among the stays with the same cause (request id). The greatest represents the
+    car."""
     return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
 
@@ -263,8 +271,9 @@ class Stays(StayTable):
         return peers is stay or max(slot_records(peers), key=stay_rank) is stay
 
     def _arrival_time(self, stay: Stay) -> HybridTime:
-        """When the car of this stay entered: the time of the earliest record of its request. A node
-        that was paused may record the request again long after the car has left."""
+        """When the car of this stay entered: the earliest time at which any node recorded its
+        request. The stay's own time may be too late, because a node that was paused may record the
+        request again long after the car has left."""
         peers = self._by_cause[stay_cause(stay)]
         if peers is stay or is_corrected(stay):
             return stay[TIME]
@@ -283,7 +292,8 @@ class Stays(StayTable):
         )
 
     def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
-        """The causes of these stays, except those of stays that were corrected to another plate."""
+        """The causes (request ids) of these stays. A stay is skipped if a correction has since
+        given its car another plate."""
         causes = {
             stay_cause(stay): None
             for stay in stays
@@ -293,19 +303,21 @@ class Stays(StayTable):
         return tuple(causes)
 
     def shared_causes(self) -> list[bytes]:
-        """The causes that have several stays. At most one stay of each is visible."""
+        """The causes (request ids) that have several stays. At most one stay of each is visible."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     def closed_causes(self) -> list[bytes]:
-        """The causes that an exit has closed without covering their stays."""
+        """The causes (request ids) that an exit has named as ended, and whose stays are still
+        stored because the exit did not name their dots."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause in self._by_cause if cause in self._closed]
 
     def removed_stays(self) -> list[Stay]:
-        """The stays whose cause a removal has closed without covering them."""
+        """The stays that are still stored although a removal has named their cause (request id) as
+        ended. The removal did not name their dots."""
         if self.visible_count == self.stay_count:
             return []
         return [stay for cause in self._removed for stay in self.stays_of_cause(cause)]
@@ -343,7 +355,7 @@ class Stays(StayTable):
         return any(map(is_corrected, self.stays_of_cause(request)))
 
     def closing_count(self, request: bytes) -> int:
-        """How many marks close this request, under any plate."""
+        """How many exit marks, of any plate, name this request id as ended."""
         return self._closed.get(request, 0) + self._removed.get(request, 0)
 
     def remember(self, request: bytes, effect: RequestEffect) -> None:
@@ -420,7 +432,8 @@ class Stays(StayTable):
     # --- changes -------------------------------------------------------------------------
 
     def cover(self, plate: str, covers: Iterable[Dot], context: CausalContext) -> None:
-        """Remove the records of these dots. Dots that have not arrived are added to `early`."""
+        """Remove the stays and exit marks with these dots. A dot whose event has not arrived is
+        added to `early`, so that its record is never inserted."""
         self.note_erased_keys(plate)
         for dot in covers:
             if not context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
@@ -433,7 +446,8 @@ class Stays(StayTable):
         return self.remove_stay(plate, dot) or self._remove_mark_of(plate, dot)
 
     def add_stay(self, stay: Stay, *, save: bool = True) -> None:
-        """Insert a stay whose dot is neither stored nor covered."""
+        """Insert a stay. Its dot must not be stored already, or have been removed by another
+        event."""
         seq, origin, time, plate, gate, own_cause, extra = stay
         shared = FLAGS_ONLY_EXTRAS.get(extra)
         if shared is not extra and shared is not None:
@@ -555,8 +569,9 @@ class Stays(StayTable):
         self.unsaved.dropped[stay[ORIGIN], stay[SEQ]] = None
 
     def add_mark(self, mark: Mark, *, save: bool = True) -> None:
-        """Insert a mark, which closes its causes. The mark of an exit also hides the earlier stays
-        of its plate; the mark of a removal does not."""
+        """Insert a mark (tombstone), which hides the stays of the request ids that it names. The
+        mark of an exit also hides the earlier stays of its plate; the mark of a removal does
+        not."""
         seq, origin, _, plate, _, _, causes, _, _ = mark
         if not plate.isascii():
             self._note_spelling(plate)
@@ -604,8 +619,8 @@ class Stays(StayTable):
         self._note_stale_order_entry()
 
     def thin(self, mark: Mark) -> None:
-        """Drop the request and the causes of this mark, so that it hides stays by time only. It
-        must not hide any stay by cause: see `mark_collection.hidden_by`."""
+        """Drop all request ids from this exit mark, so that it hides stays by time only. The caller
+        must ensure that no stay is hidden only by those ids: see `mark_collection.hidden_by`."""
         thin = thinned(mark)
         marks = self.marks_of(mark[PLATE])
         self._marks[self.slot_key(mark[PLATE])] = slot_of(
@@ -636,15 +651,17 @@ class Stays(StayTable):
             self.anomalies = deque(map(self.slot_key, self.anomalies), maxlen=ANOMALIES_MAX)
 
     def note_erased_keys(self, *plates: str) -> None:
-        """Give each erased key among these plates one slot with its plate. A record with an erased
-        key may arrive before the register that erases the plate."""
+        """For each of these values that is an erased key (the hash of an erased plate), treat the
+        key and its plate as one plate from now on. A record with an erased key may arrive before
+        the register write that erases the plate."""
         keys = [plate for plate in plates if plate.startswith(ERASED) and plate not in self.erased]
         if keys:
             self.erase({key: 0 for key in keys if is_erased(key)})
 
     def awaits_erasure(self) -> bool:
-        """Whether a car is inside under an erased key whose register has not arrived. Another node
-        with the same events may still have the plate."""
+        """Whether a car is inside under the hash of an erased plate, although the register write
+        that erases the plate has not arrived. Another node with the same events may still have the
+        plate."""
         return any(map(self.visible, self.unregistered))
 
     # --- incremental counters ------------------------------------------------------------

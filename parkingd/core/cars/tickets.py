@@ -81,9 +81,14 @@ def outdated(periods: Sequence[Ticket], now_ms: int) -> int:
 
 
 def replaces(new: Ticket, old: Ticket, now_ms: int) -> bool:
-    """Whether a period that is written now takes the place of another. Only a period that has begun
-    replaces the present one. A future one is replaced if the two mostly overlap, if either contains
-    the other, or if it would cut short a period of the opposite access."""
+    """Whether writing the period ``new`` now deletes the period ``old``.
+
+    If ``old`` has begun, it is replaced only if ``new`` has begun too. If ``old`` is in the future,
+    it is replaced in three cases:
+      - The two periods mostly overlap.
+      - One period contains the other.
+      - ``old`` would cut ``new`` short, and one allows the plate while the other denies it.
+    """
     if old.start <= now_ms:
         return new.start <= now_ms
     overlap = min(new.end, old.end) - max(new.start, old.start)
@@ -106,10 +111,11 @@ def written(
 ) -> list[Ticket]:
     """The periods of a plate after ``row`` has been written. Raises ValueError.
 
-    ``keeps`` names the fields that the row does not mention. A row that mentions neither date
-    changes every period. With ``period_ms``, the row edits the period that governs at that time.
-    With ``replaces_all``, only the periods that the row writes remain, and the earlier ones if the
-    row keeps its start.
+    - ``keeps`` names the fields that the row does not mention. A row that mentions neither date
+      changes every period.
+    - With ``period_ms``, the row edits the period that applies at that time: see `governing`.
+    - With ``replaces_all``, only the periods that the row writes remain. If the row does not
+      mention its start, the earlier periods remain too.
     """
     result = [] if replaces_all else list(periods)
     if period_ms is not None and periods:
@@ -157,8 +163,12 @@ def _is_renewed(period: Ticket, later: Ticket) -> bool:
 
 
 def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list[Ticket]:
-    """The periods ``after`` a write, without each renewal whose ticket now ends before the renewal
-    begins. A block for some days drops no renewal."""
+    """The periods ``after`` a write, without the renewals that the write has cut off.
+
+    A renewal is a period that continued the previous one without a gap. It is cut off if the
+    previous period now ends before the renewal begins. A period that denies the plate for some days
+    cuts off no renewal.
+    """
     renewals = [later for period, later in pairwise(before) if _is_renewed(period, later)]
     kept = after[:1]
     for period in after[1:]:

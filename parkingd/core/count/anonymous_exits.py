@@ -1,10 +1,14 @@
-"""Decides which car each anonymous exit has taken.
+"""Decides which car has left with each anonymous exit.
 
-The order of choice is: a replaced stay (`claims`), a car without a plate from the count by hand,
-the latest earlier visitor (`stack`), and a visitor of the count by hand.
+An exit is *anonymous* if no stay has the same or a similar plate. The candidates are, in this
+order:
+  1. A stay that was removed, or replaced by its car's next entry (`claims`).
+  2. A car that a person's count by hand has found, and whose plate is unknown.
+  3. The visitor that entered last before the exit (`stack`).
+  4. A visitor that was part of the count by hand.
 
-A count by hand divides the visitors into two stacks. The exits before the count only decide which
-plates its cars probably have.
+A count by hand divides the visitors into two stacks: before and after the count. The exits before
+the count only decide which plates the counted cars probably have.
 """
 
 from __future__ import annotations
@@ -27,7 +31,8 @@ CHANGES_MAX: Final = 1_000
 
 
 class Settlement(NamedTuple):
-    """What must be recorded when the horizon advances, so that the count stays the same."""
+    """What must be recorded to keep the count the same when the horizon advances. The horizon is
+    the time before which the count ignores all exits."""
 
     horizon: Horizon
     ended: list[Visit]
@@ -37,7 +42,8 @@ class Settlement(NamedTuple):
 
 
 class AnonymousExits:
-    """The assignment of anonymous exits to cars, for one horizon and one count by hand."""
+    """The assignment of anonymous exits (exits that match no plate) to cars. It is valid for one
+    count by hand and one horizon, the time before which exits are ignored."""
 
     def __init__(self, history: History, rules: Rules) -> None:
         horizon, count_time = rules.horizon, rules.hand_count.time
@@ -59,7 +65,7 @@ class AnonymousExits:
 
     @property
     def plateless_departures(self) -> int:
-        """The number of exits that have taken a car without a plate."""
+        """The number of exits that were assigned to a car without a plate."""
         return len(self._plateless_exits)
 
     def _stack_at(self, time: HybridTime) -> VisitStack:
@@ -67,7 +73,8 @@ class AnonymousExits:
         return self.after_count if time > self._count_time else self.before_count
 
     def has_free_exit_after(self, time: HybridTime) -> bool:
-        """Whether a visit that began at this time would get an exit if it were replaced now."""
+        """Whether an unclaimed anonymous exit is later than this time. A visit that began at this
+        time could then claim an exit if its car entered again now."""
         return bool(self._claims.free) and self._claims.free[-1] > time
 
     def take_changed(self) -> list[Visit]:
@@ -137,8 +144,12 @@ class AnonymousExits:
             stack.remove_exit(taken[-1])
 
     def settlement(self, time: HybridTime, visitors_taken: int) -> Settlement:
-        """What must be recorded if the horizon advances to this time. ``visitors_taken`` is the
-        number of visitors of the count by hand that surplus exits have taken."""
+        """What must be recorded to keep the count the same if the exits up to this time are ignored
+        from now on.
+
+        ``visitors_taken``: how many visitors of the count by hand were assigned an exit that had
+        found no later visit.
+        """
         history = self._history
         before_count, after_count = self.before_count.until(time), self.after_count.until(time)
         paired = [visit for visit, exit_ in history.pairing.exit_of.items() if exit_.end <= time]
@@ -155,8 +166,9 @@ class AnonymousExits:
         return Settlement(Horizon(time, self._horizon.began, claimed), sorted(ended), departed)
 
     def _claim(self, visit: Visit) -> Claim | None:
-        """The claim of a replaced visit to an anonymous exit; None if the history cannot be
-        expected to contain the exit of its car."""
+        """The period in which the car of this visit may have left unrecognised, as a `Claim`. The
+        visit was ended by a removal or by the car's next entry. None if the history cannot be
+        expected to contain the car's exit."""
         start, end = visit.start, visit.end
         deadline = end
         if not visit.was_counted_by_hand:

@@ -1,6 +1,7 @@
 """Gives an anonymous exit to each stay that was replaced by its car's next entry, or removed.
 
-Such a car must have left, so an anonymous exit during its stay was probably its own. The stays
+An anonymous exit is an exit that matches no plate. The car of a replaced or removed stay must have
+left, so the stay has a *claim* to one anonymous exit between its start and its end. The stays
 choose in the order of their ends, and each takes the earliest free exit after its start. This
 greedy order serves the greatest possible number of stays.
 
@@ -26,7 +27,8 @@ deadline. A site with a loop has one for each visit, and a `NamedTuple` is slow 
 
 
 class ExitClaims:
-    """A changing set of claims and exits."""
+    """Assigns exits to claims, while both sets change. A claim is the period in which one car must
+    have left unrecognised."""
 
     def __init__(self, claims: list[Claim], exits: list[HybridTime], horizon: Horizon) -> None:
         """Let each claim take its exit. Both lists must be sorted."""
@@ -51,11 +53,12 @@ class ExitClaims:
         self.free += exits[added:]
 
     def claims_since(self, time: HybridTime) -> int:
-        """The number of choices that a change at this time undoes."""
+        """The number of claims that must choose their exit again after a change at this time."""
         return len(self._claims) - first_after(self._claims, time - 1)
 
     def claimed_across(self, time: HybridTime) -> int:
-        """The number of exits up to this time whose claims have a later deadline."""
+        """The number of exits up to this time that are assigned to a claim whose deadline is after
+        this time."""
         choices = zip(self._claims, self._taken, strict=True)
         return len([it for (_, _, deadline), it in choices if it and it <= time < deadline])
 
@@ -81,7 +84,8 @@ class ExitClaims:
         self._changes[time] -= 1
 
     def update(self) -> tuple[list[HybridTime], list[HybridTime]]:
-        """Make the pending choices. Returns the exits that `free` has lost and gained."""
+        """Assign exits to the claims that have yet to choose one. Returns the exits that `free` has
+        lost and gained."""
         for claim in self._claims[len(self._taken) :]:
             time = self._take(claim)
             self._taken.append(time)

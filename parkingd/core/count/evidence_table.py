@@ -1,7 +1,9 @@
-"""Keeps the history equal to the record, by reading the slots that have changed.
+"""Keeps the count's history of visits and exits up to date with the replicated state.
 
-The stays and the list of known plates report each change, which marks a slot. `read_marked` does a
-bounded amount of work, so a large change takes several calls.
+A *slot* holds the records of one plate, and its *evidence* is the visits and exits that those
+records show. The stays and the list of known plates report each change, which marks a slot as
+dirty. `read_marked` reads the dirty slots again. It does a bounded amount of work, so a large
+change takes several calls.
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ def _items(stored: Evidence | list[Evidence]) -> list[Evidence]:
 
 
 class EvidenceTable:
-    """The visits and exits that the records of each slot show."""
+    """The visits and exits that the records of each plate show."""
 
     def __init__(self, stays: Stays, plates: PlateList, reading: Reading) -> None:
         self._stays, self._plates, self._reading = stays, plates, reading
@@ -55,18 +57,18 @@ class EvidenceTable:
         plates.watchers.add(self._mark_text)
 
     def close(self) -> None:
-        """Stop following the record."""
+        """Unsubscribe from the changes of the stays and of the known plates."""
         self._stays.watchers.remove(self._mark)
         self._plates.watchers.remove(self._mark_text)
 
     @property
     def is_current(self) -> bool:
-        """Whether the history has every change of the record."""
+        """Whether the history has every change of the replicated state."""
         return not (self._queue or self._waiting_exits)
 
     @property
     def cost_min(self) -> int:
-        """A lower bound of the cost of reading all marked slots."""
+        """A lower bound of the cost of reading all plates that are marked as dirty."""
         return SLOT_COST * len(self._queue)
 
     def open_visits(self, plate: str) -> list[Visit]:
@@ -75,7 +77,8 @@ class EvidenceTable:
         return [it for it in found if not it.end and isinstance(it, Visit)]
 
     def configure(self, reading: Reading, now: HybridTime) -> None:
-        """Mark the slots whose evidence these settings or this time may change."""
+        """Adopt these settings and this time. Each plate whose visits and exits may change as a
+        result is marked as dirty."""
         stays = self._stays
         old, self._reading = self._reading, reading
         if reading.horizon < old.horizon:
@@ -96,7 +99,8 @@ class EvidenceTable:
             self._mark_all(slot for slot, it in tickets if not it.since_ms <= now_ms < it.until_ms)
 
     def read_marked(self, budget: int) -> tuple[list[Evidence], list[Evidence]]:
-        """Read marked slots up to this cost. Returns what the history has lost and gained."""
+        """Update the history from the plates that are marked as dirty, until the cost reaches
+        ``budget``. Returns the visits and exits that the history has lost and gained."""
         history, pairing = self.history, self.history.pairing
         cost, searches = 0, pairing.searches
         while not self.is_current and cost + SEARCH_COST * (pairing.searches - searches) < budget:
@@ -111,7 +115,8 @@ class EvidenceTable:
         return history.commit()
 
     def _read(self, slot: str) -> int:
-        """Replace the evidence of this slot. Returns the number of its items."""
+        """Recompute the visits and exits of the plate with the key ``slot``. Returns their
+        number."""
         self._marked.remove(slot)
         self.tickets.pop(slot, None)
         old = set(_items(self._evidence.pop(slot, [])))
@@ -136,7 +141,7 @@ class EvidenceTable:
         return len(new)
 
     def _read_ticket(self, slot: str) -> bool:
-        """Whether the car in this slot has a valid ticket."""
+        """Whether the car with the plate key ``slot`` has a valid ticket."""
         if without_region(slot) not in self._plates.texts and slot not in self._stays.erased:
             return False
         if not (inside := self._stays.seen(slot)):

@@ -1,13 +1,17 @@
-"""Learns from the finished stays when an open stay is probably gone.
+"""Learns from the finished stays when the car of an open stay is probably gone.
 
-A stay counts while, among the cars of its kind,
+For one open stay, among the cars of its kind:
+  - ``came`` is the number of stays that began on the same UTC day.
+  - ``listed`` is how many of the ``came`` stays have no exit under their own or a similar plate.
+  - ``finished`` is the number of finished stays since the horizon (`core.lot.horizon`).
+  - ``as_long`` is how many finished stays lasted longer than this stay's age divided by `STRETCH`.
+
+The stay counts as inside while
 
     listed / came  <  TOLERANCE * as_long / finished
 
-Of the ``came`` stays that began on its UTC day, ``listed`` have no exit under their own or a
-similar plate. Of the ``finished`` stays since the horizon, ``as_long`` lasted longer than its age
-divided by `STRETCH`. A stay that is younger than `HISTORY` adds itself to ``as_long``, so a lot
-without history drops no stay.
+A stay that is younger than `HISTORY` adds itself to ``as_long``, so a lot without history drops no
+stay.
 """
 
 from __future__ import annotations

@@ -1,8 +1,9 @@
-"""What a node writes for `count likely` that the record would otherwise lack.
+"""The additional facts that a node keeps in the replicated state for the setting `count likely`.
 
-An exit leaves the plate's earlier marks in place, because they hold the lengths of its stays. And
-the removal of a stay that no exit has ended names the start of that stay, so that the misread exit
-of its car is not taken for the exit of another car.
+- An exit leaves the plate's earlier exit marks in place, because they hold the lengths of the car's
+  earlier stays.
+- The removal of a stay that no exit has ended carries a *note* with the start of that stay. The
+  count can then assign a misread exit to this car, instead of to another car.
 """
 
 from __future__ import annotations
@@ -33,12 +34,13 @@ _SINCE_NOTE: Final = NOTE_PREFIX + b"from"
 
 
 def since_note(stays: Sequence[Stay]) -> bytes:
-    """The note with the start of the latest of these stays, for the causes of their removal."""
+    """Encode the start of the latest of these stays as a note. The removal of the stays carries the
+    note in its field ``causes``, among the request ids."""
     return _SINCE_NOTE + max(map(stay_since_ms, stays)).to_bytes(6, "big")
 
 
 def noted_start(cause: bytes) -> HybridTime | None:
-    """The time in a `since_note`; None for any other cause."""
+    """The time in a `since_note`; None if ``cause`` is a request id or another note."""
     if not cause.startswith(_SINCE_NOTE):
         return None
     return from_ms(int.from_bytes(cause.removeprefix(_SINCE_NOTE), "big"))
@@ -53,8 +55,9 @@ def earlier_marks(stays: Stays, plate: str, latest: HybridTime) -> list[Mark]:
 
 
 def kept_marks(earlier: Sequence[Mark], count_time: HybridTime) -> set[Mark]:
-    """Select the earlier marks that the count still needs: the latest ones, and those without which
-    a car would count again. ``count_time`` is the time of the last count by hand."""
+    """Select the earlier exit marks that the count still needs: the latest ones, and those without
+    which a car that has left would count as inside again. ``count_time`` is the time of the last
+    count by hand."""
     subtracting = [
         mark
         for mark in earlier

@@ -37,7 +37,7 @@ class Rules(NamedTuple):
 
     @property
     def reading(self) -> Reading:
-        """The parameters on which the evidence of a plate depends."""
+        """The parameters that decide which visits and exits the records of a plate show."""
         return Reading(self.horizon.time, self.reread, has_kinds=self.learns)
 
 
@@ -62,7 +62,8 @@ def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:
 
 
 def loop_errors_add_up(metadata: LotMetadata, devices: Devices) -> bool:
-    """Whether these devices count with a loop whose errors only a count by hand ends."""
+    """Whether these devices count cars with an induction loop whose errors add up until a person
+    counts the cars by hand."""
     return devices.counts_with_loop and not (
         metadata.is_likely and _is_stay_fixed(metadata, devices)
     )

@@ -81,7 +81,8 @@ class Selection:
         return is_certain and visit.start <= self.rules.hand_count.time and self.counts(visit)
 
     def frees_a_space(self, visit: Visit) -> bool:
-        """Whether the number of cars is sure to fall if this open visit is replaced."""
+        """Whether the number of cars is sure to fall if this open visit is removed, or replaced by
+        its car's next entry."""
         if self.exits.has_free_exit_after(visit.start):
             return False
         if visit.start <= self.rules.hand_count.time:
@@ -105,7 +106,8 @@ class Selection:
             yield from visits[first:end]
 
     def settlement(self, time: HybridTime) -> Settlement:
-        """What must be recorded if the horizon advances to this time."""
+        """What must be recorded to keep the count the same if the exits up to this time are ignored
+        from now on."""
         return self.exits.settlement(time, self._visitors_taken)
 
     def gone_before(self, time: HybridTime) -> Iterator[Visit]:
@@ -122,7 +124,8 @@ class Selection:
                     yield from visits[first:end]
 
     def _not_ended(self, kind: Kind, is_after_count: bool) -> list[Visit]:
-        """A sorted list with the open visits of this kind and side that no exit has ended."""
+        """A sorted list with the open visits of this kind that no exit has ended. For visitors,
+        ``is_after_count`` selects those after or before the count by hand."""
         if kind is not Kind.VISITOR:
             return self.history.open[kind]
         return (self.exits.after_count if is_after_count else self.exits.before_count).remaining
@@ -130,7 +133,8 @@ class Selection:
     def _cohorts(
         self, kind: Kind, is_after_count: bool, after: HybridTime, until: HybridTime
     ) -> Iterator[_Span]:
-        """The visits that began between these times, by cohort, the latest cohort first."""
+        """The visits of this kind that began between these times, grouped by day, the latest day
+        first. ``is_after_count`` selects the visits after or before the count by hand."""
         visits = self._not_ended(kind, is_after_count)
         count_time = self.rules.hand_count.time
         lowest = first_after(visits, max(after, count_time) if is_after_count else after)

@@ -1,4 +1,4 @@
-"""Finds the gates that record no exit although the lot's own habit says that cars are leaving.
+"""Finds the gates that record no exit at hours when cars usually leave this lot.
 
 A silence begins when `ENTRIES_MIN` cars have come in since the gate's last exit. It is compared
 with the same hours of the earlier days on which cars came in. So a night, a weekend or a holiday

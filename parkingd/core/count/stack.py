@@ -1,7 +1,8 @@
 """Lets each anonymous exit end the latest open visit before it, last in, first out.
 
-So a visit whose car has left unseen sinks to the bottom, grows old, and expires. If the car of an
-ended visit leaves under its own plate after all, the exit moves on to the next older visit.
+An anonymous exit is an exit that matches no plate. The open visits form a stack, so a visit whose
+car has left unseen sinks to the bottom, grows old, and expires. If the car of an ended visit leaves
+under its own plate after all, the exit moves on to the next older visit.
 
 The pairs are not stored. As in a hash table with linear probing, the set of taken visits does not
 depend on the order in which the exits choose.

@@ -1,4 +1,4 @@
-"""`count likely`: the cars inside as a function of the record and the time.
+"""`count likely`: the cars inside as a function of the replicated state and the time.
 
 Cameras misread and miss cars, so the stays alone drift. The rule (docs/internals/cars.md#counting):
   1. Every exit ends a stay: its own (`visits`), one with a similar plate (`pairing`), or else a
@@ -49,8 +49,11 @@ class Corrections(NamedTuple):
 
 
 class CountView:
-    """The counted stays of one lot. Under `count listed` those are all stays, and the view keeps a
-    history only for loops, whose failure no other check can find."""
+    """The stays of one lot that count as inside.
+
+    Under the setting `count listed`, all stays count. The view then keeps a history only if the lot
+    has induction loops, because no other check can find a failed loop.
+    """
 
     def __init__(self, stays: Stays, plates: PlateList, metadata: LotMetadata) -> None:
         self._stays, self._plates, self._metadata = stays, plates, metadata
@@ -118,7 +121,7 @@ class CountView:
         return choose(stays, key=time_of)[PLATE] if stays else None
 
     def left_as_similar(self, plate: str) -> list[Stay]:
-        """The visible stays of this plate for which a similar plate has left."""
+        """The visible stays of this plate that were paired with the exit of a similar plate."""
         if (selection := self.current()) is None:
             return []
         dots = [
@@ -148,8 +151,8 @@ class CountView:
     # --- changes -------------------------------------------------------------------------
 
     def current(self) -> Selection | None:
-        """The visits that count now; None under `count listed`, and while the view is behind. The
-        result is valid until the record changes."""
+        """The visits that count now; None under `count listed`, and while the view has a backlog of
+        changes. The result is valid until the replicated state changes."""
         is_configured = self._configured == (self.now, self._metadata.settings_changed)
         if not is_configured:
             self._configure()

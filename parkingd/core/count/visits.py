@@ -87,8 +87,8 @@ class Reading(NamedTuple):
 
 
 def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) -> list[Evidence]:
-    """The open visits of this slot, and the visits and exits that its marks after the horizon
-    show."""
+    """The visits and exits of the plate with the key ``slot``: its open visits, and what its exit
+    marks after ``reading.horizon`` show."""
     evidence: list[Evidence] = []
     first_night_end = HYBRID_MAX
 
@@ -150,7 +150,8 @@ def _distinct_exits(
 
 
 def _is_second_record(mark: Mark, exits: Sequence[Mark], reread: HybridTime) -> bool:
-    """Whether another node has recorded this unmatched exit too: earlier, or with its stay."""
+    """Whether this unmatched exit is a duplicate of one that another node has recorded. The other
+    exit must be earlier, or must have matched a stay."""
     own_place = exits.index(mark)
     return any(
         it[GATE] == mark[GATE] and abs(it[TIME] - mark[TIME]) <= reread

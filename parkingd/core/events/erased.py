@@ -1,10 +1,10 @@
 """Erased plates: the pseudonym that replaces a plate which must be forgotten.
 
-Exit marks, covers and causes must still determine which cars are inside, even when an entry arrives
-late. So an erased plate is not deleted. It is replaced everywhere by an *erased key*: `ERASED` and
-a hash of the plate. `Stays` keeps a plate and its erased key in one slot and treats them as one
-plate. Erasure therefore never changes which cars are inside, whenever and in whatever order the
-nodes apply it.
+Exits and removals must still determine which cars are inside, even when an entry arrives late. So
+an erased plate is not deleted. It is replaced everywhere by an *erased key*: `ERASED` and a hash of
+the plate. `Stays` keeps a plate and its erased key in one place and treats them as one plate.
+Erasure therefore never changes which cars are inside, whenever and in whatever order the nodes
+apply it.
 
 A register of the lot marks a plate as erased. Its key contains the same hash, and its time is the
 cut-off: later events of the car are recorded under its plate again.

@@ -88,7 +88,10 @@ class Enter(NamedTuple):
 
 class Exit(NamedTuple):
     """A car left: removes the records that it covers, and leaves an exit mark that hides every
-    earlier stay of the plate."""
+    earlier stay of the plate.
+
+    To *cover* a record is to name its dot in ``covers``. The exit mark is a tombstone.
+    """
 
     plate: str
     gate: int
@@ -108,7 +111,11 @@ class Exit(NamedTuple):
 
 class Removal(NamedTuple):
     """Ends exactly the stays that it covers, closes requests, or only remembers a request id. It
-    hides no other stay of the plate."""
+    hides no other stay of the plate.
+
+    To *cover* a stay is to name its dot in ``covers``. To *close* a request is to name its id in
+    ``causes``, which ends the stays that any node has recorded for that request.
+    """
 
     plate: str
     request: bytes | None
@@ -129,7 +136,8 @@ class Removal(NamedTuple):
 
     @property
     def is_bookkeeping(self) -> bool:
-        """Whether the event only closes or remembers requests: see `values.removals`."""
+        """Whether the event only ends or remembers request ids: it names no stay by its dot, and
+        withdraws nothing. See `values.removals`."""
         return not (self.covers or self.withdrawn)
 
 

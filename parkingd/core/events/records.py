@@ -135,18 +135,19 @@ def stay_cause(stay: Stay) -> bytes:
 
 
 def removal_mark(dot: Dot, plate: str, causes: tuple[bytes, ...], removed_ms: int) -> Mark:
-    """The mark that a removal leaves. Read it with `is_of_removal` and `marked_at`."""
+    """The mark (tombstone) that a removal leaves. Read it with `is_of_removal` and `marked_at`."""
     origin, seq = dot
     return (seq, origin, _REMOVAL_TIME, plate, 0, None, causes, MATCHED_NONE, removed_ms)
 
 
 def is_of_removal(mark: Mark) -> bool:
-    """Whether this mark was left by a removal rather than an exit."""
+    """Whether this mark (tombstone) was left by a removal rather than an exit."""
     return mark[TIME] == _REMOVAL_TIME
 
 
 def thinned(mark: Mark) -> Mark:
-    """The mark without its request and its causes, which saves 270 bytes."""
+    """The exit mark without the request ids of the exit and of the ended stays, which saves 270
+    bytes."""
     seq, origin, time, plate, gate, _, _, matched, since = mark
     return (seq, origin, time, plate, gate, None, (), matched, since)
 

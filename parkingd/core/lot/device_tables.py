@@ -81,8 +81,8 @@ def text_of(table: Table) -> str:
 
 
 def tables_in(texts: Mapping[str, str]) -> dict[str, dict[str, object]]:
-    """Parse the valid device tables among the texts of a lot. Gates are sorted by number. The
-    caller may modify the result."""
+    """Parse the valid device tables among the replicated named texts of a lot. Gates are sorted by
+    number. The caller may modify the result."""
     tables = {}
     for name in sorted(texts, key=lambda it: (it.partition(".")[0], len(it), it)):
         with suppress(UsageError, ValueError, RecursionError):
@@ -93,7 +93,7 @@ def tables_in(texts: Mapping[str, str]) -> dict[str, dict[str, object]]:
 
 
 def devices_in(texts: Mapping[str, str]) -> Devices:
-    """The devices in the texts of a lot."""
+    """The devices that the replicated named texts of a lot describe."""
     return reduce(or_, starmap(devices_of, tables_in(texts).items()), NO_DEVICES)
 
 

@@ -243,8 +243,8 @@ class Devices:
 
     @property
     def counts_with_loop(self) -> bool:
-        """Whether loops count the cars at some exit, or at all entrances. The lengths of stays are
-        then unknown. A loop at a further entrance only adds some cars without a plate."""
+        """Whether induction loops count the cars at some exit, or at all entrances. The lengths of
+        stays are then unknown. A loop at a further entrance only adds some cars without a plate."""
         entrances = {it.get("format") for it in self.cameras.values() if it.get("direction") != OUT}
         exits = self.loops(is_entry=False)
         return entrances == {LOOP} or not all(self.reads_plates(it, is_entry=False) for it in exits)
@@ -257,7 +257,7 @@ class Devices:
         return {it.get("direction") for it in cameras} == {OUT}
 
     def loops(self, *, is_entry: bool) -> list[int]:
-        """The gates at which a loop reports the cars in this direction."""
+        """The gates at which an induction loop reports the cars in this direction."""
         other_way = OUT if is_entry else IN
         loops = (it for it in self.cameras.values() if it.get("format") == LOOP)
         gates = {it.get("gate") for it in loops if it.get("direction") != other_way}

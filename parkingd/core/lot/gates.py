@@ -7,10 +7,10 @@ lost its disk.
 
 The plan is a pure function of the current owners and the live nodes
 (docs/internals/membership.md#gates). It moves fewer gates than plain, ring and bounded-load hashing
-do. Live owners keep their gates, and orphans go to the least loaded node. Then one gate at a time
-moves from the most to the least loaded node while their loads differ by more than one. Rendezvous
-hashing (highest random weight; Thaler and Ravishankar, 1998) breaks ties, so the order of the
-inputs does not matter.
+do. Live owners keep their gates, and gates without a live owner (*orphans*) go to the least loaded
+node. Then one gate at a time moves from the most to the least loaded node while their loads differ
+by more than one. Rendezvous hashing (highest random weight; Thaler and Ravishankar, 1998) breaks
+ties, so the order of the inputs does not matter.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ def plan(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, s
 
 
 def assign_orphans(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
-    """Keep the gates of live owners, and give each orphan to the least loaded node."""
+    """Keep the gates of live owners, and give each other gate to the least loaded node."""
     if not live:
         return {}
     assigned = {gate: owner for gate, owner in owners.items() if owner in live and owner}

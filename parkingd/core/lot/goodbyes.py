@@ -1,4 +1,4 @@
-"""Goodbyes in the record: which members were stopped on purpose and have not returned.
+"""Goodbyes in the replicated state: which members were stopped on purpose and have not returned.
 
 A node that leaves writes its incarnation to a register keyed by its replica id, and empties the
 register when it is back. So every member knows of the goodbye, also after a restart and also if it
@@ -21,7 +21,7 @@ _GOODBYE: Final = "b"
 
 
 class RecordedGoodbye(NamedTuple):
-    """One goodbye. A later goodbye compares greater."""
+    """A member's notice that it was stopped on purpose. A later notice compares greater."""
 
     time: HybridTime
     replica: ReplicaId
@@ -48,8 +48,9 @@ def goodbye_of(metadata: LotMetadata, replica: ReplicaId) -> RecordedGoodbye | N
 
 
 def present_names(metadata: LotMetadata, held: Mapping[ReplicaId, int]) -> set[str]:
-    """The nodes that a replica with the version vector ``held`` is sure to count as members: it has
-    their joins, and the withdrawal of every goodbye."""
+    """The nodes that a replica with the version vector ``held`` is sure to count as members. That
+    replica has the join event of each such node. If the node was ever stopped on purpose, the
+    replica also has the event of its return."""
     joined, departed = set[str](), set[str]()
     for replica, join in metadata.names.items():
         if held.get(replica):

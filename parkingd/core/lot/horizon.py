@@ -1,8 +1,9 @@
-"""The horizon: the replicated time before which `count likely` ignores all marks.
+"""The horizon: the replicated time before which `count likely` ignores all exit marks.
 
-Each node drops old marks at its own pace. So the count reads only the marks after the horizon, and
-no node drops one of those. One node advances the horizon (`protocol.reconcile.count_horizon`). Two
-registers keep what the marks before it still mean for the count.
+Each node drops old exit marks (tombstones) at its own pace, but all nodes must compute the same
+count. So the count reads only the marks after the horizon, and no node drops such a mark. One node
+advances the horizon (`protocol.reconcile.count_horizon`). Two registers keep what the older marks
+still mean for the count.
 """
 
 from __future__ import annotations
@@ -22,7 +23,8 @@ HISTORY: Final = 28 * DAY
 
 
 class Horizon(NamedTuple):
-    """The time before which the count ignores all marks, as the register `HORIZON` stores it."""
+    """The time before which the count ignores all exit marks, as the register `HORIZON` stores
+    it."""
 
     time: HybridTime
     began: HybridTime
@@ -50,7 +52,8 @@ class Horizon(NamedTuple):
 
 
 def horizon_of(metadata: LotMetadata) -> Horizon | None:
-    """The horizon of this lot, if it has one."""
+    """This lot's horizon, the time before which the count ignores all exit marks; None if it has
+    none."""
     match _numbers(metadata, HORIZON):
         case [time, began, claimed_exits, *_]:
             return Horizon(time, began, claimed_exits)

@@ -60,7 +60,7 @@ def registered_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
 
 
 def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
-    """The level of the node that mints under this id, according to the lot metadata."""
+    """The feature level of the node with this replica id, according to the lot metadata."""
     join = metadata.names.get(replica)
     level_at_join = join.level if join else None
     return registered_level(metadata, replica) or level_at_join or FIRST_LEVEL

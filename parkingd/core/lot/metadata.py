@@ -439,7 +439,8 @@ class LotMetadata:
         return self._claims.get(gate)
 
     def name_of(self, replica: ReplicaId) -> str:
-        """The name of the node that minted under this id; the id in hex if its join is unknown."""
+        """The name of the node that created events under this id; the id in hex if its join is
+        unknown."""
         if replica == AGREED:
             return AGREED_NAME
         join = self.names.get(replica)

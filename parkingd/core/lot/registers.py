@@ -303,7 +303,8 @@ def pulse_key(gate: int) -> str:
 
 
 def dismissal_key(gate: int) -> str:
-    """The register that has the time of the last denial whose driver was dismissed, as text."""
+    """The key of the register that says which denied car was last dismissed at this gate. Its value
+    is the time of that denial, as text."""
     return f"dismissed{gate}"
 
 

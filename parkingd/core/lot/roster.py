@@ -1,8 +1,9 @@
 """Causal stability: the replicas that must have an event on disk before it may be discarded.
 
 The *roster* is every replica that the local context or any received vector names, except the
-released replicas (`LotMetadata.released`). It is not the list of live members: neither time nor
-silence removes a replica from it.
+*released* replicas: those that were decommissioned, or replaced by a newer replica of the same name
+(`LotMetadata.released`). The roster is not the list of live members: neither time nor silence
+removes a replica from it.
 """
 
 from __future__ import annotations
@@ -44,7 +45,8 @@ class Roster:
             self._cache_key = None
 
     def members(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> list[ReplicaId]:
-        """The roster, ascending. The agreed log has no disk of its own."""
+        """The replicas whose disks must have an event before it is discarded, ascending. The origin
+        of the agreed log is not among them, because it has no disk of its own."""
         named = {**vector, **self.named}
         return sorted([r for r in named if r not in released and r != AGREED])
 
@@ -67,14 +69,17 @@ class Roster:
         return self._covered
 
     def causally_stable(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
-        """`covered_by_all`, but empty while a replica reports events that have not arrived here:
-        its own, or those of a released replica, which may be its earlier id.
+        """The vector of the events that every disk has, and that no earlier event can still follow.
 
-        An event that a replica recorded before it received an exit may be older than that exit.
-        Every event that it records afterwards is later.
-
-        A released replica may have left a gap that nobody can fill, so that no vector covers its
-        later events. They count as stable when all disks have everything else.
+        This is `covered_by_all`, with two differences:
+          - The result is empty while a replica reports events of its own that have not arrived
+            here. The replica may have recorded such an event before it received an exit, so the
+            event may be older than that exit. Every event that it records afterwards is later. The
+            events of a ``released`` (retired) replica id count as its own too, because that may be
+            its earlier id.
+          - A released replica may have left a gap that nobody can fill, so that no vector covers
+            its events after the gap. These events count as stable when all disks have everything
+            else.
         """
         covered = self.covered_by_all(vector, released)
         if not covered:

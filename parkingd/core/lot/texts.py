@@ -5,8 +5,8 @@ name, the place of the pieces and a checksum. The last writer of the head wins.
 
 Each replica has two places of its own for a name. It writes the pieces to the place that the head
 does not name, and then the head. So concurrent writers never touch each other's pieces, a writer
-that dies half way leaves the old text whole, and repeated changes add no registers. While a head
-is ahead of its pieces, the checksum fails and the node keeps the text that it had.
+that dies half way leaves the old text whole, and repeated changes add no registers. If a head
+arrives before its pieces, the checksum fails and the node keeps the text that it had.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Head(NamedTuple):
 
 
 def is_text_key(key: str) -> bool:
-    """Whether this register is a head or a piece."""
+    """Whether this register holds a part of a long text: its head, or one of its pieces."""
     return _KEY.fullmatch(key) is not None
 
 

@@ -1,7 +1,8 @@
-"""Generates plates that the neighbours of the listed cars may have, to estimate false matches.
+"""Generates realistic plates that are not on the list of known plates, to estimate false matches.
 
-A stranger gets the pattern of letters and digits of a listed plate, and the part of its beginning
-that many listed plates share, such as the code of a district. All other characters are random.
+Each generated plate is modelled on a listed plate, and has the same pattern of letters and digits.
+It also keeps the prefix that many listed plates share, such as the code of a district. All other
+characters are random.
 """
 
 from __future__ import annotations

@@ -4,9 +4,10 @@ The *root* covers the visible stays and the lot metadata. The list of known plat
 its own, because it cannot be compared while an erasure is under way. Exit marks and remembered
 requests are in neither: each node discards them at its own time.
 
-Both hash the canonical encoding (`core.events.canonical`). While a member has level 4, all nodes
-compute the checksums of that level instead. Those hash the `repr` of Python, which escapes other
-characters in each version, and they omit holders, joins and some fields of stays and settings.
+Both hash the canonical encoding (`core.events.canonical`). While a member has feature level 4, all
+nodes compute the checksums of that level instead. The checksums of level 4 hash Python's `repr`,
+whose escapes differ between Python versions. They also omit holders, joins and some fields of stays
+and settings.
 """
 
 from __future__ import annotations
@@ -83,13 +84,14 @@ class Checksums:
         return self._summary.level >= LEVEL_OF_EXPLICIT_CHECKSUMS
 
     def root(self) -> bytes:
-        """The root, at the level of the lot."""
+        """The checksum of the visible stays and the lot metadata, in the form for the lot's feature
+        level."""
         root = self.snapshot_root(self._summary.level)
         return _hash([root, self._summary.joins]) if self._is_explicit else root
 
     def snapshot_root(self, level: int) -> bytes:
-        """The root with which a node of this level checks a snapshot. It omits the joins, because
-        the sender may lack the receiver's."""
+        """The state checksum with which a node of this feature level verifies a snapshot. It omits
+        the members' join events, because the sender may lack the join event of the receiver."""
         identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
         if level < LEVEL_OF_EXPLICIT_CHECKSUMS:
             return _hash([identities, self._summary.of_level_4])
@@ -102,8 +104,8 @@ class Checksums:
         return plates.checksum if self._is_explicit else plates.level_4_checksum
 
     def combined(self, root: bytes, list_checksum: int | None) -> bytes:
-        """Combine a node's root and list checksum into the one checksum that `status` and `digest`
-        show."""
+        """Combine a node's root (state checksum) and list checksum into the one checksum that
+        `status` and `digest` show."""
         if list_checksum is None or not self._is_explicit:
             return root
         return _hash([root, list_checksum.to_bytes(8, "big")])

@@ -1,9 +1,12 @@
 """Which other spellings of a plate an erasure covers.
 
-An erasure register names one key (see `events.erased`). The node that runs `forget` cannot name
-every key of the plate: another node may hold it with a region, or as version 0.1.0 normalised it.
-So the register of the bare key stands for those too. It covers a key without a region up to its own
-time, and a key with a region up to the time that is its value. The value `ONE_REGION` covers none.
+An erasure register names one plate key (see `events.erased`). The node that runs `forget` cannot
+name every key of the plate: another node may hold the plate with a region, or as version 0.1.0
+normalised it. So the register of the *bare key* (normalised, and without a region) also erases the
+other spellings:
+  - A key without a region is erased up to the time at which the register was written.
+  - A key with a region is erased up to the time in the register's value. If that value is
+    `ONE_REGION`, no such key is erased.
 """
 
 from __future__ import annotations
@@ -29,7 +32,8 @@ def all_regions_until(state: LotState, key: str) -> HybridTime:
 
 
 def covered_until(state: LotState, plate: str) -> HybridTime:
-    """The time up to which the register of its bare key covers this spelling; 0: it does not."""
+    """The time up to which this spelling of a plate is erased because its bare key (normalised, and
+    without a region) was erased; 0 if that does not apply."""
     bare = without_region(plate)
     if bare == plate or (key := erased_key(bare)) not in state.stays.erased:
         return 0
@@ -38,8 +42,8 @@ def covered_until(state: LotState, plate: str) -> HybridTime:
 
 def lacks_register(state: LotState, plate: str) -> bool:
     """Whether this spelling needs an erasure register of its own, or a later one, because the
-    erasure of its bare key reaches further. An existing register counts with its full time, even if
-    a slow clock has not reached that time yet."""
+    erasure of the plate without its region covers a later time. An existing register counts with
+    its full time, even if a slow clock has not reached that time yet."""
     if not (until := covered_until(state, plate)):
         return False
     own = state.metadata.setting_event(erasure_register(erased_key(plate)))

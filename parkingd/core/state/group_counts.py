@@ -1,9 +1,10 @@
 """The cars inside by group and by permit: a materialised view of the stays and the known plates.
 
 Every `enter` needs these counts, so they are maintained incrementally. The stays and the list
-report each change, which marks the slots that it concerns, and the next read recounts only those.
-Entries also begin and end, so a heap holds the time at which a slot changes by itself. Of the cars
-that share a permit, only the one that came first counts for its group.
+report each change, which marks the *slots* (the records of one plate) that it concerns, and the
+next read recounts only those. Entries also begin and end, so a heap holds the time at which a slot
+changes by itself. Of the cars that share a permit, only the one that came first counts for its
+group.
 
 The view exists only while a group has reserved spaces or an entry names a permit. It is built by a
 full count, and again if the clock is set back across the beginning or end of an entry.
@@ -49,7 +50,7 @@ class _User(NamedTuple):
 
 
 class _Expiry(NamedTuple):
-    """When a slot must be recounted, because the rights of its plate may change."""
+    """When a plate must be recounted, because its rights may change."""
 
     at_ms: int
     slot: str
@@ -136,7 +137,7 @@ class GroupCounts:
         return self._metadata.has_groups or self._plates.shared_count > 0
 
     def _reset(self) -> None:
-        """Drop all counts. If the view is needed, mark every slot that may count."""
+        """Drop all counts. If the view is needed, mark every listed plate for a recount."""
         self._spaces = GroupSpaces(self._metadata.groups, {})
         self._counted, self._permits, self._users, self._marked = {}, {}, {}, set()
         self._expiries, self._scheduled, self._valid_from_ms = [], set(), 0
@@ -194,7 +195,8 @@ class GroupCounts:
             del self._users[permit]
 
     def _count(self, slot: str, group: str | None, cars: int = 1) -> None:
-        """Let the slot count for this group, or for none."""
+        """Count the cars with the plate key ``slot`` for this group, or for none, instead of for
+        their previous group."""
         if slot in self._counted:
             key, counted = self._counted.pop(slot)
             self._spaces.add_cars(key, -counted)

@@ -141,8 +141,12 @@ class LotState:
         return Corrections(gone=max(0, -difference), plateless=max(0, difference))
 
     def hand_count_of(self, cars: int, now_ms: int) -> HandCount:
-        """The register value for a count by hand at these wall milliseconds. A mark has only the
-        millisecond in which its stay began, so the clock skips the rest of that millisecond."""
+        """The register value for a count by hand at these wall milliseconds.
+
+        Every stay must be clearly before or after the count, but an exit mark keeps only the
+        millisecond in which its stay began. So the hybrid clock is advanced to the end of the
+        count's millisecond.
+        """
         self.clock.limit(now_ms)
         time = end_of_ms(max(self.clock.last, from_ms(now_ms)))
         self.clock.merge(time)
@@ -189,7 +193,7 @@ class LotState:
 
     def enter_many(self, stays: Sequence[Stay]) -> None:
         """Join the events that created these stays. They must be consecutive entries of one origin
-        that cover nothing and are all new here."""
+        that replace no other record and are all new here."""
         first, origin, *_ = stays[0]
         self.clock.merge_all([stay[TIME] for stay in stays])
         self.context.add_span(origin, first, first + len(stays) - 1)
@@ -214,7 +218,8 @@ class LotState:
             unsaved.dropped.pop(dot, None)
 
     def _take_early(self, origin: ReplicaId, seq: int) -> bool:
-        """Whether this event was covered before it arrived. Its dot then leaves `Stays.early`."""
+        """Whether another event removed this event's record before this event arrived. If so, the
+        dot is taken out of `Stays.early`."""
         if (origin, seq) not in self.stays.early:
             return False
         del self.stays.early[origin, seq]
@@ -261,7 +266,8 @@ class LotState:
     def _erase(self, events: Iterable[Event]) -> None:
         """Erase the plates that these settings mark as erased.
 
-        The cut-off is capped at the local clock, and `erase_up_to_now` advances it.
+        A plate is erased up to the time of its setting, but not beyond the local clock.
+        `erase_up_to_now` erases the rest as the clock advances.
         """
         until: dict[str, HybridTime] = {}
         for event in events:
@@ -275,7 +281,8 @@ class LotState:
             self.plate_list.erase(until)
 
     def erase_up_to_now(self) -> None:
-        """Advance the cut-offs that `_erase` capped because the local clock was behind."""
+        """Extend to the present each erasure that `_erase` applied only in part, because its time
+        was ahead of the local clock."""
         capped = self._capped_erasures.items()
         erased = self.stays.erased
         self._capped_erasures = {key: event for key, event in capped if erased[key] < event.time}
@@ -286,14 +293,16 @@ class LotState:
             self._erase(behind)
 
     def finish_erasures(self) -> None:
-        """Advance the capped cut-offs if the clock has passed one of their registers. Call this
-        before the clock is saved: a restart takes such an erasure for complete."""
+        """Complete the erasures whose time was ahead of the local clock, and has now passed. Call
+        this before the clock is saved: a restart assumes that every erasure up to the saved time is
+        complete."""
         erased, last = self.stays.erased, self.clock.last
         if any(erased[key] < event.time <= last for key, event in self._capped_erasures.items()):
             self.erase_up_to_now()
 
     def finished_erasures(self) -> dict[str, HybridTime]:
-        """The cut-offs that no longer advance with the clock."""
+        """Erased key -> the time up to which its plate is erased. Erasures that still advance with
+        the local clock are left out."""
         erased = self.stays.erased.items()
         return {key: time for key, time in erased if key not in self._capped_erasures}
 
@@ -381,7 +390,8 @@ class LotState:
 
     @property
     def is_fullness_polled(self) -> bool:
-        """Whether the lot can fill or empty without an event. Its registers then follow a poll."""
+        """Whether the lot can fill or empty without an event. If so, a periodic check updates the
+        registers that say whether the lot is full."""
         return self.metadata.has_groups or self.metadata.is_likely
 
     def fullness(self) -> tuple[bool, bool]:
@@ -423,15 +433,17 @@ class LotState:
     def is_contiguous(self) -> bool:
         """Whether the context has no gap, except for events that were lost with a disk.
 
-        A gap in the events of a released replica may be permanent, because no member has them.
+        A gap in the events of a retired replica id (`LotMetadata.released`) may be permanent,
+        because no member has the missing events.
         """
         return all(origin in self.metadata.released for origin in self.context.intervals)
 
     # --- root ----------------------------------------------------------------------------
 
     def is_root_comparable(self) -> bool:
-        """Whether every intact replica with the same events has this root. That may not hold while
-        an unknown event is stored, or an erased stay has arrived before its register."""
+        """Whether every intact replica with the same events has the same root (state checksum).
+        That may not hold while an unknown event is stored, or a stay with an erased plate has
+        arrived before the erasure itself."""
         return self.unknown.is_root_complete and not self.stays.awaits_erasure()
 
     def root(self) -> bytes:
@@ -439,8 +451,9 @@ class LotState:
         return self.checksums.root()
 
     def list_checksum(self) -> int | None:
-        """The checksum of the list of known plates, which the root does not cover. None while an
-        erasure may have dropped entries elsewhere that it has not dropped here, or the reverse."""
+        """The checksum of the list of known plates, which the state checksum `root` does not cover.
+        None while an erasure may have dropped entries elsewhere that it has not dropped here, or
+        the reverse."""
         is_pending = self._capped_erasures or self._awaited_erasures.difference(self.stays.erased)
         return None if is_pending else self.checksums.of_list()
 
@@ -461,9 +474,11 @@ class LotState:
     def join_records(self, records: Iterable[Record]) -> None:
         """First step of the full-state join: insert the sender's records that are new here.
 
-        A record is new if its dot is neither early nor in the local context (a known dot without a
-        record was removed here). For an early record, only its request effect is stored. An unread
-        event is stored even if it is early.
+        Two kinds of records are not new:
+          - The dot is in the local context. The record is then stored already, or was removed here.
+          - The dot is in `Stays.early`: an event has removed the record before it arrived. Only the
+            effect of its request is stored. This rule does not apply to an event of an unknown
+            kind, which is still inserted.
         """
         stays = self.stays
         context, early = self.context, stays.early
@@ -486,7 +501,8 @@ class LotState:
         early: Mapping[Dot, None],
         sent: Set[Dot],
     ) -> None:
-        """Second step: drop those of these local records that the sender has removed.
+        """Second step of the full-state join: drop those of these local records that the sender has
+        removed.
 
         With L1 and ctx the local records and context, and L2 and C those of the sender:
         live = (L1 & L2 | L1 - C | L2 - ctx) - early1 - early2
@@ -506,11 +522,13 @@ class LotState:
     def drop_damaged(
         self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
     ) -> list[Record]:
-        """First step of a repair, which trusts the sender about every dot in ``context``.
+        """First step of a repair, which trusts the sender about every dot in ``context``. A repair
+        replaces the first two steps of the full-state join.
 
-        Drops those of these local records that the sender lacks or holds with other contents, and
-        those that no node ever minted. Returns the former. A repair replaces the first two steps of
-        the join.
+        Two kinds of the local ``records`` are dropped:
+          - A record that the sender lacks, or holds with other contents. These records are
+            returned.
+          - A record whose dot no node has ever created.
         """
         dropped: list[Record] = []
         for record in records:
@@ -535,8 +553,10 @@ class LotState:
         return dropped
 
     def restore(self, records: Iterable[Record], closed: Set[Dot]) -> None:
-        """Second step of a repair: insert the sender's records that are missing here, except those
-        that are ``closed`` by events outside the sender's context."""
+        """Second step of a repair: insert the sender's records that are missing here.
+
+        The dots in ``closed`` are skipped: events that the sender lacks have removed their records.
+        """
         stays = self.stays
         for record in filter(None, map(self._erased_form, records)):
             dot = dot_of(record)
@@ -579,9 +599,11 @@ class LotState:
         hybrid_high: HybridTime,
         metadata: Iterable[Event],
     ) -> None:
-        """Last step: ctx |= C; early = (early1 | early2) - ctx; and join the lot metadata.
+        """Last step of the full-state join: ctx |= C; early = (early1 | early2) - ctx; and join the
+        lot metadata.
 
-        The dot of an unread event stays early.
+        ``early`` has the dots that were removed before their events arrived. The dot of an event of
+        an unknown kind stays in that set.
         """
         stays = self.stays
         self.context.join(context)
@@ -640,7 +662,7 @@ class LotState:
 
 
 def covers_of(event: Event) -> tuple[Dot, ...]:
-    """The dots that this event covers."""
+    """The dots of the records that this event replaces or removes."""
     match event.body:
         case Enter(covers=covers) | Exit(covers=covers) | Removal(covers=covers):
             return covers
@@ -664,7 +686,7 @@ def sealed_in(seal: Seal, seq: int) -> bool:
 
 
 def void_spans(seal: Seal) -> list[tuple[int, int]]:
-    """The gaps below the sealed head: no node holds these events."""
+    """The ranges of seqs that this seal declares lost: no node holds these events."""
     spans = []
     first = seal.upto + 1
     for start, last in seal.intervals:

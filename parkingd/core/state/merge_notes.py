@@ -132,7 +132,8 @@ def register_state(metadata: LotMetadata, keys: Keys) -> RegisterState:
 
 
 def read(setting: Setting) -> Note:
-    """The note of one write. A value that neither a merge nor a founding wrote counts as typed."""
+    """Parse where the value of this write came from. A value that neither a merge nor a founding
+    wrote counts as typed by a person."""
     if setting.request is None:
         found = _NOTE.fullmatch(setting.reason)
         if found is not None:

@@ -32,7 +32,8 @@ class UnknownEvents:
 
     @property
     def is_root_complete(self) -> bool:
-        """Whether the root covers everything here that it covers on nodes of later versions."""
+        """Whether the root (state checksum) is complete: no unknown event is stored that a later
+        version would include in its root."""
         return not self._in_root
 
     def add(self, unread: UnknownRecord, *, save: bool = True) -> None:

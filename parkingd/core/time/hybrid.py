@@ -1,7 +1,7 @@
 """A hybrid logical clock: wall milliseconds that respect causality.
 
 A time packs 48 bits of milliseconds since 1970 and a 16-bit counter into one int, so times compare
-as ints. A new time is greater than every time minted or merged before it. A full counter carries
+as ints. A new time is greater than every time issued or merged before it. A full counter carries
 into the milliseconds. One limit applies: a remote time never moves the clock more than
 `AHEAD_MS_MAX` ahead of the cluster time (see `HybridClock.limit`, and `selection` for that time).
 
@@ -32,7 +32,8 @@ doubled, one wrong clock can move all others twice as far."""
 
 
 class HybridClock:
-    """The clock of one replica. ``last`` is the highest time minted or seen within the limit."""
+    """The clock of one replica. ``last`` is the highest time that it has issued or seen, apart from
+    times beyond `limit`."""
 
     __slots__ = ("_latest", "last")
 
@@ -67,7 +68,7 @@ class HybridClock:
         return range(first, first + count)
 
     def merge(self, time: HybridTime) -> None:
-        """Observe another replica's time, so that times minted later are greater. A time beyond the
+        """Observe another replica's time, so that times issued later are greater. A time beyond the
         limit is ignored."""
         if self.last < time <= self._latest:
             self.last = time

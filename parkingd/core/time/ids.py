@@ -77,5 +77,5 @@ def replica_of_base32(text: str) -> ReplicaId | None:
 
 
 def dot_cause(dot: Dot) -> bytes:
-    """The cause of a stay that was made without a request id: its own dot, as 16 bytes."""
+    """The dot as 16 bytes. A stay that was made without a request id uses this in place of one."""
     return struct.pack(">QQ", *dot)

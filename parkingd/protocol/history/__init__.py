@@ -1,1 +1,1 @@
-"""The shared past: its rules, and its exchange between nodes."""
+"""The shared past (the combined journal of all nodes): its rules, and its exchange."""

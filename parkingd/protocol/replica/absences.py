@@ -1,8 +1,12 @@
-"""Since when each member is away, and which exit marks its return may need.
+"""Since when each member is away, and which exit marks (tombstones) its return may need.
 
-An absent member may hold entries that no other node has. Such a car leaves here without a stay, or
-with the stay of a request that was retried here when the member went away. The mark of that exit is
-*pinned*. The mark of a later, complete visit is not, and those are nearly all.
+An absent member may hold entries that no other node has. When such a car leaves, the mark of its
+exit must be kept, or the car would reappear when the member returns. So a mark is *pinned* in two
+cases:
+  - The exit found no stay.
+  - The exit ended a stay whose request may have been retried here when the member went away.
+
+Nearly all marks belong to later, complete visits, and are not pinned.
 """
 
 from __future__ import annotations
@@ -32,7 +36,8 @@ def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
 
 
 def is_pinned(mark: Mark, absent_ms: int) -> bool:
-    """Whether this mark must wait for a member that has been away since this wall time."""
+    """Whether this exit mark (tombstone) must be kept until the return of a member that has been
+    away since this wall time."""
     if not mark[CAUSES] and mark[SINCE] is None and is_unreadable(mark[PLATE]):
         return False  # Such an exit has a key of its own, under which no member has an entry.
     if not mark[CAUSES]:  # An exit without a stay, or a thinned mark, which every disk has.

@@ -3,8 +3,8 @@
 Scuttlebutt order (van Renesse et al. 2008): the events of one origin are sent contiguously and
 oldest first, so a truncated reply is a prefix and the receiver's vector stays correct. An event
 leaves the log when the durable vector of every replica in the roster covers it, or when the log is
-longer than its cap. The floor then rises, and a node that lacks events below the floor takes a
-snapshot.
+longer than its cap. The *floor*, the seq up to which an origin's events were dropped, then rises,
+and a node that lacks events below the floor takes a snapshot.
 
 An import fills the log faster than it can be trimmed, and the memory of 100,000 small objects is
 not returned to the OS when they are freed. Every complete segment of `BLOCK_EVENTS` events of one
@@ -169,7 +169,8 @@ class _Origin:
 
 
 class EventLog:
-    """Packed events above a floor per origin."""
+    """The packed events of each origin above its *floor*, the seq up to which the log was
+    trimmed."""
 
     def __init__(self) -> None:
         self._events: dict[ReplicaId, _Origin] = {}
@@ -184,11 +185,11 @@ class EventLog:
         return self._floors.get(origin, 0)
 
     def floors(self) -> dict[ReplicaId, int]:
-        """All floors above 0."""
+        """Origin -> the seq up to which its events were trimmed, if that is above 0."""
         return dict(self._floors)
 
     def add(self, origin: ReplicaId, seq: int, packed: bytes) -> None:
-        """Store an event, unless it is at or below the floor."""
+        """Store an event, unless the log was already trimmed up to its seq."""
         if seq <= self._floors.get(origin, 0):
             return
         events = self._events.get(origin)

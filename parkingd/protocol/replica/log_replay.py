@@ -1,8 +1,8 @@
-"""Restores the records that a damaged database has lost from the agreed log in etcd.
+"""Uses the agreed log in etcd to restore the records that a damaged database has lost.
 
 The events are applied to an empty state, up to the position that this node holds. An event is
-always later in the log than the records that it covers. So every record of that state is live,
-even if etcd has deleted the beginning of the log.
+always later in the log than the records that it removes. So that state has no record that should
+have been removed, even if etcd has deleted the beginning of the log.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from parkingd.protocol.wire.codec import unpack_event_untrusted
 
 
 class LogReplay:
-    """One pass over the agreed log. While it runs, the rounds of this node only read."""
+    """One pass over the agreed log. While it runs, the etcd transactions of this node only read."""
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
@@ -33,7 +33,8 @@ class LogReplay:
         return self._head.position
 
     def take(self, fact: Consulted) -> None:
-        """Apply the next runs. The pass ends without effect if etcd has another log."""
+        """Apply the next events that were read from etcd. The pass ends without effect if etcd has
+        another log."""
         replica = self._replica
         try:
             has_advanced = self._apply(fact)
@@ -52,7 +53,8 @@ class LogReplay:
         self.is_running, self._state = False, LotState()
 
     def _apply(self, fact: Consulted) -> bool:
-        """Whether the runs had new events that continue the ones that were read."""
+        """Apply the events in this answer of etcd. Returns whether there were new events that
+        continue the ones read so far."""
         before, last = self.position, self._replica.agreed_position
         for run in fact.runs:
             if self.position == last:

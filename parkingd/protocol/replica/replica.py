@@ -1,10 +1,10 @@
-"""One node's replica of the lot: it mints and applies events, and tracks which are durable.
+"""One node's replica of the lot: it creates and applies events, and tracks which are durable.
 
-A local event is applied when it is minted, so that the next decision sees it. But it is *shown* to
-no client and no other node before `Persisted` covers it: `shown_context` and every reply, delta,
-snapshot and head end at `durable_seq` (docs/internals/replication.md#durability). A remote event is
-applied at once and saved with the next batch. The vector that a committed batch covers is the
-durable vector, on which garbage collection may rely.
+A local event is applied when it is *minted* (created), so that the next decision sees it. But it is
+*shown* to no client and no other node before `Persisted` covers it: `shown_context` and every
+reply, delta, snapshot and head end at `durable_seq` (docs/internals/replication.md#durability). A
+remote event is applied at once and saved with the next batch. The vector that a committed batch
+covers is the durable vector, on which garbage collection may rely.
 
 Everything that changed since the last `take_batch` becomes one `Persist`. Batches commit in order,
 each with the context that covers it and the highest hybrid time seen.
@@ -241,11 +241,12 @@ class Replica:
                 self.state.apply_unknown(event)
 
     def belong_to(self, lot: bytes) -> None:
-        """Mint events in this lot from now on."""
+        """Make this the lot in which new local events are created."""
         self.lot = lot
 
     def renew(self, replica: ReplicaId) -> None:
-        """Mint under a new id from now on. All stored data and all events are kept."""
+        """Create events under a new replica id from now on. All stored data and all events are
+        kept."""
         assert self.is_all_durable
         self.id = replica
         self.is_lot_on_disk |= self.durable_seq > 0
@@ -261,7 +262,7 @@ class Replica:
     def acting(
         self, by: str, kinds: _Kinds = (*WITH_AUTHOR, Correction)
     ) -> AbstractContextManager[None]:
-        """A context in which minted events of these kinds name ``by`` as their author."""
+        """A context in which new local events of these kinds name ``by`` as their author."""
         return self._acting(by, kinds) if by or self._author else nullcontext()
 
     @contextmanager
@@ -287,9 +288,9 @@ class Replica:
         """Create one local event, apply it, and queue it for the disk. ``physical`` is the cluster
         time in wall milliseconds.
 
-        An entry would be hidden by a future-dated mark of its plate, so such an exit is first
-        restamped with the current time. An event that crosses a threshold is followed by a register
-        write that stores whether the lot is almost full or full: see `registers`.
+        An entry would be hidden by a future-dated exit mark of its plate, so such an exit is first
+        recorded again with the current time. An event that crosses a threshold is followed by a
+        register write that stores whether the lot is almost full or full: see `registers`.
         """
         self.state.clock.limit(physical)
         before = self.state.fullness()
@@ -308,7 +309,8 @@ class Replica:
             self._mint(Setting(key, int(holds), None), physical)
 
     def _restamp_future_marks(self, plate: str, physical: int) -> None:
-        """Make every mark of this plate earlier than the next time that is minted."""
+        """Make every exit mark of this plate earlier than the next local event. An exit that is
+        dated too far in the future is recorded again with the current time."""
         marks = self.state.stays.marks_of(plate)
         if not marks:
             return
@@ -319,7 +321,7 @@ class Replica:
                 self.intended_times_ms[event.origin, event.seq] = physical_ms(mark[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:
-        """Mint a backdated event. ``time`` is when it happened."""
+        """Create and apply a backdated local event. ``time`` is when it happened."""
         before = self.state.fullness()
         event = self._make(self._with_author(body) if self._author else body, time)
         if self.state.fullness() != before:
@@ -353,8 +355,8 @@ class Replica:
     def mint_entries(
         self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
     ) -> list[Stay]:
-        """Mint the entries of many cars for which `Stays.is_outside` holds, and return their stays.
-        Each is equivalent to `mint`, or to `mint_at` if its time is given."""
+        """Create the entry events of many cars for which `Stays.is_outside` holds, and return their
+        stays. Each is equivalent to `mint`, or to `mint_at` if its time is given."""
         if self.drafts is not None:
             first = self.agreed_position + len(self.drafts) + 1
             drafts = new_entries(AGREED, first, self._times_of(times, physical), cars)
@@ -384,7 +386,7 @@ class Replica:
         return entries.stays
 
     def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
-        """These times, with a newly minted time in place of each None."""
+        """These times, with a new time from the hybrid clock in place of each None."""
         clock = self.state.clock
         count = times.count(None)
         if not count:
@@ -397,7 +399,7 @@ class Replica:
         return [next_time() if time is None else time for time in times]
 
     def apply_run(self, run: Run) -> Events:
-        """Apply the new events of a peer's run, and return them.
+        """Apply the new ones among these consecutive events from a peer, and return them.
 
         Raises:
             WireError: an event is not valid; all events before it have been applied.
@@ -433,8 +435,8 @@ class Replica:
         return fresh
 
     def _apply_entries(self, run: Run) -> PlainEntries | None:
-        """Apply a run at once if all its events are plain entries that are new here. None: apply
-        it event by event."""
+        """Apply these consecutive events in one step, if all are plain entries that are new here.
+        Otherwise return None: the caller must then apply them one by one."""
         origin, first, packed = run
         context, erased = self.state.context, self.state.stays.erased
         if origin == self.id or first != context.highest(origin) + 1:
@@ -458,7 +460,7 @@ class Replica:
         self._save(origin, first, packed)
 
     def _save(self, origin: ReplicaId, first: int, packed: Sequence[bytes]) -> None:
-        """Add events to the next batch. Consecutive events of one origin become one run."""
+        """Add events to the next batch. Consecutive events of one origin are stored together."""
         if self._runs:
             run_origin, run_first, events = self._runs[-1]
             if run_origin == origin and run_first + len(events) == first:
@@ -493,8 +495,8 @@ class Replica:
         return context
 
     def shown_root(self) -> bytes | None:
-        """The root that belongs to `shown_context`. None while the state has events that are not
-        shown, or may differ from an intact replica with the same events."""
+        """The state checksum that belongs to `shown_context`. None while the state has local events
+        that are not on disk, or may differ from an intact replica with the same events."""
         is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
         return self.state.root() if is_shown and not self.is_incomplete else None
 
@@ -504,12 +506,14 @@ class Replica:
         return bool(self.saved_values[META_INCOMPLETE])
 
     def own_runs(self, first: int, last: int) -> list[Run]:
-        """Own durable events as runs that fit a frame each."""
+        """This node's durable events from ``first`` to ``last``, in batches that fit a frame
+        each."""
         assert last <= self.durable_seq
         return self.runs_of(self.id, first, last)
 
     def runs_of(self, origin: ReplicaId, first: int, last: int) -> list[Run]:
-        """Events of the log as runs that fit a frame each."""
+        """This origin's events in the log from ``first`` to ``last``, in batches that fit a frame
+        each."""
         runs = []
         while first <= last:
             run, _ = self.log.span(origin, first, last, RUN_BYTES_MAX)
@@ -644,13 +648,14 @@ class Replica:
         self._update_own_roster_row()
 
     def pending_recorded(self, number: int) -> None:
-        """Note that this pending stay has been minted again, in the current batch."""
+        """Take this stay off the list of stays that must be recorded again, because the current
+        batch has its new event."""
         del self.pending[number]
         self._pending_done.append(number)
 
     def closed_outside(self, context: CausalContext) -> set[Dot]:
-        """The dots covered by events that ``context`` lacks. The log must still hold those
-        events."""
+        """The dots of the records that were removed by events which ``context`` lacks. The log must
+        still hold those events."""
         closed: set[Dot] = set()
         for origin in self.state.context.replicas():
             for first, last in context.missing(self.state.context, origin):
@@ -667,11 +672,11 @@ class Replica:
 
     @property
     def has_minted(self) -> bool:
-        """Whether local events were minted since the last `take_minted`."""
+        """Whether local events were created since the last `take_minted`."""
         return bool(self._minted)
 
     def take_minted(self) -> list[Events]:
-        """The local events minted since the last call."""
+        """The local events created since the last call."""
         minted, self._minted = self._minted, []
         return minted
 

@@ -1,8 +1,9 @@
 """Expiry of request ids.
 
-A request id may arrive with the time of a slow clock, shortly before its origin restamps the event.
-A node that did not see that clock cannot tell, and the restamp brings no id of an ended stay back.
-So an id is kept for some time after its arrival, however old it looks.
+An id is kept for some time after its arrival, however old it looks. The reason is that its event
+may have been dated by a slow clock, which the receiving node cannot always tell. The origin soon
+records the event again with the right time. But if the stay has ended by then, that correction
+would not bring back an id that had expired.
 """
 
 from __future__ import annotations

@@ -1,13 +1,13 @@
 """Recovery from a damaged database.
 
 While the node runs, its memory is intact, and it saves its whole state again. After a start, the
-state may be incomplete (see `replica.salvage`). The node then serves lanes and sends its events as
-usual, and requests a repair from a *donor*: a member that had the record before the damage. Until
-the repair it serves snapshots only to empty nodes, because any other receiver would drop the
-records that are missing here.
+state may be incomplete (see `replica.salvage`). The node then serves its gates and sends its events
+as usual, and requests a repair from a *donor*: a member that had the replicated state before the
+damage. Until the repair it serves snapshots only to empty nodes, because any other receiver would
+drop the records that are missing here.
 
 If every donor is incomplete too, the node with the greatest name adds the records of all others to
-its own, and then repairs them. In the mode `strong`, the log in etcd is a donor too: see
+its own, and then repairs the other nodes. In the mode `strong`, the log in etcd is a donor too: see
 `replica.log_replay`.
 """
 
@@ -101,7 +101,8 @@ class DamageRepair:
         return [member for member in self._shared.peers_in_lot() if member.name in names]
 
     def tick(self, now: Now) -> None:
-        """Request a repair from the next reachable donor, if the state is incomplete."""
+        """Request a repair from the next reachable member that may have the lost records, if the
+        state is incomplete."""
         shared = self._shared
         if self._has_lost_all and shared.peers_in_lot():
             self._has_lost_all = False
@@ -130,7 +131,8 @@ class DamageRepair:
             self._repair = self._snapshots.receiving
 
     def _collector(self) -> str | None:
-        """The node that collects the records, if every donor is incomplete."""
+        """The node that collects the records of all others, if every member that could repair this
+        node has lost records too; otherwise None."""
         donors = self._donors()
         return max(donors | {self._shared.settings.name}) if donors <= self._incomplete else None
 
@@ -150,7 +152,8 @@ class DamageRepair:
         return False
 
     def on_abort(self, sender: Sender, abort: SnapshotAbort) -> None:
-        """Note a member that is incomplete too."""
+        """Remember that this member has lost records too, if that is why it has refused a
+        snapshot."""
         if abort.reason == INCOMPLETE:
             self._incomplete.add(sender.name)
 

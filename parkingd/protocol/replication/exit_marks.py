@@ -2,18 +2,21 @@
 
 A mark hides every earlier entry of its plate, however late that entry arrives: from a node that was
 away, a lot that was founded separately, a disk that was rolled back, or an import. So a mark is
-kept for `MARKS_MS`, and until every disk that is waited for has it and the earlier events from
-those disks have arrived here. Beyond `ABSENT_MARKS_MAX`, only the pinned marks wait for an absent
-member: see `replica.absences`. Under `count likely`, a mark also waits for `core.lot.horizon`.
+kept until all of these hold:
+  - It is older than `MARKS_MS`.
+  - The disk of every member has the mark, and the earlier events from those disks have arrived
+    here. Beyond `ABSENT_MARKS_MAX`, only the marks that an absent member may need wait for that
+    member: see `replica.absences`.
+  - Under `count likely`, the count no longer reads it: see `core.lot.horizon`.
 
-A mark is dropped only when it hides nothing. Any stay that it still hides is first closed by an
+A mark is dropped only when it hides nothing. Any stay that it still hides is first ended by an
 ordinary `Removal`, which reaches every node, so replicas never diverge because one collected
-earlier than another. The live node with the lowest replica id writes that event. Another node does
-so only if the first, which may not hold the hidden entry, has not.
+earlier than another. The live node with the lowest replica id writes that event. That node may lack
+the hidden entry, so the other nodes take their turns after a delay.
 
-A mark also closes the stays that retries of its requests recorded on other nodes. No request is
-retried after a day, so the mark is then *thinned* by the same rule: it loses its request ids, and
-with them much of its size.
+A mark also holds request ids, to hide the stays that retries recorded on other nodes. No request is
+retried after a day, so the mark is then *thinned*: it loses its request ids, and with them much of
+its size. Here too, a stay that would reappear is first removed.
 """
 
 from __future__ import annotations
@@ -69,8 +72,11 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
 
 
 def _retained_since_ms(shared: NodeContext, now: Now) -> int:
-    """The wall time since which all marks must be kept. A young lot accepts entries of any age, so
-    it keeps all marks. A lot that a fast clock has founded does not stay young."""
+    """The wall time since which all exit marks must be kept.
+
+    A lot that is younger than `MARKS_MS` accepts entries of any age, so it keeps all marks. That
+    does not apply if a fast clock has dated its founding far in the future.
+    """
     lot = shared.lot
     before_ms = shared.clock.confirmed_ms(now) - MARKS_MS
     latest_ms = shared.clock.cluster_time_ms(now) + MARKS_MS
@@ -84,14 +90,14 @@ def _expired_before_ms(shared: NodeContext, now: Now) -> int:
 
 
 def _needed_since(shared: NodeContext) -> HybridTime:
-    """The time of the first mark that the count may read: see `core.lot.horizon`."""
+    """The time of the first exit mark that the count may read: see `core.lot.horizon`."""
     metadata = shared.replica.state.metadata
     horizon = horizon_of(metadata) if metadata.is_likely else None
     return HYBRID_MAX if horizon is None else horizon.time + 1
 
 
 class ExitMarks:
-    """Thins and drops the expired exit marks of one node."""
+    """Shrinks the old exit marks (tombstones) of one node, and drops the expired ones."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
@@ -102,8 +108,8 @@ class ExitMarks:
         """By origin: the seq up to which `_drop_unpinned` has looked at all marks."""
 
     def tick(self, now: Now) -> int:
-        """Thin the marks that are a day old, and drop the expired ones. Returns the number dropped.
-        Call this once a second."""
+        """Remove the request ids from exit marks that are a day old, and drop the expired marks.
+        Returns the number dropped. Call this once a second."""
         absent_ms = self._note_absences(now)
         if not self._shared.replica.state.stays.mark_count:
             return 0
@@ -173,7 +179,8 @@ class ExitMarks:
         return dropped
 
     def _hides_nothing(self, mark: Mark, before_ms: int, now: Now) -> bool:
-        """Whether the mark no longer hides any stay. On this node's turn, close those it hides."""
+        """Whether this exit mark no longer hides any stay. Stays that it still hides are removed
+        first, if it is this node's turn to do so."""
         hidden = hidden_by(self._shared.replica.state.stays, mark)
         return not hidden or self._close(hidden, before_ms - physical_ms(marked_at(mark)), now)
 
@@ -195,13 +202,15 @@ class ExitMarks:
                 self._thinned[origin] = mark[SEQ]
 
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
-        """Whether the oldest unthinned mark of this origin is old enough to be thinned."""
+        """Whether this origin's oldest exit mark that still has its request ids is old enough to
+        lose them."""
         after = self._thinned.get(origin, 0)
         first = marks_of_origin(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(marked_at(first[0])) <= before_ms
 
     def _is_thin(self, mark: Mark, overdue_ms: int, now: Now) -> bool:
-        """Thin the mark unless a stay depends on its request ids. Returns whether it is thin."""
+        """Remove the request ids from this exit mark, unless they are still needed to hide a stay.
+        Returns False if the caller must try again later."""
         thin = thinned(mark)
         if is_of_removal(mark) or mark == thin:
             return True
@@ -218,7 +227,8 @@ class ExitMarks:
         return True
 
     def _close(self, hidden: dict[str, list[Dot]], overdue_ms: int, now: Now) -> bool:
-        """Remove these stays if it is this node's turn. Returns whether they were removed."""
+        """Remove these stays if it is this node's turn: a node waits `TURN_MS` for each member with
+        a lower replica id. Returns whether the stays were removed."""
         shared = self._shared
         own = shared.replica_id
         before_us = sum(1 for member in shared.peers_in_lot() if member.replica < own)

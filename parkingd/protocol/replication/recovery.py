@@ -1,15 +1,16 @@
 """Recovery of records that replication cannot deliver: they are recorded again as new events.
 
 Replication identifies an event by its dot. That fails for the records of a node that may not join
-(`identity.handover`), and when two machines have used one replica id, so that a repair replaces
-one history with the other (`snapshots`). Such records are compared by content instead. A record
-that is missing here is minted again with its time and its request id, so a car counts once even if
-its first record arrives later, and an exit that followed it still ends it.
+(`identity.handover`), and when two machines have used one replica id, so that a repair replaces one
+history with the other (`snapshots`). Such records are compared by content instead. A record that is
+missing here is recorded again with its time and its request id, so a car counts once even if its
+first record arrives later, and a later exit still ends its stay.
 
 A future time is corrected by the error of the sender's clock, if that gives a recent time.
-Otherwise the record gets the latest time that it can have: the start of a sender that found it on
-its disk, or else the current time. An exit also stays before a later visit of its car. If the
-clock of this node turns out to be the wrong one, the record gets its own time back.
+Otherwise the record gets the latest time that it can have: the time at which the sender started, if
+the sender loaded the record from disk, or else the current time. An exit also stays before a later
+visit of its car. If the clock of this node turns out to be the wrong one, the record gets its own
+time back.
 """
 
 from __future__ import annotations
@@ -69,8 +70,8 @@ from parkingd.protocol.values import removals
 
 
 def exits_first(records: Iterable[Record]) -> list[Record]:
-    """Sort the marks before the other records, so that `record_again` skips a stay which a mark
-    hides."""
+    """Sort the exit marks before the other records, so that `record_again` skips a stay which a
+    mark hides."""
     return sorted(records, key=lambda record: len(record) != MARK_FIELDS)
 
 
@@ -84,10 +85,13 @@ def record_again(
     ahead_ms: int = 0,
     age_ms: int = 0,
 ) -> None:
-    """Mint the records that are missing here, and the events that are not outdated here. The node
-    must be allowed to mint. ``source`` names the node that had them, for the journal.
-    ``ahead_ms``: how far the clock of that node is ahead. ``age_ms``: the records are at least this
-    old."""
+    """Create new local events for the ``records`` that are missing here, and for the ``events``
+    that are not outdated here. The node must be allowed to create events.
+
+    - ``source`` names the node that had the records, for the journal.
+    - ``ahead_ms``: how far the clock of that node is ahead.
+    - ``age_ms``: the records are at least this old.
+    """
     replica, state = shared.replica, shared.replica.state
     now_ms = shared.event_time_ms(now)
     count = 0
@@ -120,7 +124,7 @@ def record_again(
 
 def remove_returned(shared: NodeContext, now: Now) -> None:
     """Remove again the list entries that a repair or a handover has brought back. The node must be
-    allowed to mint."""
+    allowed to create events."""
     for dot, entry in list(shared.replica.state.plate_list.returned.items()):
         shared.replica.mint(Listing(entry[PLATE], ACCESS_NONE, (dot,)), shared.event_time_ms(now))
 
@@ -128,10 +132,12 @@ def remove_returned(shared: NodeContext, now: Now) -> None:
 def displaced(
     dropped: Iterable[Record], sent: Mapping[Dot, Record], *, is_outvoted: bool
 ) -> list[Record]:
-    """Of the records that a repair has dropped, those that may be acknowledged events.
+    """Select the records that a repair has dropped and that must be recorded again, because they
+    may have been acknowledged to a client.
 
-    A record that resembles the sender's record with the same dot is a damaged copy of it. Without
-    a majority it is not known which of two plates is the damaged one, so both stay as cars.
+    A stay that resembles the sender's stay with the same dot is only a damaged copy, and is left
+    out. The exception: the plates differ, and no majority has outvoted this node. Either plate may
+    then be the damaged one, so both are kept as cars.
     """
     kept: list[Record] = []
     for record in dropped:
@@ -152,8 +158,11 @@ def displaced(
 def _estimated_time(
     state: LotState, record: Record, corrected: HybridTime, now_ms: int, age_ms: int
 ) -> HybridTime | None:
-    """The time for a record from the future; None: now. ``corrected`` is its time without the
-    error of the sender's clock, which need not be the clock that stamped it."""
+    """Estimate the true time of a record that is dated in the future; None means now.
+
+    ``corrected`` is the record's time minus the error of the sender's clock. That may still be
+    wrong, because another clock may have dated the record.
+    """
     is_recent = max(0, now_ms - MARKS_MS) < physical_ms(corrected) <= now_ms
     times = [corrected] if is_recent else []
     if 0 < age_ms < now_ms:
@@ -223,15 +232,16 @@ def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correctio
 
 
 def _has_cause(state: LotState, plate: str, cause: bytes) -> bool:
-    """Whether a stay of this plate has this cause, or a mark of this plate has closed it."""
+    """Whether a stay of this plate has this cause (request id), or an exit mark of this plate names
+    it as ended."""
     stays = state.stays
     is_closed = any(cause in mark[CAUSES] for mark in stays.marks_of(plate))
     return is_closed or cause in map(stay_cause, stays.stays_of(plate))
 
 
 def _was_restamped(state: LotState, mark: Mark) -> bool:
-    """Whether this node has had this exit, and now has it or a later one under another dot. The
-    time of the mark may then be that of a wrong clock."""
+    """Whether this node once applied the exit of ``mark``, and now has the same or a later exit
+    under another dot. The time in ``mark`` may then come from a wrong clock."""
     _, _, _, plate, _, request, causes, _, _ = mark
     if not state.context.contains(*dot_of(mark)):
         return False
@@ -273,7 +283,8 @@ def _listing(state: LotState, entry: Listed) -> Listing | None:
 
 
 def _body_of(state: LotState, event: Event) -> Body | None:
-    """The body that repeats an event which leaves no record; None if a later one outdates it."""
+    """The body with which to record this setting, gate claim or list removal again; None for any
+    other event, or if a later event has superseded this one."""
     match event.body:
         case Setting() as body if state.metadata.latest_time(body) <= event.time:
             return body

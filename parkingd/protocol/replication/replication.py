@@ -1,8 +1,9 @@
 """Delta replication: push with gap repair, and push-pull anti-entropy.
 
 Each origin publishes its own events in order, as soon as they are durable, and its heartbeats carry
-its head (docs/internals/replication.md#replication). A node that detects a gap in an origin's
-events requests them after 20-50 ms: from the origin if it is alive, otherwise from any member.
+its *head*, the seq of its latest event (docs/internals/replication.md#replication). A node that
+detects a gap in an origin's events requests them after 20-50 ms: from the origin if it is alive,
+otherwise from any member.
 
 Every two seconds a node runs an anti-entropy exchange with one random member. Its `Pull` carries
 its causal context. The `PullReply` carries the missing events and the member's context. The node
@@ -70,7 +71,7 @@ def _run_bytes(reply: PullReply) -> int:
 
 
 class Gap:
-    """The known head of an origin whose events are missing, and when to request them."""
+    """The highest known seq of an origin whose events are missing, and when to request them."""
 
     __slots__ = ("due_ms", "head", "tries")
 
@@ -169,10 +170,14 @@ class Replication:
             self.take(run, self._path_of(run, member, sender), now)
 
     def _path_of(self, run: Run, member: Member, sender: Sender) -> DeliveryPath:
-        """Why the member has sent this run. A delta does not say so, but its link and content do.
+        """How these events were delivered: by push, gap repair or anti-entropy.
 
-        A member whose publications cannot be subscribed to sends copies of them. They have events
-        that are newer than its last exchange.
+        The message does not say, so the path is inferred from its connection and content:
+          - Push: the events came through the subscription to the member.
+          - Gap repair: they answer this node's request for missing events.
+          - Push, too: they are the member's own or agreed events, and newer than its last reported
+            context. A member sends its pushes directly if this node cannot subscribe to it.
+          - Anti-entropy: all others.
         """
         if sender.link is None:
             return DeliveryPath.PUSH
@@ -212,7 +217,8 @@ class Replication:
     # --- gaps ----------------------------------------------------------------------------
 
     def heard_head(self, origin: ReplicaId, head: int, now: Now) -> bool:
-        """Handle the head that a heartbeat announces. Returns True if events are missing here."""
+        """Handle a heartbeat that announces ``head``, the origin's latest seq. If events are
+        missing here, schedule a request for them and return True."""
         if head <= self._shared.replica.state.context.vector.get(origin, 0) or self.is_paused:
             return False
         self._detect_gap(origin, head, now)
@@ -448,9 +454,11 @@ class Replication:
         self._listener.on_roots_compared(member, now, are_equal=are_equal)
 
     def _note_held(self, sender: Sender, report: ContextReport) -> None:
-        """Keep the member's report, and record how many of this node's events it holds. For that
-        only a report with a root counts, because only then does it include all of the member's own
-        events."""
+        """Keep the member's report, and record how many of this node's events the member holds.
+
+        That number is taken only from a report with a root (state checksum), because only such a
+        report includes all of the member's own events.
+        """
         member = self._shared.members.get(sender.name)
         theirs = report.context
         if member is None:

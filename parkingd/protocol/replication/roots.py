@@ -20,7 +20,7 @@ Conclusion: TypeAlias = Callable[[list[str], bool], None]
 
 @dataclass(slots=True)
 class Round:
-    """One root query to all members, and their responses."""
+    """One query to all members for their roots (state checksums), and their responses."""
 
     deadline_ms: int
     waiting: set[str]
@@ -30,7 +30,7 @@ class Round:
 
 
 class Roots:
-    """Runs rounds of root queries."""
+    """Asks all members for their roots (state checksums), and collects the responses."""
 
     def __init__(
         self, shared: NodeContext, states: Callable[[Now], dict[str, MemberState]]
@@ -42,13 +42,17 @@ class Roots:
         """The rounds that have not ended, by nonce; read only."""
 
     def ask(self, handle: int, now: Now) -> None:
-        """Run `digest`: reply with the nodes grouped by root, when all respond or time runs out."""
+        """Run `digest`: reply with the nodes grouped by state checksum, when all respond or time
+        runs out."""
         self._start(lambda done: self._reply(handle, done), now)
 
     def vote(self, conclude: Conclusion, now: Now) -> None:
-        """Query all members for their roots, and let the nodes with this node's context vote. The
-        nodes with the winning root vote on the list of known plates in the same way. ``conclude``
-        is not called if the members that did not vote could break a tie."""
+        """Hold a majority vote on the state checksum, and pass the result to ``conclude``.
+
+        All members are asked, but only the nodes with this node's causal context vote. The winners
+        then vote on the checksum of the list of known plates. ``conclude`` is not called if the
+        members that did not vote could break a tie.
+        """
         if not self.rounds:
             self._start(lambda done: self._tally(done, conclude), now)
 
@@ -65,7 +69,8 @@ class Roots:
             shared.outbox.send(member.link, RootQuery(nonce))
 
     def receive_query(self, sender: Sender, query: RootQuery) -> None:
-        """Answer a root query with the root of the events that are on disk."""
+        """Answer with this node's root (state checksum), if that covers only events that are on
+        disk: see `Replica.shown_root`."""
         root = self._shared.replica.shown_root()
         if sender.link is not None and root is not None:
             listed = self._shared.replica.state.list_checksum()
@@ -73,7 +78,7 @@ class Roots:
             self._shared.outbox.send(sender.link, answer)
 
     def receive_answer(self, sender: Sender, answer: RootAnswer) -> None:
-        """Record a member's root."""
+        """Record a member's root (state checksum)."""
         asked = self.rounds.get(answer.nonce)
         if asked is not None and sender.name in asked.waiting:
             asked.waiting.discard(sender.name)

@@ -1,10 +1,10 @@
 """The sending side of a snapshot transfer, with credit-based flow control.
 
 The sender freezes its state on request (docs/internals/replication.md#snapshots). Records are
-immutable tuples, so a consistent cut is just a list. As soon as the events minted before the freeze
-are on disk, it sends a header (the frozen context with its intervals, early removals, the highest
-hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. Metadata that
-does not fit into the header travels in the first chunks. `snapshots` is the receiving side.
+immutable tuples, so a consistent cut is just a list. As soon as the events created before the
+freeze are on disk, it sends a header (the frozen context with its intervals, early removals, the
+highest hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. Metadata
+that does not fit into the header travels in the first chunks. `snapshots` is the receiving side.
 """
 
 from __future__ import annotations

@@ -142,7 +142,7 @@ class Snapshots:
 
     @property
     def is_joining(self) -> bool:
-        """Whether a snapshot is being joined, so that no event may be minted or applied."""
+        """Whether a snapshot is being joined, so that no event may be created or applied."""
         receiving = self.receiving
         return receiving is not None and (receiving.streams or receiving.slices is not None)
 
@@ -385,7 +385,8 @@ class Snapshots:
                 yield records
 
     def recover(self, now: Now) -> None:
-        """Record again what only this node had before a repair, also its list removals."""
+        """Create new events for what only this node had before a repair. That includes its removals
+        from the list of known plates."""
         if (self._displaced or self._unshared) and self._may_mint(now):
             records = exits_first(self._displaced)
             name = self._shared.settings.name

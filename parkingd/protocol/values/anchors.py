@@ -1,20 +1,21 @@
-"""Anchors keep the occupancy of the past from drifting away from the record.
+"""Anchors keep the reported occupancy of earlier times consistent with the cars inside now.
 
-A report computes the occupancy backwards from the cars that are inside now, so one wrong verdict
-would shift every earlier peak. A node therefore compares the cars inside with the sum of the
-counted changes. Their difference, the *drift*, is equal on all nodes that have the lines of their
-record, and a late line leaves it unchanged. When it changes, the node stores it as the anchor of
-the current quarter. A reader adds the change between two anchors to the quarter of the second.
+A report computes the occupancy backwards from the cars that are inside now, so one miscounted
+journal line would shift every earlier peak. A node therefore computes the *drift*: the cars inside
+minus the sum of the counted changes. The drift is equal on all nodes that have the journal lines of
+all their events, and a late line leaves it unchanged. When the drift changes, the node stores it as
+the *anchor* of the current quarter-hour. A reader adds the difference between two anchors to the
+quarter-hour of the second.
 
 An anchor is an absolute value. So two nodes that find the same error correct it once, and the next
 anchor undoes a wrong one.
 
-Under `count likely` the drift changes all day, because stays stop counting without a line. The
-anchor then also says how much of the change came before the peak of its quarter.
+Under `count likely` the drift changes all day, because stays stop counting without a journal line.
+The anchor then also says how much of the change came before the peak of its quarter-hour.
 
-Counts expire, so the start of the sum moves once in an epoch, and that changes the drift. An anchor
-therefore has one drift for each of the next epochs as well. A later anchor is compared with the
-drift that has the same start as its own.
+Counts expire, so the start of the sum moves once in an *epoch* (32 days), and that changes the
+drift. An anchor therefore has one drift for each of the next epochs as well. Two anchors are
+compared by the drifts whose sums have the same start.
 """
 
 from __future__ import annotations
@@ -58,30 +59,32 @@ class AnchorFields(NamedTuple):
 
 
 def sum_start(quarter: int) -> int:
-    """The first quarter of the sum for an anchor of this quarter."""
+    """The quarter-hour from which an anchor of ``quarter`` adds up the changes in occupancy."""
     return (quarter // EPOCH_QUARTERS - EPOCHS_SUMMED) * EPOCH_QUARTERS
 
 
 def epochs_between(earlier: int, later: int) -> int:
-    """How often the start of the sum moves between these two quarters."""
+    """The number of epoch boundaries between these two quarter-hours. The start of an anchor's sum
+    moves at each boundary."""
     return later // EPOCH_QUARTERS - earlier // EPOCH_QUARTERS
 
 
 def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
-    """The drift for this epoch and for the next ones. ``changes`` has the net change in occupancy
-    of each epoch in the sum."""
+    """The drift (the cars inside minus the sum of the counted changes) for this epoch and for the
+    next ones. ``changes`` has the net change in occupancy of each epoch in the sum."""
     return tuple(accumulate(changes[:-1], initial=inside - sum(changes)))
 
 
 def drifts_in(anchor: Anchor) -> tuple[int, ...]:
-    """The drifts that this anchor has stored, beginning with that of its own epoch."""
+    """The drifts (the cars inside minus the counted changes) that this anchor has stored, beginning
+    with that of its own epoch."""
     fields = AnchorFields.of(anchor)
     return fields.drift, *fields.later_drifts
 
 
 def before_peak(anchor: Anchor, correction: int) -> int:
-    """The part of this anchor's correction that applies to the peak of its quarter. It is clamped,
-    because a node that has just started or caught up has not seen the true peak."""
+    """The part of this anchor's correction that applies to the peak occupancy of its quarter-hour.
+    It is clamped, because a node that has just started or caught up has not seen the true peak."""
     excess = AnchorFields.of(anchor).peak_excess
     if not excess:
         return 0
@@ -90,12 +93,13 @@ def before_peak(anchor: Anchor, correction: int) -> int:
 
 
 def horizon(quarter: int) -> int:
-    """The last quarter whose anchor can be compared with one of this quarter."""
+    """The last quarter-hour whose anchor can be compared with an anchor of ``quarter``."""
     return (quarter // EPOCH_QUARTERS + EPOCHS_SUMMED + 1) * EPOCH_QUARTERS - 1
 
 
 def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:
-    """Quarter -> the change in occupancy that its lines lack. ``anchors``: ascending by quarter."""
+    """Quarter-hour -> the change in occupancy that its journal lines fail to show. ``anchors`` must
+    ascend by quarter-hour."""
     changes = {}
     for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors):
         expected_drifts = drifts_in(earlier)

@@ -65,8 +65,8 @@ class MovedLines(NamedTuple):
     Searches and counts use the corrected times. A line that was already published is always
     returned with its original time, because readers recognise a journal by its lines.
 
-    Lines for events of other nodes keep the times that those nodes assigned. So does the line of an
-    own event whose time an import or a client gave, as that event does.
+    Lines for events of other nodes keep the times that those nodes assigned. If an import or a
+    client gave the time of a local event, the event and its line keep that time too.
     """
 
     first: int
@@ -125,9 +125,11 @@ class ErasedLines(NamedTuple):
         return bare != plate and at_ms <= _cut_off(cut_offs, bare)
 
     def without(self, line: Occurrence) -> Occurrence:
-        """The line without these plates; the same object if it has none.
+        """The journal line without the erased plates; the same object if it has none.
 
-        A second plate is also erased by the time before a repair, as it is from the line's event.
+        The details may hold a second plate, such as the plate before a correction. If the line's
+        time was corrected, the earlier of its two times decides about that plate, as it does for
+        the line's event.
         """
         if line.seq > self.upto:
             return line

@@ -1,8 +1,9 @@
 """The values of the shared past, and the queries that a store answers about it.
 
-A *shared line* is a journal line that reports an event, or a denial. Outside the store it is an
-`Occurrence` with ``seq`` 0, identified by ``replica`` and ``event``. A denial has no dot, so its
-``event`` is the negated seq that it has at its origin.
+The *shared past* is the combined journal of all nodes, with its counts. A *shared line* is a
+journal line that reports an event, or a denial. Outside the store it is an `Occurrence` with
+``seq`` 0, identified by ``replica`` and ``event``. A denial has no dot, so its ``event`` is the
+negated seq that it has at its origin.
 
 Time is divided into quarters of an hour, numbered since 1970. Two nodes compare one digest for each
 quarter, then one for each group of its lines, and copy the groups that differ.
@@ -49,7 +50,7 @@ class Census(NamedTuple):
 
 
 class QuarterCounts(NamedTuple):
-    """The counts of one quarter. They contain no plate, and outlive its lines."""
+    """The counts of one quarter-hour. They contain no plate, and outlive its journal lines."""
 
     lines: int = 0
     """The number of shared lines, including repeats."""
@@ -66,21 +67,22 @@ class QuarterCounts(NamedTuple):
 
 
 class ListChanges(NamedTuple):
-    """Asks for the quarters that changed after this change number; 0: for all."""
+    """Asks for the quarter-hours of the journal that changed after this change number; 0: for
+    all."""
 
     after: int
 
 
 class Changes(NamedTuple):
-    """The quarters that have changed up to the change number ``upto``, in answer to `ListChanges`.
-    If there are `SUMMARIES_MAX` of them, more may follow."""
+    """The quarter-hours that have changed up to the change number ``upto``, in answer to
+    `ListChanges`. If there are `SUMMARIES_MAX` of them, more may follow."""
 
     upto: int
     quarters: tuple[Summary, ...]
 
 
 class Compare(NamedTuple):
-    """Asks which of another node's quarters differ here."""
+    """Asks which quarter-hours of the journal have another digest here than at another node."""
 
     quarters: tuple[Summary, ...]
     oldest_ms: int
@@ -88,7 +90,7 @@ class Compare(NamedTuple):
 
 
 class Want(NamedTuple):
-    """A request for one quarter that differs between two nodes."""
+    """A request for one quarter-hour of the journal that differs between two nodes."""
 
     quarter: int
     groups: tuple[Group, ...] | None
@@ -98,7 +100,7 @@ class Want(NamedTuple):
 
 
 class Wants(NamedTuple):
-    """The quarters that differ here, oldest first, in answer to `Compare`."""
+    """The quarter-hours of the journal that differ here, oldest first, in answer to `Compare`."""
 
     wants: tuple[Want, ...]
 
@@ -111,7 +113,8 @@ class ReadPage(NamedTuple):
 
 
 class Part(NamedTuple):
-    """The counts of a quarter, and lines of its groups that differ."""
+    """The counts of one quarter-hour, and journal lines of those groups whose digests differ
+    between the two nodes. A group is the events, or the denials, of one origin."""
 
     quarter: int
     counts: QuarterCounts
@@ -121,15 +124,16 @@ class Part(NamedTuple):
 
 
 class Page(NamedTuple):
-    """The answer to `ReadPage`: one part for each of the first wants. Only the last part may be
-    incomplete."""
+    """The answer to `ReadPage`: one `Part` for each of the first requested quarter-hours. Only the
+    last part may be incomplete."""
 
     parts: tuple[Part, ...]
 
 
 class TakePage(NamedTuple):
-    """Stores another node's page. Every event that this node had applied must have been submitted
-    to the store before, or the event would get a second line."""
+    """Asks the store to save a page of another node's journal lines and counts. Every event that
+    this node had applied must have been submitted to the store before, or the event would get a
+    second line."""
 
     parts: tuple[Part, ...]
     oldest_ms: int
@@ -149,7 +153,8 @@ PastKey: TypeAlias = tuple[int, ReplicaId, int]
 
 
 class ReadPast(NamedTuple):
-    """Asks for shared lines, own ones and copies, without repeats."""
+    """Asks for lines of the combined journal of all nodes. A request that was recorded twice
+    appears once."""
 
     filter: LineFilter
     limit: int
@@ -187,7 +192,7 @@ class ReadLatest(NamedTuple):
 
 
 class GateTraffic(NamedTuple):
-    """The cars that passed one gate in one quarter."""
+    """The cars that passed one gate in one quarter-hour."""
 
     quarter: int
     gate: int

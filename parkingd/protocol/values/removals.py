@@ -1,9 +1,10 @@
 """The meanings of a `Removal`, each with its constructor, and the readers that recognise them.
 
-The event has three independent effects: it ends the stays in ``covers``, closes the requests in
-``causes`` on every node, and remembers the id in ``request``. No field says why. So some meanings
-show only in the event that the same node has minted just before or after the removal. A caller must
-mint such a pair without another event in between.
+The event has three independent effects: it ends the stays in ``covers``, *closes* the requests in
+``causes`` (ends the stays that any node has recorded for them), and remembers the id in
+``request``. No field says why. So some meanings show only in the event that the same node has
+created just before or after the removal. A caller must create such a pair without another event in
+between.
 """
 
 from __future__ import annotations
@@ -46,7 +47,8 @@ def by_operator(
 
 
 def expiry(plate: str, dot: Dot) -> Removal:
-    """Ends a stay that has long been probably gone. Its request is too old to be retried."""
+    """The removal of a stay whose car has long been presumed gone. It names no request id, because
+    the stay's request is too old to be retried."""
     return Removal(plate, None, (dot,), (), "probably gone")
 
 
@@ -57,12 +59,14 @@ def settlement(
     causes: tuple[bytes, ...] = (),
     reason: str = "",
 ) -> Removal:
-    """Settles an unmatched exit, and ends the stays that its car had under this plate."""
+    """The removal that marks an unmatched exit as resolved, and ends the stays that its car had
+    under this plate."""
     return Removal(plate, settling_request(exit_request), dots, causes, reason)
 
 
 def discard(plate: str, dots: tuple[Dot, ...]) -> Removal:
-    """Ends exactly these stays. Their requests stay open, so a retry elsewhere still counts."""
+    """The removal of exactly these stays. It names no request id, so a stay that a retry has
+    recorded on another node still counts."""
     return Removal(plate, None, dots)
 
 
@@ -94,7 +98,8 @@ def exit_withdrawal(
 
 
 def advance_withdrawal(plate: str, request: bytes, leg: bytes) -> Removal:
-    """Closes a leg that a delayed message may still record, because its car has backed out."""
+    """The removal that cancels an entry or exit in advance, because its car has backed out. ``leg``
+    is the request id under which a delayed message may still record that entry or exit."""
     return Removal(plate, request, (), (leg,))
 
 
@@ -107,23 +112,27 @@ def remembered_id(plate: str, request: bytes) -> Removal:
 
 
 def second_entry_reading(plate: str, request: bytes, successor: bytes | None = None) -> Removal:
-    """Remembers a request that has read an entering car again, and closes it, because another node
-    may have recorded it as an entry."""
+    """The removal for a request that is only a second camera reading of an entering car. It makes
+    every node remember the request id. It also ends any stay of that request, because another node
+    may have recorded the reading as an entry."""
     return Removal(plate, request, (), merged_into(successor, (request,)))
 
 
 def remembered_revision(revision: int, request: bytes) -> Removal:
-    """Remembers the revision of a passage's message, in the place of a plate: see `revision_of`."""
+    """The removal that makes every node remember the revision number of a camera's message. The
+    number is stored in the field ``plate``: see `revision_of`."""
     return Removal(str(revision), request)
 
 
 def visit_note(plate: str, ended: Sequence[Stay]) -> Removal:
-    """Gives the unmatched exit of this plate the start of its stay: see `core.count.notes`."""
+    """The removal that tells the count when the ``ended`` stays began, so that the unmatched exit
+    of this plate counts as their end: see `core.count.notes`."""
     return Removal(plate, None, (), (since_note(ended),))
 
 
 def left_earlier_note(plate: str, ended: Sequence[Stay]) -> Removal:
-    """Says that the exit of these stays belongs to a later visit: see `core.count.notes`."""
+    """The removal that tells the count that the car of these stays had left earlier, under a
+    similar plate. The exit that ended them belongs to a later visit: see `core.count.notes`."""
     return Removal(plate, None, (), (LEFT_EARLIER_NOTE, since_note(ended)))
 
 
@@ -133,15 +142,16 @@ def fence() -> Removal:
 
 
 def merged_into(successor: bytes | None, requests: Sequence[bytes]) -> tuple[bytes, ...]:
-    """The causes for a removal that merges these requests into ``successor``, which is None if it
-    has no request id."""
+    """The field ``causes`` of a removal that merges these requests into ``successor``, which is
+    None if it has no request id."""
     if successor is None or not requests:
         return tuple(requests)
     return *requests[: CAUSES_MAX - 1], successor_note(successor)
 
 
 def successor_note(successor: bytes) -> bytes:
-    """The note by which a merge names this request: see `NOTE_PREFIX`."""
+    """The value in ``causes`` by which a removal says that it has merged stays into the stay of
+    this request: see `NOTE_PREFIX`."""
     size = REQUEST_ID_BYTES - len(NOTE_PREFIX)
     return NOTE_PREFIX + blake2b(successor, digest_size=size).digest()
 
@@ -150,21 +160,21 @@ def successor_note(successor: bytes) -> bytes:
 
 
 def note_of(mark: Mark) -> bytes | None:
-    """The last cause of this removal if it is a note, else None. A merge has its `successor_note`
-    there."""
+    """The last of this removal's ``causes`` if that is a note (encoded information) and not a
+    request id; else None. A removal that merges stays has its `successor_note` there."""
     last = mark[CAUSES][-1]
     return last if last.startswith(NOTE_PREFIX) else None
 
 
 def replacing_entry(mark: Mark) -> Dot:
-    """The dot of the event just before this merge. If an entry has replaced the stays that the
-    merge closes, this is its dot."""
+    """The dot of the event just before the `merge` removal that left this mark. If a new entry has
+    replaced the merged stays, the result is the dot of that entry."""
     return mark[ORIGIN], mark[SEQ] - 1
 
 
 def is_exit_recorded_again(mark: Mark, reading: RequestEffect) -> bool:
-    """Whether this second reading has recorded the exit again. The exit is then the event after
-    the reading's `remembered_id`."""
+    """Whether the exit of ``mark`` was recorded again because of this second camera reading. If so,
+    the exit is the event just after the reading's `remembered_id`."""
     return effect_dot(reading) == (mark[ORIGIN], mark[SEQ] - 1)
 
 

@@ -77,8 +77,8 @@ class DailyBackups:
     def poll(self, now: Now, lot: str | None, *, is_whole: bool) -> tuple[NodeWarning, ...]:
         """Begin a backup if one is due, and return the warnings. Does not block.
 
-        ``is_whole``: the node has its whole record. A copy of an incomplete record must not
-        displace older backups.
+        ``is_whole``: the node has the whole replicated state. A copy of an incomplete state must
+        not displace older backups.
         """
         if is_whole and not self._was_whole:
             self._next_ms = now.mono_ms
@@ -124,7 +124,8 @@ class DailyBackups:
         remove_staged(self._staged)
 
     def _crowds_database(self) -> bool:
-        """Whether backups in the data directory take room that the record or the next one needs."""
+        """Whether backups in the data directory take room that the database or the next backup
+        needs."""
         return self.folder.is_relative_to(self._database.parent) and (
             shutil.disk_usage(self.folder).free < 2 * (self._database.stat().st_size + SPARE_BYTES)
         )

@@ -61,8 +61,11 @@ def mark_repaired(path: Path) -> None:
 
 
 def erase_in_steps(database: Database) -> Iterator[Path | None]:
-    """Delete the marked databases that hold no record which this database has not seen. Yields each
-    deleted path, and None between steps. Raises sqlite3.Error too."""
+    """Delete the old databases that were set aside and may hold an erased plate. A file is kept if
+    it holds a record that ``database`` has not seen.
+
+    Yields each deleted path, and None between steps. Raises sqlite3.Error too.
+    """
     unrepaired = _marked(database.path, _UNREPAIRED)
     for file in _marked(database.path, _NOT_ERASED):
         is_kept = file.match(_REVIEW_FILES) or file in unrepaired
@@ -102,7 +105,8 @@ def _marker_of(file: Path, suffix: str) -> Path:
 
 
 def _marked(path: Path, suffix: str) -> list[Path]:
-    """The marked files. What is left of one that an operator has deleted is removed."""
+    """The files that have a marker file with this suffix. If an operator has deleted such a file,
+    its markers and side files are removed."""
     files = []
     for marker in sorted(path.parent.glob(f"*{suffix}")):
         file = marker.with_name(marker.name.removesuffix(suffix))

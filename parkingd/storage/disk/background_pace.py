@@ -1,4 +1,4 @@
-"""Throttles the work on the history for which no client waits, such as counting new lines.
+"""Throttles the work for which no client waits, such as counting journal lines.
 
 Counting a line costs more than importing it, and competes with the event loop for the GIL. So
 background work yields to a burst of new lines, and a long job rests between its transactions.

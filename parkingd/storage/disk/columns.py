@@ -1,4 +1,4 @@
-"""The encoding of replica ids and of runs of events in database columns."""
+"""The encoding of replica ids and of consecutive events in database columns."""
 
 from __future__ import annotations
 

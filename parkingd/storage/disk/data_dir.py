@@ -331,8 +331,8 @@ class DataDir:
 
 
 def check_data_dir(path: Path, *, cluster: str, name: str) -> None:
-    """Raise the ConfigError that `DataDir.open` would raise, except for a lock that is held.
-    Changes nothing."""
+    """Check a data directory without changing it: raise the ConfigError that `DataDir.open` would
+    raise. The lock is not tried, so a directory that a running daemon holds passes the check."""
     try:
         require_writable_directory(path)
         if not path.exists():

@@ -1,10 +1,16 @@
-"""Stores the lines and counts of other nodes.
+"""Stores the journal lines and counts of other nodes.
 
-A copy arrives with the verdict that its sender has given it. Judging it again costs as much as all
-other work on it, so a node that fills its journal skips that if the line's quarter was empty and
-its own journal lacks the plate. A verdict that is wrong all the same differs from that of a node
-which has recorded the car, and is judged again when the two compare it. A pushed line has neither
-a verdict nor counts, and is always judged. So is a denial, which only its own node may have.
+A *copy* is another node's journal line. Its *verdict* says what the line adds to the counts, and to
+*judge* a line is to compute its verdict (see `verdicts`).
+
+A copy arrives with its sender's verdict. Judging it again would double the work. So a node that
+fills its journal keeps that verdict if it had no line in the same quarter-hour, and its own lines
+lack the plate. If the verdict is wrong all the same, it differs from the verdict of a node that has
+recorded the car. The line is then judged again when the two nodes compare their journals.
+
+Two kinds of copies are always judged:
+  - A line that its node has pushed, because it comes with neither a verdict nor counts.
+  - A denial, because it may exist only on the node that wrote it.
 """
 
 from __future__ import annotations
@@ -36,7 +42,8 @@ _PLATE_BUCKETS: Final = 1 << 17
 
 
 class _OwnPlates:
-    """The plates of a young journal's own lines, as a Bloom filter with one hash."""
+    """The plates in this node's own journal lines, as a Bloom filter with one hash. The filter is
+    kept only up to `YOUNG_LINES_MAX` lines."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
@@ -56,15 +63,15 @@ class _OwnPlates:
         self._seq = last
 
     def may_affect(self, line: Line) -> bool:
-        """Whether the verdict of this copy may depend on a line of this node, or the other way
-        round. The answer False is certain."""
+        """Whether this journal line of another node and a line of this node may affect how the
+        other is counted. The answer False is certain."""
         if self._buckets is None or line.type in ("corrected", DENIED):
             return True
         return bool(self._buckets[crc32((line.plate or "").encode()) % _PLATE_BUCKETS])
 
 
 class Copies:
-    """The copies in one journal. Every method raises sqlite3.Error."""
+    """The lines that one journal has copied from other nodes. Every method raises sqlite3.Error."""
 
     def __init__(
         self, connection: sqlite3.Connection, quarters: Quarters, counter: Counter
@@ -75,7 +82,8 @@ class Copies:
         self._own_plates = _OwnPlates(connection)
 
     def take(self, page: TakePage) -> Steps[Taken]:
-        """Store the lines of this page, and then merge the counts of its complete quarters."""
+        """Store the journal lines of another node's page. Then merge the counts of each
+        quarter-hour that the page completes."""
         counter = self._counter
         quarters = self._quarters
         taken = 0
@@ -111,8 +119,12 @@ class Copies:
         return Taken(taken)
 
     def _reopen_if_complete(self, quarter: int) -> None:
-        """Count a closed quarter from its lines again, if it has as many as its counts include. A
-        fast clock, here or at a member, closes quarters that have not expired."""
+        """Reopen a closed quarter-hour, so that it is counted from its journal lines again, if at
+        least as many lines are stored as its counts include.
+
+        A quarter-hour is closed when its lines begin to expire. A fast clock, here or at a member,
+        closes it too early.
+        """
         connection = self._connection
         old = self._quarters.get(quarter)
         stored_lines = shared_lines.count_in_quarter(connection, quarter, counted_seq(connection))
@@ -124,8 +136,12 @@ class Copies:
     def _take_lines(
         self, theirs: Sequence[Occurrence], oldest_ms: int, filled: Container[int]
     ) -> int:
-        """Store new lines as copies, and merge the others. Returns the number of copies.
-        ``filled``: the quarters that had lines before, or whose lines were pushed."""
+        """Insert another node's journal lines that are new here, and merge the others with their
+        local versions. Returns the number inserted.
+
+        ``filled``: the quarter-hours that had lines before, or whose lines were pushed. What a new
+        line in one of them counts is always computed again.
+        """
         connection, erased = self._connection, self._counter.erased
         theirs = list(map(erased.without, theirs))
         lines = list(map(line_of, theirs))
@@ -149,7 +165,13 @@ class Copies:
         return len(new)
 
     def _merge(self, own: Line, other: Line) -> list[Line]:
-        """Store the merged line. Returns the versions of it that must be judged."""
+        """Merge another node's version of a journal line into the local one, and store the result.
+
+        Returns the lines whose effect on the counts must be computed again:
+          - The old and the merged version, if the local line has changed.
+          - The local line, if it is unchanged but the two nodes count it differently.
+          - Otherwise none.
+        """
         counter = self._counter
         loses_plate = own.plate is not None and other.plate is None
         loses_old_plate = other.is_old_plate_erased and not own.is_old_plate_erased

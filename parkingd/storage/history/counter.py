@@ -1,10 +1,15 @@
-"""Keeps verdicts, counts, digests and anchors up to date with the lines, in short steps.
+"""Keeps the data that is derived from the journal up to date, in short steps.
 
-No commit of a car does this work. It is done once a minute, and before the past is read. Own lines
-above `counted_seq` and the lines in the table ``unjudged`` get their verdicts, which makes their
-quarters dirty. A dirty quarter is counted again from all its lines. A closed quarter lacks lines,
-so it only adds the new own ones. Every step leaves the database consistent, so commits, a crash or
-a second pass may come between any two steps.
+That data is the *verdict* of each journal line (what it counts: see `verdicts`), and the counts,
+digests and anchors of each quarter-hour (see `counts_table`). The commit of an entry or exit does
+not update them. A pass does, once a minute and before the combined journal is read:
+  1. It *judges* lines, that is, computes their verdicts: this node's lines above `counted_seq`, and
+     the lines in the table ``unjudged``. Their quarter-hours become dirty.
+  2. It counts each dirty quarter-hour again from all its lines. That is impossible for a *closed*
+     quarter-hour, whose lines have begun to expire. There it only adds this node's new lines.
+
+Every step leaves the database consistent, so commits, a crash or a second pass may come between any
+two steps.
 """
 
 from __future__ import annotations
@@ -73,18 +78,20 @@ class Counter:
 
     @property
     def has_backlog(self) -> bool:
-        """Whether the table ``unjudged`` has lines."""
+        """Whether journal lines wait in the table ``unjudged`` for their effect on the counts to be
+        computed."""
         return self._connection.execute("SELECT 1 FROM unjudged").fetchone() is not None
 
     def yield_if_due(self, lines: int) -> Steps[None]:
-        """Account for the work of judging this many lines, and end the step if it is long."""
+        """Add this many journal lines to the work of the current step, and yield if the step has
+        become long."""
         self._work += lines
         if self._work >= STEP_LINES:
             self._work = 0
             yield
 
     def catch_up(self) -> Steps[None]:
-        """Judge and count the new lines. Afterwards the counts include every line that was stored
+        """Count the new journal lines. Afterwards the counts include every line that was stored
         before the call."""
         self._work = 0
         (last,) = self._connection.execute("SELECT max(seq) FROM journal").fetchone()
@@ -131,8 +138,8 @@ class Counter:
         return count
 
     def judge(self, lines: Sequence[Line], upto: int | None = None) -> None:
-        """Update the verdicts that depend on these lines, which have appeared or gone.
-        ``upto``: see `shared_lines.neighbours`."""
+        """Recompute the verdicts (what each journal line counts) that depend on these lines, which
+        were added or removed. ``upto``: see `shared_lines.neighbours`."""
         periods: dict[int, dict[str, list[int]]] = defaultdict(dict)
         for line in sorted(lines, key=verdicts.replay_ms):
             at_ms = verdicts.replay_ms(line)
@@ -149,7 +156,8 @@ class Counter:
         self.touch(it.at_ms for it in lines)
 
     def judge_finally(self, lines: Sequence[Line]) -> None:
-        """Decide the verdicts of these lines now, because they are about to lose their plates."""
+        """Compute now what these journal lines count. That needs their plates, which are about to
+        be erased."""
         if lines:
             self.new_copies.clear()
             shared_lines.index_plates(self._connection, counted_seq(self._connection) + 1)
@@ -161,8 +169,9 @@ class Counter:
         self._put([(it, Twins.VERDICT) for it in Twins().among(lines)])
 
     def touch(self, times_ms: Iterable[int]) -> None:
-        """Mark the quarters of these times for a new count, because shared lines have changed. The
-        next quarter is marked too if it may have a twin of such a line."""
+        """Mark the quarter-hours of these times for a recount, because their journal lines have
+        changed. The next quarter-hour is marked too if it may have a second line for the same
+        request."""
         times = set(times_ms)
         quarters = {max(0, it) for it in {at_ms // QUARTER_MS for at_ms in times}}
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}
@@ -175,7 +184,8 @@ class Counter:
             self._quarters.mark_dirty(line.at_ms // QUARTER_MS for line, _ in changes)
 
     def count_dirty(self) -> Steps[None]:
-        """Count the changed quarters again. New own lines are left to `catch_up`."""
+        """Count the changed quarter-hours again. This node's new journal lines are left to
+        `catch_up`."""
         quarter = self._quarters.next_dirty()
         while quarter is not None:
             self._is_anchor_due = True
@@ -183,7 +193,8 @@ class Counter:
                 quarter = self._quarters.next_dirty(quarter + 1)
 
     def _count(self, quarter: int) -> Steps[bool]:
-        """Count a quarter. False: it has new repeats, and must be counted again."""
+        """Count one quarter-hour from its journal lines. Returns False if it must be counted again,
+        because some lines have turned out to repeat a request."""
         dirty = self._quarters.get(quarter).dirty
         counted = counted_seq(self._connection)
         begins_ms = quarter * QUARTER_MS
@@ -220,7 +231,8 @@ class Counter:
         return not has_twins
 
     def _known_lines(self, begins_ms: int) -> list[Line]:
-        """The lines of the quarter with this start, if they all are `new_copies`."""
+        """The journal lines of the quarter-hour with this start, if all are cached in `new_copies`;
+        otherwise an empty list."""
         ends_ms = begins_ms + QUARTER_MS
         lines = [it for it in self.new_copies if begins_ms <= it.at_ms < ends_ms]
         if lines and len(lines) == shared_lines.count_between(self._connection, begins_ms, ends_ms):
@@ -228,7 +240,9 @@ class Counter:
         return []
 
     def _anchor(self) -> None:
-        """Compare the counts with the record, if they include every line of the last batch."""
+        """Compare the counts with the number of cars inside, and store the difference as an anchor
+        (see `values.anchors`). Does nothing until the counts include every journal line of the last
+        batch."""
         if self.census is None:
             return
         at_ms, inside, peak = self.census
@@ -267,8 +281,12 @@ class Counter:
         *,
         is_baseline: bool,
     ) -> None:
-        """Store these drifts, unless the latest anchor of the epoch up to this quarter has them.
-        ``excess``: the last number of the anchor, if it has one."""
+        """Store these drifts (the cars inside minus the counted changes) as the anchor of this
+        quarter-hour. See `values.anchors`.
+
+        Nothing is stored if the latest anchor up to this quarter-hour is of the same epoch and has
+        the same values. ``excess``: see `AnchorFields.peak_excess`.
+        """
         for latest, anchor in self._quarters.anchors(quarter + 1, quarter):
             stored_drifts = anchors.drifts_in(anchor)[: len(drifts)]
             has_excess = not excess or latest < quarter or anchor[-1:] == excess

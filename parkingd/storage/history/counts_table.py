@@ -89,7 +89,7 @@ _READ: Final = tuple(
 
 
 class Quarter(NamedTuple):
-    """Everything that is stored about one quarter."""
+    """Everything that is stored about one quarter-hour."""
 
     changed: int = 0
     """The change number of its digest; 0: it has none."""
@@ -113,7 +113,8 @@ class Counts(NamedTuple):
 
 
 class Quarters:
-    """The quarters of one database. Each change gets a number that is greater than all before."""
+    """The counts and digests of all quarter-hours in one database. Each change gets a number that
+    is greater than all before."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
@@ -124,7 +125,8 @@ class Quarters:
         """A lower bound of the dirty quarters; None: there is none."""
 
     def roll_back(self) -> None:
-        """Forget which quarters are known to be counted, because a transaction was rolled back."""
+        """Forget which quarter-hours are known to be counted, because a transaction was rolled
+        back."""
         self._dirty_since = 0
 
     def _next_number(self) -> int:
@@ -135,7 +137,7 @@ class Quarters:
         return self._number
 
     def get(self, quarter: int) -> Quarter:
-        """The quarter, which may be empty."""
+        """What is stored about this quarter-hour; an empty `Quarter` if nothing is."""
         with decoding("the counts"):
             row = self._connection.execute(_QUARTER, (quarter,)).fetchone()
             if row is None:
@@ -147,7 +149,8 @@ class Quarters:
             return Quarter(changed, dirty, digest, list(map(tuple, json.loads(groups))), counts)
 
     def put(self, quarter: int, old: Quarter, new: Quarter) -> None:
-        """Replace the quarter. It gets a change number if its digest changes, or if it closes."""
+        """Replace what is stored about this quarter-hour. It gets a new change number if its digest
+        or its flag ``is_closed`` changes."""
         connection, counts = self._connection, new.counts
         if counts.gates != old.counts.gates:
             connection.execute("DELETE FROM gate_count WHERE quarter = ?", (quarter,))
@@ -168,7 +171,7 @@ class Quarters:
             insert_rows(connection, "quarter", [row])
 
     def mark_dirty(self, quarters: Iterable[int]) -> None:
-        """Mark these quarters for a new count, because their lines have changed."""
+        """Mark these quarter-hours for a recount, because their journal lines have changed."""
         if marked := sorted(set(quarters)):
             self._connection.execute(
                 "INSERT INTO quarter (quarter, dirty) SELECT value, ? FROM json_each(?) WHERE true"
@@ -179,7 +182,7 @@ class Quarters:
             self._dirty_since = marked[0] if since is None else min(since, marked[0])
 
     def next_dirty(self, since: int = 0) -> int | None:
-        """The first dirty quarter from this one on."""
+        """The first quarter-hour, from ``since`` on, that needs a recount."""
         if self._dirty_since is None:
             return None
         sql = "SELECT min(quarter) FROM quarter WHERE quarter >= ? AND dirty"
@@ -190,11 +193,12 @@ class Quarters:
         return found
 
     def closed_among(self, quarters: Iterable[int]) -> list[int]:
-        """Those of these quarters that are closed."""
+        """Select the quarter-hours that are closed: their journal lines have begun to expire."""
         return self._among(quarters, "is_closed")
 
     def filled_among(self, quarters: Iterable[int]) -> list[int]:
-        """Those of these quarters that have counted lines or copies."""
+        """Select the quarter-hours that have journal lines, either counted or waiting for a
+        recount."""
         return self._among(quarters, "(lines OR dirty)")
 
     def _among(self, quarters: Iterable[int], condition: str) -> list[int]:
@@ -207,15 +211,16 @@ class Quarters:
         )
 
     def close(self, quarter: int) -> None:
-        """Mark a quarter whose lines have begun to expire. Its remaining lines are no longer
-        offered to other nodes."""
+        """Mark a quarter-hour whose journal lines have begun to expire. Its remaining lines are no
+        longer offered to other nodes."""
         old = self.get(quarter)
         closed = old._replace(groups=(), counts=old.counts._replace(is_closed=True))
         if old.counts.lines:
             self.put(quarter, old, closed)
 
     def changed_after(self, after: int, count: int) -> tuple[int, tuple[Summary, ...]]:
-        """The first ``count`` quarters that changed after this number, with the last number."""
+        """The first ``count`` quarter-hours that changed after the change number ``after``. Returns
+        the last of their change numbers, and their summaries."""
         if self._changed is not None and after >= self._changed:
             return after, ()
         sql = (
@@ -231,7 +236,7 @@ class Quarters:
         return last_number, tuple([(quarter, digest) for _, quarter, digest in rows])
 
     def differing(self, summaries: Sequence[Summary]) -> list[int]:
-        """Those of these quarters that have another digest here."""
+        """The quarter-hours whose local digest differs from the digest in these summaries."""
         return self._json(
             "SELECT json_group_array(json_extract(value, '$[0]')) FROM json_each(?)"
             " LEFT JOIN quarter ON quarter = json_extract(value, '$[0]')"
@@ -243,16 +248,17 @@ class Quarters:
         return sorted(json.loads(self._connection.execute(sql, (value,)).fetchone()[0]))
 
     def changes_in_sum(self, quarter: int) -> list[int | None]:
-        """The change in occupancy of each epoch in the sum for this quarter; None if it has no
-        counts. The last one includes all later quarters."""
+        """The net change in occupancy of each epoch (32 days) that an anchor of this quarter-hour
+        adds up: see `values.anchors`. An epoch without counts gives None. The last epoch includes
+        all later quarter-hours."""
         sql = "SELECT sum(more) FROM lot_count WHERE quarter >= ? AND quarter < ?"
         starts = range(anchors.sum_start(quarter), quarter + 1, anchors.EPOCH_QUARTERS)
         spans = pairwise([*starts, 2**62])
         return [self._connection.execute(sql, it).fetchone()[0] for it in spans]
 
     def anchors(self, first: int, last: int) -> list[tuple[int, Anchor]]:
-        """The anchors of the quarters from ``first`` to ``last``, preceded by the last anchor
-        before them."""
+        """The anchors (corrections of the occupancy) of the quarter-hours from ``first`` to
+        ``last``, preceded by the last anchor before them."""
         sql = (
             "SELECT json_group_array(json_array(quarter, json(value))) FROM anchor WHERE quarter"
             " BETWEEN ifnull((SELECT max(quarter) FROM anchor WHERE quarter < ?1), ?1) AND ?2"
@@ -274,7 +280,8 @@ class Quarters:
 
     def adopt(self) -> None:
         """Take over counts that an older version has written, or that have survived damage. A
-        quarter that has lost lines is closed. Each has a random digest until it is next written."""
+        quarter-hour that has lost journal lines is closed, so that it keeps its counts. Every
+        quarter-hour has a random digest until it is next written."""
         execute = self._connection.execute
         execute(f"DELETE FROM anchor WHERE NOT ({IS_ANCHOR})")
         execute(
@@ -308,8 +315,8 @@ class Quarters:
         return Counts(self._known_ms(), ends * QUARTER_MS if ends <= newest else None, gates, lot)
 
     def _known_ms(self) -> int | None:
-        """The start of the first quarter in which a node ran. A quarter that has only lines of cars
-        may come from an import."""
+        """The start of the first quarter-hour in which a node ran. Journal lines of cars alone do
+        not prove that a node ran, because they may come from an import."""
         sql = f"SELECT quarter FROM quarter WHERE lines > {_CARS} ORDER BY quarter LIMIT 1"
         quarters = [quarter for (quarter,) in self._connection.execute(sql)]
         if (since_ms := _since_ms(self._connection)) is not None:
@@ -318,23 +325,27 @@ class Quarters:
 
 
 def first_kept(lines_before_ms: int) -> int:
-    """The oldest quarter whose counts are kept, if lines from before this time have expired."""
+    """The oldest quarter-hour whose counts are kept, if journal lines from before this time have
+    expired."""
     return (lines_before_ms - KEPT_LONGER_MS) // QUARTER_MS
 
 
 def counted_seq(connection: sqlite3.Connection) -> int:
-    """The number of the last own line that was counted; 0: none was."""
+    """The number of this node's last journal line that was counted; 0: none was."""
     return _progress(connection)[0]
 
 
 def put_counted_seq(connection: sqlite3.Connection, seq: int) -> None:
-    """Store the number of the last own line that was counted."""
+    """Store the number of this node's last journal line that was counted."""
     _put_progress(connection, seq, _progress(connection)[1])
 
 
 def restore_progress(connection: sqlite3.Connection, value: bytes | None) -> None:
-    """Set `META_COUNTED` in a rebuilt database. If it was lost, all lines count as counted, so that
-    no closed quarter adds them twice."""
+    """Set `META_COUNTED`, the progress of counting, in a rebuilt database.
+
+    If the value was lost, all journal lines are treated as counted. Otherwise a quarter-hour whose
+    lines have begun to expire would add its remaining lines to its counts a second time.
+    """
     try:
         _put_progress(connection, *_progress_of(value or b""))
     except ValueError:

@@ -1,10 +1,15 @@
-"""The journal and the counts of one database, as the shared past: see `protocol.values.past`.
+"""The journal and the counts of one database.
+
+They form this node's replica of the *shared past*, the combined journal of all nodes: see
+`protocol.values.past`.
 
 `History` has no thread and no clock, so the simulator runs it on a database in memory. Its methods
 need an open transaction, and raise sqlite3.Error. Long work is returned as `Steps`.
 
-Invariants: an event has one shared line; no copy is older than the retention period; no line has a
-plate that was erased.
+Invariants:
+  1. An event has one line in the shared past.
+  2. No line that was copied from another node is older than the retention period.
+  3. No line has a plate that was erased.
 """
 
 from __future__ import annotations
@@ -172,8 +177,8 @@ class History:
         self._counter.census = None
 
     def adopt(self) -> None:
-        """Judge and count all lines again, in the background: an older version has written the
-        file, or it was rebuilt."""
+        """Schedule a recount of all journal lines in the background, because an older version has
+        written the file, or the file was rebuilt."""
         shared_lines.index_plates(self.connection, 1)
         self._quarters.adopt()
         if not counted_seq(self.connection):  # Version 0.1.0. Counting is faster than judging.
@@ -198,8 +203,8 @@ class History:
         self._counter.judge_finally(list(map(line_of, shared)))
 
     def expire(self, before_ms: int) -> None:
-        """One step of counting all lines, and then deleting those from before this wall time.
-        `overdue_ms` is set if another step is needed."""
+        """Do one step of expiry, which first counts all journal lines, and then deletes the lines
+        from before this wall time. `overdue_ms` is set if another step is needed."""
         self.overdue_ms = before_ms
         self._before_expiry = self._before_expiry or self._counter.catch_up()
         if not _run_one_step(self._before_expiry):
@@ -235,9 +240,11 @@ class History:
         return self._quarters.read(since_ms)
 
     def answer(self, query: PastQuery) -> Steps[PastAnswer]:
-        """The answer to this query, with all lines that were stored before. A page has the counts
-        of the last `ListChanges`, so that a long copy does not count the newest cars each time.
-        The office does not wait until an import is counted."""
+        """The answer to this query. It includes all journal lines that were stored before, but two
+        kinds of queries do not wait until those lines are counted:   - `ReadPage` gets the counts
+        as of the last `ListChanges`. Otherwise a long transfer would     count the newest cars
+        again for each page.   - The queries of the office page do not wait until an import is
+        counted."""
         if isinstance(query, values.ListChanges | values.Compare | values.ReadPast):
             yield from self._counter.catch_up()
         match query:

@@ -160,7 +160,8 @@ def filter_conditions(
 
 
 def _published(line: Occurrence) -> Occurrence:
-    """The line with the member that it was written with, and without `INTERNAL_DETAILS`."""
+    """The journal line as readers first saw it: without a member name that was filled in later, and
+    without `INTERNAL_DETAILS`."""
     detail = tuple([it for it in line.detail if it[0] not in INTERNAL_DETAILS])
     if detail == line.detail:
         return line
@@ -247,8 +248,8 @@ def erase_lines(
     erased: ErasedLines,
     before: Callable[[Sequence[Occurrence]], None],
 ) -> None:
-    """Remove erased plates from lines and copies, in the open transaction. ``before`` is called
-    with those lines first, and may change them. Raises sqlite3.Error.
+    """Remove erased plates from all journal lines, own and copied, in the open transaction.
+    ``before`` is called with the affected lines first, and may change them. Raises sqlite3.Error.
 
     Scans every line: 1 s for a million.
     """
@@ -294,7 +295,7 @@ def expire_lines(
     connection: sqlite3.Connection, before_ms: int, upto: int
 ) -> tuple[list[int], bool]:
     """Delete the oldest expired lines up to this number, in the open transaction. Returns their
-    quarters, and whether more may remain. Raises sqlite3.Error."""
+    quarter-hours, and whether more may remain. Raises sqlite3.Error."""
     expired = "FROM journal WHERE at_ms < ? AND +seq <= ? ORDER BY at_ms LIMIT ?"
     parameters = before_ms, upto, LINES_EXPIRED_MAX
     sql = f"SELECT DISTINCT at_ms / {QUARTER_MS} FROM (SELECT at_ms {expired})"

@@ -46,8 +46,8 @@ _CARS: Final = f"""seq BETWEEN ? AND ? AND plate IN (SELECT value FROM json_each
 
 
 class LatestLines:
-    """Remembers the seqs of the latest lines, and scans each line once. It holds no plate, so
-    erasure and expiry need not tell it."""
+    """Finds the latest journal lines, and scans each line only once. It caches seqs and no plates,
+    so erasure and expiry need not update the cache."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
@@ -68,8 +68,9 @@ class LatestLines:
         return _lines(connection, seqs), frozenset(request.lower() for (request,) in failed)
 
     def _scan(self, first: int, last: int) -> None:
-        """Add the lines with these seqs to their lists. A car is skipped early if its gate has
-        enough later ones, as most cars of a long journal are."""
+        """Add the journal lines with these seqs to the lists of latest lines. The query skips a
+        car's line if its gate already has enough later lines. In a long journal, that skips most
+        lines."""
         lists = self._lists
         full = (f"WHEN {key} THEN {it[0][0]}" for key, it in lists.items() if len(it) == KEPT)
         where = f"""seq BETWEEN ? AND ? AND (at_ms >= CASE gate WHEN 0 THEN 0 {" ".join(full)}
@@ -114,7 +115,8 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
 
 
 def _seq_ranges(connection: sqlite3.Connection) -> list[tuple[int, int]]:
-    """The first and last seq of this node's own lines, and of the copies."""
+    """The first and last seq of this node's own journal lines, and of the lines copied from other
+    nodes."""
     ranges = []
     for where, before in (("seq > 0", 0), ("seq < 0", FIRST_COPY)):
         ends = (f"(SELECT {end}(seq) FROM journal WHERE {where})" for end in ("min", "max"))

@@ -1,4 +1,4 @@
-"""Reads the shared past for people: own lines and copies, by their corrected times."""
+"""Reads the combined journal of all nodes for people, in the order of the corrected times."""
 
 from __future__ import annotations
 

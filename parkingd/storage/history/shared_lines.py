@@ -1,7 +1,8 @@
-"""The shared lines in the journal table: this node's own, and copies of other nodes' lines.
+"""The journal lines that nodes exchange (*shared lines*): own lines, and *copies* from other nodes.
 
-Copies are numbered upwards from `FIRST_COPY`, so no reader that follows the seqs meets one.
-Versions 0.1.0 and 0.2.0 ignore them too, but maintain the indexes and delete expired copies.
+Copies are numbered upwards from `FIRST_COPY`, which is far below zero. So a reader that follows
+this node's positive seqs never meets a copy. Versions 0.1.0 and 0.2.0 ignore them too, but maintain
+the indexes and delete expired copies.
 
 Every query returns its lines as one JSON text, because fetching each row would release and
 reacquire the GIL (see `statements`). Every function raises sqlite3.Error.
@@ -191,7 +192,8 @@ def select(
 
 
 def keep_released_counts(connection: sqlite3.Connection) -> None:
-    """Store the `released.kept_verdicts` of a journal that has never been replayed."""
+    """Keep the counts of a journal from version 0.1.0 or 0.2.0 from changing at its first recount,
+    by storing the `released.kept_verdicts`."""
     sql = f"""SELECT {_LINE} FROM journal WHERE type IN {(*JUDGED_TYPES, CONFLICT)}
         AND (plate IS NULL OR plate IN (SELECT plate FROM journal WHERE type = '{CONFLICT}'
             OR instr(detail, '"{CONFLICT}"') OR type = 'removed')) AND json_valid(detail)
@@ -218,7 +220,7 @@ def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) 
 
 
 def lacks_plate(connection: sqlite3.Connection, at_ms: int) -> bool:
-    """Whether a judged line of this time has lost its plate."""
+    """Whether a car's journal line (of `JUDGED_TYPES`) with this time has had its plate erased."""
     sql = (
         f"SELECT 1 FROM journal WHERE at_ms = ? AND plate IS NULL AND type IN {tuple(JUDGED_TYPES)}"
     )
@@ -226,7 +228,8 @@ def lacks_plate(connection: sqlite3.Connection, at_ms: int) -> bool:
 
 
 def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) -> int:
-    """The number of shared lines of this quarter: copies, and own lines up to this seq."""
+    """The number of shared journal lines in this quarter-hour: all that were copied from other
+    nodes, and this node's own up to the seq ``upto``."""
     where = f"at_ms >= ? AND at_ms < ? AND +seq <= ? AND {IS_SHARED}"
     values = quarter * QUARTER_MS, (quarter + 1) * QUARTER_MS, upto
     return int(
@@ -242,7 +245,7 @@ def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -
 
 
 def versions_of(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:
-    """The stored lines that may have the identity of one of these."""
+    """The stored journal lines that may report the same event or denial as one of ``lines``."""
     numbers: dict[int, list[int]] = defaultdict(list)
     denials = []
     for line in lines:
@@ -262,11 +265,14 @@ def neighbours(
     spans: Mapping[str, Sequence[int]],
     upto: int | None,
 ) -> dict[str, list[Line]]:
-    """The lines that `verdicts.judge` needs for each plate, if its lines from the first to the last
-    of these times have changed. All times are of one period.
+    """For each plate, the journal lines that `verdicts.judge` needs to recompute what the plate's
+    lines count.
 
-    With ``upto``, later lines are left out if they will be judged anyway: those above this seq, and
-    those in the table ``unjudged``.
+    ``spans`` has the times of each plate's first and last changed line. All these times are in the
+    given ``period`` (see `PERIOD_MS`).
+
+    With ``upto``, later lines are left out if they will be recomputed anyway: lines above this seq,
+    and lines in the table ``unjudged``.
     """
     asked = json.dumps([(plate, *span) for plate, span in sorted(spans.items())])
     (text,) = connection.execute(_SPANS, (asked, period, upto)).fetchone()
@@ -291,20 +297,22 @@ def neighbours(
 def put_verdicts(
     connection: sqlite3.Connection, verdicts: Sequence[tuple[Line, LineVerdict | None]]
 ) -> None:
-    """Store or remove the verdicts of these lines."""
+    """Store with each journal line its verdict (what the line counts). None removes the verdict."""
     patches = [(line.seq, {VERDICT: verdict and verdict.text}) for line, verdict in verdicts]
     sql = "UPDATE journal SET detail = json_patch(detail, ?) WHERE seq = ?"
     connection.executemany(sql, [(json.dumps(patch), seq) for seq, patch in patches])
 
 
 def index_plates(connection: sqlite3.Connection, first: int, last: int = -FIRST_COPY) -> None:
-    """Remove `UNINDEXED_SUFFIX` from the own lines with these seqs."""
+    """Add this node's journal lines with these seqs to the indexes on plates and denials, by
+    removing their `UNINDEXED_SUFFIX`."""
     sql = "UPDATE journal SET detail = rtrim(detail) WHERE seq BETWEEN ? AND ? AND detail GLOB ?"
     connection.execute(sql, (first, last, f"*{UNINDEXED_SUFFIX}"))
 
 
 def hide_duplicates(connection: sqlite3.Connection, first: int, last: int) -> None:
-    """Mark those of these own lines whose event has a copy or an earlier line."""
+    """Mark each of this node's journal lines in this range as a duplicate if its event already has
+    a line: an earlier one, or one copied from another node."""
     connection.execute(
         f"UPDATE journal AS own SET detail = json_set(detail, '$.{DUPLICATE}', 1)"
         " WHERE seq BETWEEN max(?, 1) AND ? AND EXISTS (SELECT 1 FROM journal"
@@ -314,7 +322,7 @@ def hide_duplicates(connection: sqlite3.Connection, first: int, last: int) -> No
 
 
 def last_copy(connection: sqlite3.Connection) -> int:
-    """The seq of the newest copy, or `FIRST_COPY`."""
+    """The seq of the newest journal line that was copied from another node, or `FIRST_COPY`."""
     (seq,) = connection.execute("SELECT max(seq) FROM journal WHERE seq < 0").fetchone()
     return int(seq or FIRST_COPY)
 

@@ -271,8 +271,8 @@ class Database:
         return check_in_steps(self.connection, self._checksums)
 
     def _load_runs(self) -> Iterator[Run]:
-        """The runs of the log, sorted by origin (as an unsigned number) and seq. Small neighbouring
-        runs are joined."""
+        """The events of the log as runs (consecutive events of one origin), sorted by origin (as an
+        unsigned number) and seq. Small neighbouring runs are joined."""
         origin = -1
         first = 0
         events: list[bytes] = []
@@ -295,7 +295,8 @@ class Database:
 
     @property
     def in_transaction(self) -> bool:
-        """Whether a transaction is open that is not a draft."""
+        """Whether a transaction is open. A draft, which holds only counts that can be computed
+        again, is ignored."""
         return self.connection.in_transaction and not self._is_draft
 
     @property
@@ -304,26 +305,28 @@ class Database:
         return self.connection.total_changes - self._changes_before
 
     def begin(self) -> None:
-        """Open a transaction. A draft is discarded."""
+        """Open a transaction. Uncommitted counts that `end_work` has left are rolled back first."""
         self.discard_draft()
         self.connection.execute("BEGIN IMMEDIATE")
         self._changes_before = self.connection.total_changes
         self.history.must_commit = False
 
     def begin_work(self) -> None:
-        """Open a transaction for steps of the history, or continue the draft."""
+        """Open a transaction for work on the journal and its counts, or continue the one that
+        `end_work` has left open."""
         if not self._is_draft:
             self.begin()
         self._is_draft = False
 
     def end_work(self) -> None:
-        """Commit the steps of the history, or leave them as a draft if they are cheap to repeat."""
+        """Commit the work on the journal and its counts. If that work is cheap to repeat, leave the
+        transaction open instead, as a *draft* that the next batch rolls back."""
         self._is_draft = 0 < self.changed_rows <= DRAFT_ROWS_MAX and not self.history.must_commit
         if not self._is_draft:
             self.commit()
 
     def discard_draft(self) -> None:
-        """Roll the draft back, if there is one."""
+        """Roll back the uncommitted counts that `end_work` has left, if there are any."""
         if self._is_draft:
             self._is_draft = False
             self.connection.execute("ROLLBACK")
@@ -480,8 +483,12 @@ class Database:
                 self.put_rows("run", [(key, first, first + len(run) - 1, pack_events(tuple(run)))])
 
     def _trim(self, floors: Iterable[tuple[ReplicaId, int]], *, is_exact: bool) -> None:
-        """Delete the runs that end at or below their floor. ``is_exact``: also cut a run that
-        continues above it, because the node cannot erase plates from events that it has dropped."""
+        """Trim the log of each origin up to its floor (a seq). A row holds several events, and is
+        deleted if its last event is at or below the floor.
+
+        ``is_exact``: also cut a row that continues above the floor. The node has dropped the first
+        events of that row from memory, so it could not erase plates from them.
+        """
         self._write_runs()
         for origin, floor in floors:
             key = signed(origin)
@@ -495,8 +502,8 @@ class Database:
                 self.put_rows("run", [(key, floor + 1, floor + len(rest), pack_events(rest))])
 
     def _run_with(self, key: int, seq: int) -> tuple[int, list[bytes]]:
-        """The first seq and the events of the stored run that holds this event; none if no run
-        does."""
+        """The first seq and the events of the log row that holds this event; no events if there is
+        no such row."""
         sql = "SELECT * FROM run WHERE origin = ? AND first <= ? ORDER BY first DESC LIMIT 1"
         with decoding("a run"):
             for _, first, last, packed in self.connection.execute(sql, (key, seq)).fetchall():

@@ -259,7 +259,8 @@ def _values(payload: bytes, offset: int, types: list[int]) -> Iterator[object]:
 
 
 def _varint(page: bytes, offset: int) -> tuple[int, int]:
-    """A variable-length integer, and the offset after it. Only the seq of a copy has nine bytes."""
+    """A variable-length integer, and the offset after it. Only the seq of a journal line copied
+    from another node has nine bytes."""
     value = 0
     for at in range(offset, offset + 8):
         value = value << 7 | page[at] & 0x7F

@@ -87,8 +87,11 @@ def _with_salt(frames: Iterable[Frame], salt: bytes) -> list[Frame]:
 
 
 def _without_header(file: BinaryIO, page_bytes: int) -> list[Frame]:
-    """The frames of this size that have the first salt that two neighbours share. The damage of
-    the header may reach into the first frames."""
+    """The frames of a WAL whose header is damaged, assuming this page size.
+
+    Valid frames are recognised by their salt. The damage may reach into the first frames, so the
+    salt is taken from the first two neighbouring frames that agree on it.
+    """
     frames = list(_frames(file, page_bytes))
     salts = (a.salt for a, b in pairwise(frames) if a.salt == b.salt and any(a.salt))
     return _with_salt(frames, next(salts, b""))

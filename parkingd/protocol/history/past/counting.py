@@ -41,7 +41,7 @@ class _GateSums:
 
 
 class Tally:
-    """Adds lines, ascending by time, to the counts of a quarter."""
+    """Adds journal lines, ascending by time, to the counts of a quarter-hour."""
 
     def __init__(self, start: QuarterCounts) -> None:
         self._start = start
@@ -101,6 +101,6 @@ class Tally:
 
     @property
     def groups(self) -> list[tuple[int, bool, int]]:
-        """The digests of the added lines. They cover identity, time, verdict, and whether a line
-        has its plates and the name of its origin."""
+        """The digests of the added journal lines, by origin. A digest covers each line's identity
+        and time, what the line counts, and whether it has its plates and the name of its origin."""
         return [(*group, it & _DIGEST_MASK) for group, it in sorted(self._groups.items())]

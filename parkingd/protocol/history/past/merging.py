@@ -1,6 +1,5 @@
-"""How a node merges another node's version of a shared line, or of a quarter's counts, with its
-own. Every rule is commutative and idempotent, so nodes converge in any order of exchange.
-"""
+"""How a node merges another node's version of a journal line, or of a quarter-hour's counts, with
+its own. Every rule is commutative and idempotent, so nodes converge in any order of exchange."""
 
 from __future__ import annotations
 
@@ -64,18 +63,20 @@ class Erasures:
 
 
 def identity(line: Line) -> tuple[int, int, int]:
-    """The key that is equal for all versions of one line. A disk that was restored from an image
-    uses seqs twice, so a denial is also identified by its original time."""
+    """The key that is equal for all nodes' versions of one journal line. A denial is numbered by
+    its seq in the journal, and a disk that was restored from an image uses seqs twice. So the key
+    of a denial also has its original time."""
     is_denial = line.number < 0
     original_ms = line.at_ms - line.duration_ms(MOVED) if is_denial else 0
     return line.replica, line.number, original_ms
 
 
 def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line:
-    """The own line with the winning name, time and verdict; the same object if it has them.
+    """Merge two versions of a journal line: ``own`` with the winning member name, time and verdict
+    (what the line counts). Returns the same object if nothing changes.
 
-    A time before ``oldest_ms`` loses, because no node copies it. Otherwise the time that was
-    corrected more often wins, then the earlier one.
+    A time before ``oldest_ms`` loses, because no node copies so old a line. Otherwise the time that
+    was corrected more often wins, then the earlier one.
     """
     line = own
     if other.has_name and not own.has_name:
@@ -117,11 +118,12 @@ def _time_precedence(line: Line, oldest_ms: int) -> tuple[bool, int, int]:
 
 
 def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool) -> QuarterCounts:
-    """The counts that a quarter has after an exchange. ``is_expired``: the quarter began so long
-    ago that this node no longer copies lines of that time.
+    """Merge two nodes' counts of one quarter-hour. ``is_expired``: it began so long ago that this
+    node no longer copies journal lines of that time.
 
-    Two open quarters converge through their lines. Otherwise the counts of more lines win, then
-    those with more repeats.
+    While no lines have expired at either node, the own counts are kept: they converge when the
+    lines are exchanged. Otherwise the counts that include more lines win, then the counts with more
+    repeated requests.
     """
     anchor = merged_anchor(own.anchor, other.anchor)
     if (own.is_closed or other.is_closed or is_expired) and _weight(other) > _weight(own):
@@ -130,7 +132,8 @@ def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool)
 
 
 def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
-    """The later of two anchors of one quarter. It is a baseline if either is."""
+    """The later of two anchors (corrections of the occupancy) of one quarter-hour. The result has
+    the flag ``is_baseline`` if either anchor has it."""
     if own is None or other is None:
         return own or other
     both = AnchorFields.of(own), AnchorFields.of(other)
@@ -139,6 +142,6 @@ def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
 
 
 def _weight(counts: QuarterCounts) -> tuple[int, int, tuple[object, ...]]:
-    """Of two counts of a quarter, the one with the greater value wins."""
+    """Of two counts of a quarter-hour, the one with the greater value wins."""
     counted = sum(entries + exits + denials for _, entries, exits, denials, *_ in counts.gates)
     return counts.lines, -counted, (counts.more, counts.rise, counts.gates)

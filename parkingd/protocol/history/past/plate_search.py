@@ -1,4 +1,7 @@
-"""Which plates a search text finds, and in which order. The record and the journal share it."""
+"""Which plates a search text finds, and in which order.
+
+The searches of the replicated state and of the journal both use these rules.
+"""
 
 from __future__ import annotations
 

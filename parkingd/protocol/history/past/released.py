@@ -1,8 +1,13 @@
-"""The verdicts that a journal of version 0.1.0 or 0.2.0 needs before its first replay.
+"""Preserves what the journal lines of version 0.1.0 or 0.2.0 have counted.
 
-The record counts a plate that is inside twice as two cars, and a replay counts one. A replay also
-cannot judge a line whose plate was erased. Anchors correct both, but these versions stored none, so
-the difference would shift every earlier peak. Such lines therefore keep their change in occupancy.
+This version replays the lines of each plate to compute their *verdicts* (what each line counts). In
+two cases a replay gives another result than the old versions did:
+  - A plate is inside twice. The replicated state counts two cars, and a replay counts one.
+  - The plate of a line was erased, so the line cannot be replayed.
+
+Anchors (`values.anchors`) correct both errors, but the old versions stored none, so the difference
+would shift every earlier peak. Before the first replay, such lines therefore get a final verdict
+with their original change in occupancy.
 """
 
 from __future__ import annotations
@@ -34,7 +39,8 @@ def _stays(line: Line) -> int:
 
 
 def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
-    """The lines that must keep their change in occupancy, each with its final verdict.
+    """The journal lines of an old version whose change in occupancy a recount must not alter. Each
+    comes with the `LineVerdict` that fixes this change.
 
     ``lines`` must ascend by seq. They must include all lines of each plate that was inside twice,
     also the local lines of type `CONFLICT`.

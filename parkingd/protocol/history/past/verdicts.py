@@ -1,9 +1,10 @@
-"""Verdicts: what each shared line counts, decided from the lines of its car in time order.
+"""Computes the *verdict* of each journal line: what the line adds to the counts.
 
 The change in occupancy that a node has seen for an event depends on the order of arrival, so nodes
-cannot copy it. Each node replays the lines of a plate instead, and equal lines give equal verdicts.
-A line *repeats* an earlier one with the same request id and direction, and then counts nothing.
-A correction is replayed at the time of its entry, as if the plate had been read right.
+cannot copy it. Each node replays the lines of a plate in time order instead, and equal lines give
+equal verdicts. A line *repeats* an earlier one with the same request id and direction, and then
+counts nothing. A correction is replayed at the time of its entry, as if the plate had been read
+right.
 
 Only a verdict that differs from the default of the line's type is stored, with the time of the line
 that it depends on, its *basis*. The verdict is final once that line has expired or lost its plate,
@@ -56,7 +57,8 @@ _DETAIL_NUMBER_MAX: Final = 2**40
 
 
 class Line(NamedTuple):
-    """A stored shared line. Its fields are those of `Occurrence`."""
+    """A stored journal line of the kind that nodes exchange. Its fields are those of
+    `Occurrence`."""
 
     seq: int
     at_ms: int
@@ -101,8 +103,8 @@ def placeholder_name(replica: int) -> str:
 
 
 class LineVerdict(NamedTuple):
-    """What a line counts. Of two final verdicts for one line, that with the smaller `precedence`
-    wins."""
+    """What a journal line adds to the counts. If two nodes disagree and can no longer recompute
+    their results, the result with the smaller `precedence` wins."""
 
     is_counted: int
     """1 if the line counts, and 0 if it is a repeat."""
@@ -114,8 +116,8 @@ class LineVerdict(NamedTuple):
 
     @property
     def precedence(self) -> tuple[int, ...]:
-        """The sort key among verdicts: a repeat comes first, then a verdict that no replay
-        changes."""
+        """The sort key among conflicting results for one journal line. The result "repeats a
+        request" comes first, then a result that depends on no other line."""
         return self.is_counted, self.basis_ms != NO_BASIS, *self
 
     @property
@@ -134,7 +136,7 @@ IsGone: TypeAlias = Callable[[str, int], bool]
 
 
 def stored_verdict(line: Line) -> LineVerdict | None:
-    """The verdict of this line, unless it is the default."""
+    """What this journal line counts, as stored with it; None if the default of its type applies."""
     if VERDICT in line.detail and (found := _STORED.fullmatch(str(line.detail[VERDICT]))):
         return LineVerdict(*map(int, found.groups()))
     return LineVerdict(1, line.integer(MORE)) if line.type == RECOUNTED else None
@@ -148,7 +150,8 @@ def default_more(line: Line) -> int:
 
 
 def rank(line: Line) -> int:
-    """The place of a line within its millisecond. The end of an earlier stay precedes entries."""
+    """The sort key among journal lines of the same millisecond. The end of an earlier stay precedes
+    entries."""
     if line.type == "exited" and line.integer("stay_s") > 0:
         return -1
     if line.type == "redated" and WAS in line.detail:  # Otherwise it restores a stay.
@@ -157,7 +160,8 @@ def rank(line: Line) -> int:
 
 
 def replay_ms(line: Line) -> int:
-    """The time at which a line is replayed."""
+    """The time by which a journal line is ordered for counting: its own time, or for a plate
+    correction the time of the corrected entry."""
     if line.type == "corrected":
         return line.at_ms - max(0, min(line.at_ms, line.duration_ms(AFTER)))
     return line.at_ms
@@ -169,7 +173,7 @@ def order(line: Line) -> tuple[int, int, int, int, int]:
 
 
 def plates_of(line: Line) -> tuple[str, ...]:
-    """The plates whose verdicts this line affects."""
+    """The plates whose journal lines may count differently because of this line."""
     if line.type not in JUDGED_TYPES:
         return ()
     plates = () if line.plate is None else (line.plate,)
@@ -182,8 +186,8 @@ def _request_of(line: Line) -> tuple[str, str]:
 
 
 def _is_inside_after(line: Line) -> bool | None:
-    """Whether the car is inside after this line; None if the line does not say. A removal without a
-    request does not say, because it closes only hidden stays."""
+    """Whether the car is inside after this journal line; None if the line does not say. A removal
+    without a request does not say, because it ends only stays that were already hidden."""
     if line.type == "redated":
         return bool(default_more(line))
     if line.type == "removed" and not line.request:
@@ -192,7 +196,8 @@ def _is_inside_after(line: Line) -> bool | None:
 
 
 def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict | None:
-    """The verdict of a line that is no repeat, given the previous state of its car."""
+    """What this journal line counts, given whether its car was inside before; None if the default
+    of its type applies. The line must not repeat an earlier request."""
     is_inside = _is_inside_after(line)
     if is_inside is None:
         return LineVerdict(1, 0) if line.type == "removed" else None
@@ -212,9 +217,13 @@ def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict 
 def judge(
     plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone
 ) -> Iterator[tuple[Line, LineVerdict | None]]:
-    """Replay the lines of a plate, and yield each line from ``since_ms`` on whose verdict changes,
-    with its new verdict. ``lines`` must be consecutive, and include the earlier lines on which the
-    first judged line depends."""
+    """Recompute the verdicts of a plate's journal lines (what each line counts), by replaying the
+    lines in time order. Yields each line from ``since_ms`` on whose verdict changes, with the new
+    verdict.
+
+    ``lines`` must be consecutive, and include the earlier lines on which the first recomputed line
+    depends.
+    """
     requests: dict[tuple[str, str], tuple[int, int]] = {}
     is_inside, last_ms, last_correction = None, NO_BASIS, None
     for place, line in enumerate(sorted(lines, key=order)):
@@ -251,8 +260,9 @@ def judge(
 
 
 class Twins:
-    """Finds the repeats that `judge` cannot: denials, and requests that two nodes have recorded
-    under different plates or more than `REPEAT_LINES` apart."""
+    """Finds the journal lines that repeat a request, in the cases that `judge` misses: denials, and
+    requests that two nodes have recorded under different plates or more than `REPEAT_LINES`
+    apart."""
 
     VERDICT: Final = LineVerdict(0, 0)
 
@@ -262,8 +272,8 @@ class Twins:
         self._places: dict[str | None, int] = {}
 
     def among(self, lines: Sequence[Line]) -> list[Line]:
-        """The new repeats among these lines and the lines of earlier calls. Calls must come in time
-        order."""
+        """The journal lines that newly turn out to repeat a request, among these lines and the
+        lines of earlier calls. Calls must come in time order."""
         firsts, places, repeats = self._firsts, self._places, []
         for line in lines:
             place = places[line.plate] = places.get(line.plate, 0) + 1

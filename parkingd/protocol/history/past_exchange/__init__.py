@@ -1,1 +1,1 @@
-"""The exchange of the shared past between nodes: see docs/internals/journal.md."""
+"""The exchange of journal lines and counts between nodes: see docs/internals/journal.md."""

@@ -34,7 +34,7 @@ OnAnswer: TypeAlias = Callable[[PastAnswer | None, Now], None]
 
 
 class Access:
-    """This node's access to its own past, and to that of the members."""
+    """This node's access to the combined journal: in its own store, and at the members."""
 
     def __init__(self, shared: NodeContext, is_joining: Callable[[], bool]) -> None:
         """Begin without jobs. ``is_joining`` says whether a snapshot is being joined."""
@@ -45,8 +45,8 @@ class Access:
         """The jobs that store lines."""
 
     def sources(self) -> list[Member]:
-        """The members that keep the past and can be asked. They are ordered as a ring of names,
-        beginning after this node."""
+        """The members that store the combined journal and can be asked. They are ordered as a ring
+        of names, beginning after this node."""
         shared = self._shared
         members = [
             it
@@ -56,21 +56,22 @@ class Access:
         return sorted(members, key=lambda it: it.name < shared.settings.name)
 
     def neighbours(self) -> list[Member]:
-        """The nearest members in the ring that keep the past and can be asked; at most
-        `NEIGHBOURS`."""
+        """The first `NEIGHBOURS` members after this node, in the ring of names, that store the
+        combined journal and can be asked."""
         return self.sources()[:NEIGHBOURS]
 
     def is_usable(self, now: Now) -> bool:
-        """Whether the own past may be read and written. After a jump of the clock, its lines may
-        still have wrong times."""
+        """Whether this node's copy of the combined journal may be read and written. After a jump of
+        the clock, its lines may still have wrong times."""
         shared = self._shared
         has_disk = not (shared.settings.ephemeral or shared.replica.failing)
         is_changing = self._is_joining() or shared.clock_offsets.has_jumped(now)
         return has_disk and shared.has_lot and not is_changing
 
     def oldest_ms(self, now: Now) -> int:
-        """The wall time before which no line is copied. It follows the cluster time, because the
-        time by which a new disk expires its lines may be months behind."""
+        """The wall time before which no journal line is copied: the cluster time minus the
+        retention period. The time by which the disk expires its lines is not used, because on a new
+        disk that time may be months behind."""
         return max(0, self._shared.clock.cluster_time_ms(now) - self._shared.settings.journal_ms)
 
     def has_event_of(self, line: Occurrence) -> bool:
@@ -116,7 +117,7 @@ class Access:
 
 
 def keeps_past(member: Member) -> bool:
-    """Whether this member stores shared lines, and offers them in rounds."""
+    """Whether this member stores the combined journal, and lets other nodes copy from it."""
     return not member.ephemeral
 
 

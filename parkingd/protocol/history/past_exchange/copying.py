@@ -1,13 +1,14 @@
-"""Anti-entropy of the past: this node copies what a member has, in one round at a time.
+"""Anti-entropy of the combined journal. In one *round* at a time, this node copies from a member.
 
     member  PastAsk -> PastChanges    the quarters that changed there since the last round
     store   Compare -> Wants          those that differ here
     member  PastWant -> PastPage      their counts and lines; repeated until no want is left
     store   TakePage -> Taken
 
-Invariants: one step is in progress at any time, so the copy cannot crowd out the lanes. A page is
-stored only once this node has applied every event of its sender, so no event gets a second line. A
-member's cursor moves only when everything before it is stored, so a round may end at any step.
+Invariants: one step is in progress at any time, so copying cannot delay the cars at the gates. A
+page is stored only once this node has applied every event of its sender, so no event gets a second
+journal line. A member's cursor moves only when everything before it is stored, so a round may end
+at any step.
 """
 
 from __future__ import annotations
@@ -62,7 +63,7 @@ _NEVER: Final = -(2**62)
 
 @dataclass(slots=True)
 class _Progress:
-    """How far the past of one member was copied. Times are monotonic milliseconds."""
+    """How far the journal of one member was copied. Times are monotonic milliseconds."""
 
     epoch: int = 0
     after: int = 0
@@ -90,7 +91,7 @@ class _Round:
 
 
 class Copying:
-    """Runs the rounds in which this node copies the past from its members."""
+    """Runs the rounds in which this node copies journal lines and counts from its members."""
 
     def __init__(
         self, shared: NodeContext, access: Access, pull: Callable[[Member], None], now: Now
@@ -119,18 +120,21 @@ class Copying:
     # --- progress ------------------------------------------------------------------------
 
     def on_lines_missed(self, now: Now) -> None:
-        """The node has learned of events without their lines, as from a snapshot."""
+        """Treat the journal as incomplete until it has been copied again. Call this when the node
+        has received events without their journal lines, as in a snapshot."""
         self._missed_ms = self._alone_ms = now.mono_ms + 1
         self._has_copied = self._is_census_due = False
 
     def restart(self, now: Now) -> None:
-        """Compare all quarters again, because the earlier rounds may have left lines out."""
+        """Compare the whole journal with the members again, because the earlier rounds may have
+        left lines out."""
         self._progress.clear()
         self._round = self._page = None
         self.on_lines_missed(now)
 
     def unread(self) -> list[Member]:
-        """The neighbours whose past was not copied since they came, or since lines were missed."""
+        """The neighbouring members whose journal must still be copied: it was not copied since the
+        member became alive, or since this node last missed lines."""
         return [
             it
             for it in self._access.neighbours()
@@ -138,14 +142,15 @@ class Copying:
         ]
 
     def _awaited(self) -> list[Member]:
-        """The `unread` neighbours, or else those that were still copying when they were read."""
+        """The members whose journal this node still waits for. These are the `unread` neighbours,
+        or else the neighbours whose own journal was incomplete when this node copied it."""
         return self.unread() or [it for it in self._access.neighbours() if self._of(it).is_filling]
 
     def _of(self, member: Member) -> _Progress:
         return self._progress.setdefault(member.name, _Progress())
 
     def state(self) -> PastState:
-        """Whether this node has the whole past."""
+        """Whether this node has the whole combined journal of all nodes."""
         shared = self._shared
         if shared.settings.ephemeral or shared.replica.failing:
             return PastState(False, "this node has no working disk")
@@ -160,7 +165,7 @@ class Copying:
         return PastState(False, "no other node with a disk can be reached")
 
     def census(self, now: Now) -> Census | None:
-        """The present number of cars inside, with which the store checks the counts of the past;
+        """The present number of cars inside, with which the store checks the counts of the journal;
         None while this node may lack lines, or does not know the time. See `Persist.census`."""
         shared = self._shared
         if self._is_census_due and self._access.is_usable(now):
@@ -324,8 +329,9 @@ def _answers(response: PastChanges | PastPage, request: PastAsk | PastWant | Non
 
 
 def _first_wants(wants: tuple[Want, ...]) -> tuple[Want, ...]:
-    """The first wants, as many as fit into one request. If a group does not fit, the member sends
-    its lines even if they are equal here."""
+    """The first of the wanted quarter-hours, as many as fit into one request. Each carries the
+    digests of its groups of journal lines. If a digest does not fit, the member sends that group's
+    lines even if this node has them."""
     first = [
         want._replace(groups=want.groups and want.groups[:GROUPS_MAX])
         for want in wants[:PAGE_PARTS_MAX]

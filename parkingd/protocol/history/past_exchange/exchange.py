@@ -16,8 +16,8 @@ from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastP
 
 
 class PastExchange:
-    """One node's side of the exchange of the shared past. A node without members sends nothing, and
-    does not query its store."""
+    """One node's side of the exchange of journal lines and counts. A node without members sends
+    nothing, and does not query its store."""
 
     def __init__(
         self,

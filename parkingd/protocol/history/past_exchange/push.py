@@ -1,10 +1,11 @@
 """Pushes new denials to all members, and repeats them to the neighbours until one has stored them.
 
-A denial is no event, so nothing else replicates it at once. Rounds would find it within seconds,
-but only on a disk that is still there, and an ephemeral node has none.
+A denial is no event, so nothing else replicates it at once. Anti-entropy (`copying`) would find its
+journal line within seconds, but only if the disk of its node is still there. An ephemeral node has
+no disk at all.
 
-An ephemeral node without a neighbour also keeps the lines of events, because the next node with a
-disk may get these events in a snapshot.
+An ephemeral node without a neighbour also keeps the journal lines of events, to push them later.
+The next node with a disk may get these events in a snapshot, which has no lines.
 """
 
 from __future__ import annotations

@@ -1,8 +1,9 @@
-"""Stores the lines of repeated requests that no round would bring.
+"""Stores the journal lines of repeated requests that anti-entropy would never bring.
 
-A request that several nodes have recorded counts at the time of its earliest line. A journal has a
-line only for the first of these events to arrive, and rounds bring the others from their origins.
-An origin that keeps no past offers none, so this node makes that copy from the event.
+When several nodes have recorded one request, it counts at the time of its earliest line, so every
+node needs all its lines. A node writes a line only for the first of these events to arrive, and
+copies the other lines from their origins. But an ephemeral origin stores no journal to copy from.
+So this node builds that line from the event.
 """
 
 from __future__ import annotations
@@ -23,15 +24,16 @@ would count twice."""
 
 
 class Repeats:
-    """Makes copies for the events that this node has applied without a line."""
+    """Builds journal lines for the events that got none here, because they repeat a request."""
 
     def __init__(self, shared: NodeContext, access: Access) -> None:
         self._shared = shared
         self._access = access
 
     def store(self, events: Iterable[Event], repeats: Collection[Dot], now: Now) -> None:
-        """Store a shared line for each repeated event whose origin keeps no past. ``repeats`` has
-        the dots of the events whose request another event had already recorded."""
+        """Store a journal line for each repeated event whose origin is ephemeral, and so has no
+        journal to copy from. ``repeats`` has the dots of the events whose request another event had
+        already recorded."""
         if not repeats:
             return
         shared = self._shared

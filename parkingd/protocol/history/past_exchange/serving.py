@@ -1,4 +1,4 @@
-"""Answers the requests of members for the past of this node, and stores their pushes.
+"""Answers the members' requests for journal lines and counts, and stores the lines they push.
 
 No state outlives a request. A member has at most one request of each kind at the store, and any
 further one is dropped: the member repeats it.
@@ -50,7 +50,7 @@ class Serving:
 
     def __init__(self, shared: NodeContext, access: Access, is_filling: Callable[[], bool]) -> None:
         """Begin without requests. ``is_filling`` says whether this node is still copying the
-        past."""
+        journal from its members."""
         self._shared = shared
         self._access = access
         self._is_filling = is_filling
