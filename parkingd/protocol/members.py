@@ -234,9 +234,10 @@ class Member:
 
         A higher offset is therefore accepted at once, and a lower one only if nothing higher
         arrives for `CLOCK_LOWER_AFTER_MS`. A node that was paused finds a minute of old heartbeats
-        in its sockets, and must not conclude that its own clock is wrong. A step in either
-        direction restarts that wait: the samples of a clock that was set back agree with each
-        other, and those of two backlogs do not.
+        in its sockets, and must not conclude that its own clock is wrong.
+
+        That wait restarts if the lower samples jump in either direction. The samples of a clock
+        that was really set back agree with each other, but old heartbeats from two pauses do not.
         """
         offset_ms = wall_ms - now.mono_ms
         self._sampled_ms = now.mono_ms
@@ -283,11 +284,14 @@ class Member:
         return self._jumped_ms >= since_ms
 
     def age_ms(self, wall_ms: int, now: Now) -> int:
-        """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
-        have been set back since, the lower estimate is returned. A backlog of old heartbeats does
-        not lower the estimate, because a lower offset must last for `BACKLOG_READ_MS`, and a
-        backlog is read sooner. A time that the clock has yet to reach was stamped before the clock
-        was set back."""
+        """The age of a message that the member sent at ``wall_ms`` by its clock.
+
+        - If that clock may have been set back, the lower estimate of the age is returned.
+        - A backlog of old heartbeats is not mistaken for such a clock. A lower clock offset counts
+          only after `BACKLOG_READ_MS`, and a backlog is read sooner.
+        - If ``wall_ms`` is still in the future on that clock, the message was sent before the clock
+          was set back. The earlier offset is then used.
+        """
         since_ms = self._lower_since_ms
         is_lower = since_ms is not None and self._sampled_ms - since_ms >= BACKLOG_READ_MS
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
@@ -328,7 +332,7 @@ class Members:
         return [m for m in self._all if m.state is ALIVE]
 
     def of_replica(self, replica: ReplicaId) -> Member | None:
-        """The member that mints under this id."""
+        """The member that creates its events under this replica id."""
         return next((m for m in self._members.values() if m.replica == replica), None)
 
     def at(self, address: Address) -> Member | None:

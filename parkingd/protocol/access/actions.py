@@ -24,7 +24,8 @@ IMPORT_MS: Final = 60_000
 def record_action(
     shared: NodeContext, verb: str, by: str, now: Now, name: str = "", reason: str = ""
 ) -> None:
-    """Mint the event that records who performed this verb. Does nothing if ``by`` is empty."""
+    """Create the event that records who performed the command ``verb``. Does nothing if ``by`` is
+    empty."""
     if by:
         body = Setting(ACTION, f"{verb} {name}".strip(), None, reason, by=by)
         shared.replica.mint(body, shared.event_time_ms(now))
@@ -39,8 +40,8 @@ def record_import(shared: NodeContext, by: str, now: Now) -> None:
 
 
 class LocalActions:
-    """Records the actions that are performed even while this node may not mint. Each goes to the
-    service log at once, and to the journal when the node may mint."""
+    """Records the actions that are performed even while this node may not create events. Each
+    action goes to the service log at once, and to the journal when the node may create events."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared

@@ -59,7 +59,7 @@ class AccessChanges:
         self._confirmation = confirmation
 
     def perform(self, command: commands.AccessChange, now: Now) -> Outcome:
-        """Validate a change of tokens or accounts, and mint its register writes."""
+        """Validate a change of tokens or accounts, and write it to the replicated registers."""
         current = Access(self._shared.replica.state.metadata.access)
         match command:
             case commands.AddToken(name=name, role=role, token=token):

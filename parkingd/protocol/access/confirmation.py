@@ -1,16 +1,18 @@
 """Decides whether this node may trust its tokens and accounts.
 
-A restored database lacks every removal that followed the backup. So the store marks it with the id
-of its lot, and a marked node accepts only lane tokens and its token file. The mark is saved, and is
-part of each hello. It ends in one of two ways:
+A database that was restored from a backup may still have tokens and accounts that were removed
+later. So the store *marks* it as unconfirmed, with the id of its lot. A marked node accepts only
+lane tokens and its token file. The mark is saved, and is part of each hello. It is cleared in one
+of two ways:
 
-- The node has all events that an unmarked member of that lot has named in its hello.
+- An unmarked member of that lot *vouches* for the node: the node has all events that the member has
+  named in its hello.
 - An operator confirms the tokens and accounts.
 
-Only tokens and accounts of other roles than `lane` need the mark. A node that has never held one
-drops its mark at the start, cannot vouch, and takes over the mark of a member. Otherwise a new
-machine or a still older backup would copy the backup, and then vouch for it. For the same reason, a
-node of another lot takes over the mark.
+Only tokens and accounts with another role than `lane` need this protection. A node that has never
+held any of them drops its own mark at the start, cannot vouch, and copies the mark of a marked
+member. Otherwise a new machine, or one with a still older backup, would replicate the restored data
+and then vouch for it. For the same reason, a node of another lot copies the mark.
 """
 
 from __future__ import annotations
@@ -28,8 +30,8 @@ from parkingd.protocol.wire.messages import ContextWire, Hello, Sender
 
 
 class Confirmation:
-    """Sets and clears the mark which says that this node may lack removals of tokens or
-    accounts."""
+    """Sets and clears the mark "unconfirmed". The mark says that this node's data comes from a
+    backup, and may still have tokens or accounts that were removed later."""
 
     def __init__(self, shared: NodeContext, send_hellos: Callable[[Now], None]) -> None:
         self._shared = shared
@@ -40,12 +42,13 @@ class Confirmation:
 
     @property
     def mark(self) -> bytes:
-        """The lot whose removals this node may lack; empty if there is none."""
+        """The id of the lot in which tokens or accounts may have been removed without this node's
+        knowledge; empty if this node's tokens and accounts are confirmed."""
         return self._shared.replica.saved_values[META_UNCONFIRMED]
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """Note whether the sender is marked, and take over its mark if necessary. Call this before
-        any event from the sender is applied."""
+        """Note whether the sender has the mark "unconfirmed", and copy that mark to this node if
+        necessary. Call this before any event from the sender is applied."""
         self._unmarked.pop(sender.name, None)
         if hello.unconfirmed is None:
             self._unmarked[sender.name] = hello.context
@@ -54,12 +57,14 @@ class Confirmation:
             self._send_hellos(now)
 
     def tick(self, now: Now) -> None:
-        """End the mark if a member vouches for this node."""
+        """Confirm this node's tokens and accounts, if it has all events of a member whose own
+        tokens and accounts are confirmed."""
         if self.mark and any(map(self._vouches, self._unmarked.values())):
             self.confirm(now)
 
     def confirm(self, now: Now) -> None:
-        """End the mark. The marked members follow when they get the hello."""
+        """Trust this node's tokens and accounts from now on, and announce that in a hello.
+        Unconfirmed members can then confirm theirs too."""
         self._set(b"")
         self._send_hellos(now)
 
@@ -72,7 +77,8 @@ class Confirmation:
         )
 
     def _guarded(self) -> list[Dot]:
-        """The events that created a token or an account that needs the mark, also a removed one."""
+        """The events that created a token or an account with another role than `lane`, even if it
+        was removed later."""
         return [
             (origin, seq)
             for key, (origin, seq, _, body) in self._shared.replica.state.metadata.access.items()

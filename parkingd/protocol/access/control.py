@@ -68,7 +68,8 @@ class AccessControl:
             self._fetch_secrets(now)
 
     def _fetch_secrets(self, now: Now) -> None:
-        """Request a snapshot of a member, which may have the secrets."""
+        """Request a snapshot from a random member, to recover the token digests and passwords that
+        an older version has dropped here."""
         peers = self._shared.peers_in_lot()
         if peers:
             self._snapshots.request(self._shared.rng.choice(peers), now)

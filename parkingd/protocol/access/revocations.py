@@ -1,4 +1,5 @@
-"""Holds the response to a removal until every member has stored it, or names those that have not.
+"""Delays the response to the removal of a token or an account until every member has stored the
+removal. After a timeout, the response names the members that have not.
 
 A node accepts a removed token or account for as long as it lacks the tombstone.
 """
@@ -40,7 +41,7 @@ class Revocations:
         self._due_ms = 0
 
     def answer(self, handle: int, revocation: Revocation, deadline_ms: int, now: Now) -> None:
-        """Respond to the removal that this node has just minted."""
+        """Respond to the removal of a token or an account, which this node has just recorded."""
         shared = self._shared
         last = shared.replica_id, shared.replica.own_seq
         until_ms = min(now.mono_ms + WAIT_MS, deadline_ms - ASK_MS)

@@ -1,9 +1,10 @@
 """Decides whether an `enter` is about a new car, or about the car that already waits at the
 barrier.
 
-The waiting car takes no second space, but the rules judge each of its readings. If a later message
-of its passage corrects the plate to a denied one, the record takes the new plate, because the
-barrier has already opened. The response is then the denial, with the warning `corrected`.
+The waiting car takes no second space, but the admission rules are applied to each of its readings.
+If a later message about the same car corrects the plate to a denied one, the car's stay takes the
+new plate, because the barrier has already opened. The response is then the denial, with the warning
+`corrected`.
 """
 
 from __future__ import annotations
@@ -60,9 +61,13 @@ class Arrivals:
     def identify(self, car: PendingEnter, now: Now) -> Failure | bool:
         """Find out whether this car is new, or the one that waits at the barrier.
 
-        Sets ``car.placed``, ``car.waiting``, and the list entry by which the car is judged. Returns
-        True if the car can be judged now, False if a withdrawal was drafted that the quorum must
-        confirm first, or the failure of an invalid message.
+        Sets ``car.placed``, ``car.waiting``, and the entry in the list of known plates that applies
+        to the car. Returns:
+
+        - True if the car can be admitted or denied now;
+        - False if the message withdraws an earlier entry or exit, and the etcd quorum must confirm
+          that first;
+        - a failure if the message is invalid.
         """
         shared = self._shared
         car.waiting = None

@@ -118,8 +118,8 @@ class Entering:
     # --- requests -------------------------------------------------------------------------
 
     def with_denied_guess(self, command: AskToEnter, now: Now) -> AskToEnter:
-        """Replace the plate of the request with the camera's guess, if the list denies the guessed
-        plate. A doubtful reading earns no rights, but it does not escape a denial."""
+        """Replace the plate of the request with the camera's guess, if the list of known plates
+        denies the guessed plate. So a guess can keep a car out, but never gives it a permit."""
         shared, guess = self._shared, command.guess
         if guess is None or (key := key_of(shared, guess)) is None:
             return command
@@ -139,7 +139,8 @@ class Entering:
         self._consider(car, now)
 
     def receive_ask(self, sender: Sender, ask: EnterAsk, now: Now) -> None:
-        """Handle a request that another node has forwarded to this one as owner or as relay."""
+        """Handle a request that another node has forwarded to this one as the gate's owner, or as a
+        relay to that owner."""
         if len(self.waiting) >= CARS_MAX:
             self._shared.counters["enter_asks_dropped"] += 1
         elif (car := self._incoming.accept(sender, ask, now)) is not None:
@@ -198,7 +199,8 @@ class Entering:
     # --- decisions ------------------------------------------------------------------------
 
     def _consider(self, car: PendingEnter, now: Now) -> None:
-        """Respond to the request, or forward it to the owner and keep it pending."""
+        """Respond to the request, or forward it to the node that owns its gate, and keep it
+        pending."""
         self._shared.may_defer_id = False
         is_ours = self._gates.served_under(car.gate) is not None
         car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
@@ -318,14 +320,17 @@ class Entering:
 
     def _is_recorded(self, car: PendingEnter) -> bool:
         """Whether the local replica shows that this request has already admitted the car. A denial
-        then only means that the owner lacks that event, so the request is retried."""
+        then only means that the gate's owner lacks that event, so the request is retried."""
         stays = self._shared.replica.state.stays
         return car.passage is None and stays.request_effect(car.request) is not None
 
     def _replay_if_repeated(self, car: PendingEnter) -> bool:
-        """Idempotency: if the request id has already had an effect, return the same response under
-        the greatest claim now known. Returns whether a response was sent. The retry of a message of
-        a passage is judged again, because a later message may have changed the car."""
+        """Idempotency: if the request id has already had an effect, send the same response again,
+        with the greatest fencing token now known. Returns whether a response was sent.
+
+        A request with a passage id (one car at one gate) is decided again instead, because a later
+        message of that passage may have corrected it.
+        """
         state = self._shared.replica.state
         effect = repeated_reading(state, car.request, VERB_ENTER, car.key, car.earlier.key)
         if effect is None or car.passage is not None:
@@ -464,7 +469,7 @@ class Entering:
         return event.seq
 
     def _admit(self, car: PendingEnter, claim: Claim | None, warnings: tuple[str, ...]) -> None:
-        """Respond once the admission is on disk, under the greatest claim known by then."""
+        """Respond once the admission is on disk, with the greatest fencing token known by then."""
         decision = Decision(
             ADMITTED,
             "ok",
@@ -566,8 +571,8 @@ class Entering:
             self._send_answer(car, outcome.decision, outcome.reason, outcome)
 
     def _open_barrier(self, car: PendingEnter, decision: Decision) -> None:
-        """Tell the lane that this car is admitted. For a forwarded request the owner does this at
-        once, without waiting for the node that has the client."""
+        """Start to open the barrier for this admitted car. For a forwarded request, the gate's
+        owner does this at once, without waiting for the node that has the client."""
         if car.handle is not None:
             self._lanes.on_outcome(car.handle, decision, is_repeated=car.is_repeated)
             return
@@ -623,7 +628,7 @@ class Entering:
             self._mode.on_idle()
 
     def query_owners(self, now: Now) -> None:
-        """Let the admission mode query the other owners on behalf of the pending requests."""
+        """Let the admission mode query the other gate owners on behalf of the pending requests."""
         if self._mode is not None:
             self._mode.tick(now)
 

@@ -112,16 +112,21 @@ class FairShares:
             self._shares[member.name] = self._sizes.share(member, division)
 
     def on_delta(self, member: Member, freed: int) -> None:
-        """Account for a member's push, which has freed this many spaces (or filled them, if it is
-        negative). A member that is heard but cannot hear this node takes them as its own."""
+        """Adjust the spaces that are reserved for a member, after its events have freed ``freed``
+        spaces (or filled some, if negative). A member that is heard but cannot hear this node
+        counts the freed spaces as its own."""
         if not freed or member.name not in self._reserved or self._own_goodbye.is_in_force:
             return
         if not self._is_relayed_to(member):
             self._reserve(member.name, max(0, self._reserved[member.name] + freed))
 
     def on_readmission(self) -> None:
-        """Account for an admission that has replaced a stay whose exit was presumed misread. The
-        car may have left at a silent member, which has then given its space away."""
+        """Reserve one more space for each silent member, after the admission of a car that was
+        still listed as inside.
+
+        The car's exit is presumed to be misread. But a silent member may have recorded that exit,
+        and given the space to another car.
+        """
         if not self._own_goodbye.is_in_force:
             self._replace({name: spaces + 1 for name, spaces in self._reserved.items()})
 
@@ -171,8 +176,8 @@ class FairShares:
 
     def _follow_exits(self, member: Member, now: Now) -> None:
         """Raise a member's share by its part of the spaces that were freed since its last
-        heartbeat. It may still hear this node, and takes that part until it learns that it is not
-        heard."""
+        heartbeat. The member may still hear this node, and so see the exits. It then uses that part
+        until it learns that this node does not hear it."""
         name, shared = member.name, self._shared
         division = self._divisions.get(name)
         if division is None:
@@ -222,15 +227,16 @@ class FairShares:
                 self._release(name)
 
     def _recorded(self) -> set[str]:
-        """The names of the other members that the record waits for."""
+        """The names of the other members according to the replicated state, whether or not they are
+        reachable."""
         state = self._shared.replica.state
         roster = state.roster.members(state.context.vector, state.metadata.released)
         names = {state.metadata.names[r].name for r in roster if r in state.metadata.names}
         return names - {self._shared.settings.name}
 
     def _reserve_for_unseen(self, departed: Set[str]) -> None:
-        """Reserve shares for members that this process knows only from the record. They may have
-        been partitioned from this node before it restarted."""
+        """Reserve shares for members that this process knows only from the replicated state. They
+        may have been partitioned from this node before it restarted."""
         recorded = self._recorded()
         seen = {member.name for member in self._shared.members.all()}
         new = sorted(recorded - seen - departed - self._reserved.keys())
@@ -245,11 +251,12 @@ class FairShares:
     # --- while this node has no share ------------------------------------------------------
 
     def _await_share(self) -> None:
-        """Reserve all free spaces for the members that may have received this node's share.
+        """While this node waits for a new share after its goodbye, reserve all free spaces for the
+        members that may have received its old share.
 
-        If all members said goodbye or have no share, the member that said goodbye last has it. The
-        wait ends when this node has exchanged with all of these members, or with one that has a
-        share (`on_report`).
+        If all members said goodbye or have no share, the member that said goodbye last has the old
+        share. The wait ends after an anti-entropy exchange with all awaited members, or with one
+        member that has a share (`on_report`).
         """
         shared = self._shared
         goodbyes = shared.goodbyes()
@@ -270,10 +277,11 @@ class FairShares:
     # --- reports -------------------------------------------------------------------------
 
     def may_answer(self, theirs: Shares | None) -> bool:
-        """Whether this node may answer a pull that reports these shares.
+        """Whether this node may answer an anti-entropy pull that reports these shares.
 
-        The reply gives a returning node its share, so the address book must first have the return
-        on disk. Until then the returning node repeats its pull.
+        The reply gives a new share to a node that returns after its goodbye. This node must still
+        know of that return after a crash, so its address book must be on disk first. Until then the
+        returning node repeats its pull.
         """
         replica = self._shared.replica
         if theirs is None or theirs.has_share or not self.is_on:
@@ -333,8 +341,8 @@ class FairShares:
         """How to divide the free spaces for this member: by this node's view or by the member's,
         whichever gives the member more.
 
-        The views differ if the member hears nodes that are silent here. It then shares with them,
-        and knows nothing of their reservations.
+        The views differ if the member hears nodes that are silent here. The member then shares the
+        free spaces with those nodes, and does not know what this node has reserved for them.
         """
         reachable = self._reachable()
         division = self._sizes.division(member, self.total, reachable)

@@ -4,7 +4,8 @@ The node that has the client sends the request to the owner. If it has no workin
 or gets no response within `forward_retry_ms`, it sends the request to another member, which
 *relays* it: to the owner if it can, otherwise to a further member. The response returns on the same
 path. Relays never retry, so only the latest attempt of the first node can produce a denial that
-reaches the client. For the owner a relayed request is an ordinary one, so it may be of any version.
+reaches the client. For the owner a relayed request is an ordinary one, so the owner may run any
+version.
 
 If no owner has responded for `takeover_ms`, there is no usable path, and the node claims the gate
 itself, as it would in a partition. A car in front of a barrier waits only until the owner has
@@ -55,7 +56,8 @@ class Forwarding:
     # --- requests of this node's clients ---------------------------------------------------
 
     def send(self, car: PendingEnter, now: Now) -> None:
-        """Send the request towards the owner, unless it is in flight under the same claim."""
+        """Send the request towards the gate's owner, unless it is already in flight and the claim
+        to the gate has not changed."""
         claim = self._shared.replica.state.metadata.claim(car.gate)
         fence = None if claim is None else fence_of(claim)
         if car.forward_fence != fence:
@@ -80,8 +82,8 @@ class Forwarding:
         self._shared.counters["enters_passed_on"] += 1
 
     def is_answer_due(self, car: PendingEnter, now: Now) -> bool:
-        """Whether the response to the latest attempt is about to arrive. The owner's events may
-        overtake it, but only the response has the warnings."""
+        """Whether the response to the latest attempt is about to arrive. The events of the gate's
+        owner may arrive first, but only the response has the warnings."""
         sent_ms = car.resend_ms - self._shared.settings.forward_retry_ms
         is_recent = now.mono_ms < min(sent_ms + OWNER_POLL_MS, car.deadline_ms)
         return is_recent and car.forward_nonce is not None
@@ -105,9 +107,9 @@ class Forwarding:
         return car
 
     def retry_soon(self, car: PendingEnter, now: Now) -> None:
-        """Schedule a retry, because the latest attempt has found no node that may decide. An owner
-        that has responded is reachable, so it is asked again; a relay is a dead end, so the next
-        one gets its turn."""
+        """Schedule a retry, because the latest attempt has found no node that may decide. If the
+        gate's owner responded, it is reachable and is asked again. If a relay responded, it is a
+        dead end, and the next relay is tried."""
         owner = self._gates.owner_of(car.gate, now)
         is_direct = bool(car.tried) and car.tried[-1] == owner
         if is_direct:
@@ -117,11 +119,12 @@ class Forwarding:
     # --- takeover ------------------------------------------------------------------------
 
     def await_owner(self, car: PendingEnter, now: Now) -> bool:
-        """Note that a client waits for the owner, and set the time of the request's next retry.
-        Returns True if the wait has timed out and this node has claimed the gate.
+        """Note that a client waits for the gate's owner, and set the time of the request's next
+        retry. Returns True if the wait has timed out and this node has claimed the gate.
 
-        The wait is that of the request, or that of the gate if it is longer. So it goes on when a
-        client with a short timeout retries. A pause of this process does not count.
+        The timeout counts from when this request began to wait, or from when earlier requests for
+        the gate began an unbroken wait. So it does not restart when a client with a short timeout
+        retries. A pause of this process does not count.
         """
         settings, now_ms = self._shared.settings, now.mono_ms
         since_ms, last_ms = self._unanswered.get(car.gate, (now_ms, now_ms))
@@ -152,7 +155,7 @@ class Forwarding:
     # --- requests of other nodes -----------------------------------------------------------
 
     def relay(self, car: PendingEnter, now: Now) -> bool:
-        """Send another node's request on towards the owner. Returns False at a dead end."""
+        """Send another node's request on towards the gate's owner. Returns False at a dead end."""
         shared = self._shared
         if not 0 < len(car.via) < HOPS_MAX or not shared.has_lot:
             return False
@@ -197,7 +200,7 @@ class Forwarding:
         return owner, self._hops(owner, ())
 
     def _hops(self, owner: str, visited: Collection[str]) -> list[Member]:
-        """The members to which a request for this owner can be sent, the best one first.
+        """The members to which a request for this gate owner can be sent, the best one first.
 
         The order is: the owner if the link to it works, the relays that hear the owner, the other
         relays, and last an owner that may not hear this node.

@@ -58,9 +58,9 @@ class IncomingAsks:
         )
 
     def may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:
-        """Whether the client of a forwarded request may have disconnected since: this node was
-        paused, or a retry of the forwarding node is due. That node repeats the request at once if
-        its client still waits."""
+        """Whether the client of a forwarded request may have disconnected by now. That is assumed
+        if this node was paused, or if a retry by the forwarding node is overdue. The forwarding
+        node repeats the request at once if its client still waits."""
         if car.sent_ms is None:
             return False
         resumed_ms = self._shared.resumed_ms

@@ -1,4 +1,4 @@
-"""The admission mode `local`: an owner admits cars while its own replica shows a free space.
+"""The admission mode `local`: a gate's owner admits cars while its replica shows a free space.
 
 Owners decide concurrently, without knowing each other's latest admissions. So each owner counts its
 admissions that some other owner has not acknowledged. While that count is within its share of the
@@ -93,7 +93,8 @@ class LocalAdmission:
         return "; ".join(why)
 
     def may_admit(self, free: int, others: list[Member]) -> bool:
-        """Whether this node may fill one of ``free`` spaces without querying these owners."""
+        """Whether this node may fill one of ``free`` spaces without querying these other gate
+        owners."""
         self._drop_acked(others)
         share = (free + len(self._unacked)) // (1 + len(others))
         return len(self._unacked) < max(1, share)
@@ -123,7 +124,8 @@ class LocalAdmission:
         ]
 
     def _await_acks(self, car: PendingEnter, others: list[Member], now: Now) -> None:
-        """Start the request's timeout for each owner that lacks an admission, unless one runs."""
+        """Start this request's timeout for each gate owner that has not acknowledged all local
+        admissions. A timeout that is already running is not restarted."""
         shared = self._shared
         for member in filter(self._is_ack_missing, others):
             if self._awaited(car, member) is None:
@@ -139,8 +141,8 @@ class LocalAdmission:
         return ack
 
     def _owners_in_time(self, car: PendingEnter, now: Now) -> list[Member]:
-        """The other owners that have not timed out for this request. An owner that has timed out is
-        reported to `fair_shares` as silent."""
+        """The other gate owners that have not timed out for this request. An owner that has timed
+        out is reported to `fair_shares` as silent."""
         in_time = []
         for member in self._other_owners():
             self._accept_ack(member)
@@ -167,9 +169,12 @@ class LocalAdmission:
 
     def _accept_ack(self, member: Member) -> None:
         """Accept a member's acknowledgement, but only once this node has every event that the
-        member had minted by then. Otherwise all owners could acknowledge each other without any of
-        them having counted all cars. Under the rule ``share`` only the member's disk counts, from
-        which it would compute its share after a restart."""
+        member had created by then. Otherwise all gate owners could acknowledge each other without
+        any of them having counted all cars.
+
+        Under the rule ``share``, only the events on the member's disk count as acknowledged. After
+        a restart, the member would compute its share from that disk.
+        """
         acked_seq, head = member.reported_held
         if self.fair_shares.is_on:
             acked_seq = min(
@@ -179,8 +184,8 @@ class LocalAdmission:
             member.holds_own_seq = max(member.holds_own_seq, acked_seq)
 
     def tick(self, now: Now) -> None:
-        """While a request waits for room, query the owners that have not acknowledged the latest
-        admissions."""
+        """While a request waits for room, query the gate owners that have not acknowledged the
+        latest admissions."""
         if not self._is_blocked or now.mono_ms - self._queried_ms < QUERY_DELAY_MS:
             return
         replica = self._shared.replica

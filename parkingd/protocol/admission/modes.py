@@ -34,7 +34,8 @@ class AdmissionMode(Protocol):
         """Explain the latest denial, where its reason alone is not enough."""
 
     def admitted(self, seq: int) -> None:
-        """Note that the local event ``seq`` has admitted the car of the latest verdict."""
+        """Note that the local event ``seq`` has admitted the car from the latest call of
+        `decide`."""
 
     def tick(self, now: Now) -> None:
         """Send or retry the queries that the pending requests depend on."""

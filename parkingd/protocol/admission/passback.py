@@ -2,8 +2,9 @@
 
 Under the policy `forgiving`, the arrival shows that the car's exit was missed. Only a plate that
 has just come in at another gate is denied. Under `soft`, the car is admitted if there is further
-evidence that it had left, and the exit with the most similar plate is settled. Under `strict`, the
-car is denied, and the hint names the command that settles the exit.
+evidence that it had left, and the exit with the most similar plate is *settled*: it is taken as
+this car's exit. Under `strict`, the car is denied, and the hint names the command that settles the
+exit.
 """
 
 from __future__ import annotations
@@ -33,7 +34,8 @@ ticket can be handed back sooner. If doubled, more short visits with a missed ex
 
 
 def is_inside(state: LotState, plate: str) -> bool:
-    """Whether this car is listed, and the policy accepts no evidence that it has left."""
+    """Whether this car is listed as inside, and the anti-passback policy accepts no evidence that
+    it has left."""
     if state.metadata.policy == STRICT:
         return bool(state.stays.visible(plate))
     inside = state.count.counted(plate)

@@ -25,7 +25,7 @@ class Refusal(NamedTuple):
 
 @dataclass(slots=True)
 class AwaitedAck:
-    """The admission that another owner must acknowledge, and when that owner times out."""
+    """The admission that another gate owner must acknowledge, and when that owner times out."""
 
     origin: ReplicaId
     seq: int

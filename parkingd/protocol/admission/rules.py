@@ -1,8 +1,8 @@
 """The rules that deny a car in every admission mode, before the mode looks for a free space.
 
-A car is a *visitor* if it has no entry in effect, or if another car of its permit is inside. A
-visitor has no group, and is denied if the lot admits only known plates. A gate that is held open
-admits visitors and denied plates, because a raised barrier stops no car.
+A car is a *visitor* if it has no valid entry in the list of known plates, or if another car of its
+permit is inside. A visitor has no group, and is denied if the lot admits only known plates. A gate
+that is held open admits visitors and denied plates, because a raised barrier stops no car.
 """
 
 from __future__ import annotations
@@ -61,7 +61,8 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int) -> Refusal | Non
 def is_permit_drafted(
     state: LotState, car: PendingEnter, drafts: Iterable[Event], now_ms: int
 ) -> bool:
-    """Whether the current round of the mode `strong` admits a car of this car's permit."""
+    """Whether the current etcd transaction (mode `strong`) already admits a car that has the same
+    permit as this car. ``drafts`` are its uncommitted events."""
     permit = "" if car.listed is None else state.rights_of(car.listed[PLATE], now_ms).permit
     plates = (it.body.plate for it in drafts if isinstance(it.body, Enter))
     return bool(permit) and any(state.rights_of(it, now_ms).permit == permit for it in plates)

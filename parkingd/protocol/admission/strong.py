@@ -1,7 +1,8 @@
 """The admission mode `strong`: a car is admitted once the etcd quorum has committed its entry.
 
-Decisions are linearizable, because each is made on the complete record: see `consensus`. So no node
-reserves spaces for another, and admissions never exceed the capacity, whichever nodes fail.
+Decisions are linearizable, because each is made on the complete replicated state: see `consensus`.
+So no node reserves spaces for another, and admissions never exceed the capacity, whichever nodes
+fail.
 """
 
 from __future__ import annotations
@@ -27,8 +28,8 @@ class StrongAdmission:
         """The reserved spaces that were withheld from the last car that was denied."""
 
     def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
-        """Decide the request. It waits for the next round if drafts may take the last space, or
-        its permit."""
+        """Decide the request. It waits for the next etcd transaction if uncommitted entries of the
+        current one may take the last space, or may use this car's permit."""
         replica = self._shared.replica
         now_ms = self._shared.clock.cluster_time_ms(now)
         if replica.state.metadata.mode(car.gate) == OPEN:
@@ -49,10 +50,10 @@ class StrongAdmission:
         return kept_for_groups(self._kept_from) if self._kept_from else ""
 
     def admitted(self, seq: int) -> None:
-        """Do nothing: the next decision sees the draft."""
+        """Do nothing: the next decision sees the uncommitted entry anyway."""
 
     def tick(self, now: Now) -> None:
-        """Do nothing: this mode sends no queries to other owners."""
+        """Do nothing: this mode sends no queries to other gate owners."""
 
     def on_idle(self) -> None:
         """Do nothing: this mode has no queries to cancel."""

@@ -1,10 +1,14 @@
 """Cluster time: the wall time that a node stamps events with, and the time by which data expires.
 
 No single clock decides. A node with live members uses the time on which most clocks agree (see
-`selection`). A node that is alone counts on, by its monotonic clock, from the last agreed time. If
-clocks have never agreed, it counts on from the last time that it selected while it had a member,
-until its own clock is set. A node that has had no member since its start uses its own clock. If
-that clock is behind the latest time on disk, the node counts on from that time instead.
+`selection`). A node that is alone *extrapolates*: it takes an earlier time, and adds the monotonic
+time that has passed since. The first case that applies decides:
+
+- Clocks have agreed since the node started. It extrapolates from the last agreed time.
+- The node has had a member, but clocks never agreed. It extrapolates from the last time that it
+  selected then. Once its own wall clock is set to another time, it uses that clock.
+- The node's wall clock is behind the latest time on disk. It extrapolates from the time on disk.
+- Otherwise the node uses its own wall clock.
 """
 
 from __future__ import annotations
@@ -150,8 +154,9 @@ class ClusterClock:
     # --- expiry --------------------------------------------------------------------------
 
     def expiry_time_ms(self, now: Now) -> int:
-        """The wall time against which the age of data is measured for expiry. Until an agreed time
-        has lasted, an earlier time on the local clock may be the right one."""
+        """The wall time against which the age of data is measured for expiry. Until the cluster
+        time has been stable for long, the local clock limits the result, because its earlier time
+        may be the right one."""
         expiry_ms = self._trusted.limit(self.confirmed_ms(now))
         if self._has_lasted or now.wall_ms < EARLIEST_MS:
             return expiry_ms

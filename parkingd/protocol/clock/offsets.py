@@ -2,7 +2,7 @@
 
 A wrong wall clock is corrected some time later. The monotonic clock runs on meanwhile, so it can
 then give the true time of each event. For that the node only has to know the offset between the two
-clocks when the event was minted. A *period* is a range of events with one offset.
+clocks when the event was created. A *period* is a range of events with one offset.
 
 The periods are saved, so they survive a restart of the daemon. They end with a reboot, which resets
 the monotonic clock. They only serve the repair of times, so an unreadable saved value is dropped.
@@ -46,7 +46,8 @@ times."""
 
 
 class Period(NamedTuple):
-    """Events of one replica id, from ``first`` on, until the next period."""
+    """A range of events that were stamped with one clock offset. They have one replica id, and go
+    from the seq ``first`` to the start of the next period."""
 
     replica: ReplicaId
     first: int
@@ -61,11 +62,11 @@ class Period(NamedTuple):
 
 
 class ClockOffsets:
-    """The periods of one node."""
+    """The history of one node's clock offsets, as periods: ranges of events with one offset."""
 
     def __init__(self, replica: Replica, boot: str) -> None:
-        """Load the periods of this boot. ``boot`` is the machine's boot id; empty if it is
-        unknown."""
+        """Load the clock offsets that were used since the machine booted. ``boot`` is the machine's
+        boot id; empty if it is unknown."""
         self._replica = replica
         self._boot = boot
         self.recorded_ms = physical_ms(replica.state.clock.last)
@@ -88,7 +89,7 @@ class ClockOffsets:
         self._load(replica.saved_values[META_CLOCK_OFFSETS])
 
     def _load(self, packed: bytes) -> None:
-        """Load the periods that an earlier process saved since this boot."""
+        """Load the history of clock offsets that an earlier process saved since this boot."""
         try:
             boot, recorded_ms, began_ms, rows, restamped, delayed = json.loads(packed or b"null")
             periods = [
@@ -110,7 +111,7 @@ class ClockOffsets:
             self.moved = moved
 
     def save(self) -> None:
-        """Save the periods with the next batch."""
+        """Save the history of clock offsets with the next batch."""
         rows = [(*period, self.moved.get(period, False)) for period in self.periods]
         delayed = sorted(self.delayed)[-PERIODS_MAX:]
         saved = self._boot, self.recorded_ms, self.began_ms, rows, self._restamped, delayed
@@ -137,11 +138,12 @@ class ClockOffsets:
         self.save()
 
     def renewed(self, before: ReplicaId, head: int) -> None:
-        """Move the latest periods to the node's new replica id. ``head`` is the seq of its last
-        event under the old id, ``before``.
+        """Move the latest periods (ranges of events with one clock offset) to the node's new
+        replica id. ``head`` is the seq of its last event under the old id, ``before``.
 
-        The periods after that event pass to the new id. A disk that was rolled back receives later
-        events of the old id from members, and no clock since this boot has stamped those.
+        The periods after that event pass to the new id. They must not stay with the old id: after a
+        rollback of its disk, the node receives later events of that id from members. Those events
+        were not stamped with these offsets.
         """
         self.periods = [
             it._replace(replica=self._replica.id, first=1)
@@ -153,7 +155,8 @@ class ClockOffsets:
 
     @property
     def repairable_since_ms(self) -> int:
-        """The start of the oldest period, in the current cluster time."""
+        """The time since which wrong timestamps can be repaired, in the current cluster time. The
+        history of clock offsets begins there."""
         return self.periods[0].since_ms + self.periods[-1].offset_ms
 
     @property
@@ -190,8 +193,9 @@ class ClockOffsets:
         del self._restamped[:-PERIODS_MAX]
 
     def is_restamped(self, dot: Dot) -> bool:
-        """Whether this event restamps an earlier one. It then uses the offset of its period,
-        although it predates that period."""
+        """Whether this event records an earlier event again, with a corrected time. That time uses
+        the clock offset of the new event's period, although it lies before the start of that
+        period."""
         origin, seq = dot
         return any(origin == of and first <= seq <= last for of, first, last in self._restamped)
 
@@ -205,7 +209,8 @@ class ClockOffsets:
                     self.delayed.add(corrected)  # It is older than its period, as that entry was.
 
     def made_here(self, records: Iterable[Record]) -> list[Stay | Mark]:
-        """Select the stays and marks that this node may have stamped since the machine booted."""
+        """Select the stays and exit marks (tombstones) that this node may have stamped since the
+        machine booted."""
         first: dict[ReplicaId, int] = {}
         for period in reversed(self.periods):
             first[period.replica] = period.first
@@ -221,14 +226,15 @@ class ClockOffsets:
         ]
 
     def minted_in(self, dot: Dot) -> Period | None:
-        """The period in which this event was minted, whatever its time."""
+        """The period (range of events with one clock offset) in which this event was created,
+        whatever its timestamp."""
         origin, seq = dot
         begun = (it for it in reversed(self.periods) if it.replica == origin and it.first <= seq)
         return next(begun, None)
 
     def minted_by_ms(self, dot: Dot, at_ms: int) -> int | None:
-        """A monotonic time by which this event with this time had been minted; None: this node has
-        not minted it since this boot."""
+        """An upper bound of the monotonic time at which the event with this dot and timestamp was
+        created; None if this node has not created it since the machine booted."""
         if (period := self.minted_in(dot)) is None:
             return None
         stamped_ms = max(period.since_ms, at_ms - period.offset_ms) + STEP_MS_MIN
@@ -236,7 +242,8 @@ class ClockOffsets:
         return min([stamped_ms, *(it.since_ms for it in later)])
 
     def of(self, record: Stay | Mark) -> Period | None:
-        """The period whose offset stamped this record; None: it was not stamped since this boot.
+        """The period whose clock offset stamped this stay or exit mark; None: it was not stamped
+        since this boot.
 
         A corrected stay has the time of the misread stay, which may belong to an earlier period or
         to another node.
@@ -269,8 +276,8 @@ class ClockOffsets:
         return max(0, since_ms + self.step_since_ms(stay, since_ms))
 
     def step_since_ms(self, record: Stay | Mark, at_ms: int) -> int:
-        """How far the cluster time has jumped since it stamped this time of the record; 0 if the
-        time is correct, or was given by a client."""
+        """How far the cluster time has jumped since it gave the timestamp ``at_ms`` to this stay or
+        exit mark; 0 if the timestamp is correct, or was given by a client."""
         period = self.of(record)
         if period is None or period.is_trusted:
             return 0
@@ -280,7 +287,8 @@ class ClockOffsets:
         return moved_ms if is_by_clock and abs(moved_ms) > AHEAD_MS_MAX else 0
 
     def unsure(self) -> Iterator[tuple[Period, int]]:
-        """Earlier periods whose time may have been wrong, each with its last line."""
+        """The earlier periods whose clock offset may have been wrong, each with the number of its
+        last journal line."""
         for period, following in pairwise(self.periods):
             if not period.is_trusted:
                 yield period, following.line - 1

@@ -37,7 +37,8 @@ class Decided(NamedTuple):
 
 
 def subjects(events: list[Event]) -> set[str | bytes]:
-    """The plates and request ids that these events touch. A run touches each at most once."""
+    """The plates and request ids that these events touch. One etcd transaction touches each at most
+    once."""
     found: set[str | bytes] = set()
     for event in events:
         match event.body:
@@ -55,6 +56,6 @@ def subjects(events: list[Event]) -> set[str | bytes]:
 
 
 def needs_own_run(events: list[Event]) -> bool:
-    """Whether these events need a run of their own, because a setting affects the decisions about
-    all other requests."""
+    """Whether these events need an etcd transaction of their own, because a setting affects the
+    decisions about all other requests."""
     return any(isinstance(event.body, Setting) for event in events)

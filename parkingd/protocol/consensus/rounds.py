@@ -2,7 +2,8 @@
 
 etcd keeps one log per lot, and appends to it only for a node that names the current head. So an
 event exists once the etcd quorum has committed it, and a node whose head matched held every event
-that existed when it sent the transaction. A *round* is one such transaction.
+that existed when it sent the transaction. A *round* is one such transaction, and a *run* is the
+batch of events that it appends.
 
 1. One round is in flight at a time. Requests that arrive meanwhile wait for the next round.
 2. All waiting requests are decided on the state in memory. The events that they would record are
@@ -104,7 +105,8 @@ class Round:
 
 
 class Consensus:
-    """Runs the rounds of one node. It is idle unless the lot is in the mode `strong`."""
+    """Runs the rounds (etcd transactions) of one node. It is idle unless the lot is in the mode
+    `strong`."""
 
     def __init__(
         self,
@@ -151,7 +153,7 @@ class Consensus:
     # --- requests ------------------------------------------------------------------------
 
     def submit(self, request: Request, now: Now) -> None:
-        """Queue the request for the next round, or refuse it at once."""
+        """Queue the request for the next etcd transaction, or refuse it at once."""
         failure = self.refusal()
         if failure is None and len(self.waiting) >= WAITING_MAX:
             reason = "too many requests are waiting for the etcd quorum at this node"
@@ -162,7 +164,8 @@ class Consensus:
             request.refuse(failure)
 
     def on_late(self, is_late: IsLate, now: Now) -> None:
-        """Cancel the late requests, but give the readings among them a new deadline."""
+        """Cancel the requests whose clients may have given up. A reading (`track`, `exit` or
+        `back_out`) gets a new deadline instead."""
         for request in list(self.waiting):
             if request.client is None or not is_late(*request.client, request.deadline_ms):
                 continue
@@ -189,7 +192,8 @@ class Consensus:
     # --- starting a round -----------------------------------------------------------------
 
     def start_round(self, now: Now) -> Consult | None:
-        """Start the next round if one is due. Call this at the end of each turn."""
+        """Start the next etcd transaction if one is due. Call this at the end of each turn of the
+        event loop."""
         if self._round is not None or now.mono_ms < self._next_ms or not self._is_available():
             return None
         is_wanted = self.waiting or self._shared.is_quorum_wanted
@@ -331,11 +335,12 @@ class Consensus:
 
     @property
     def _is_full(self) -> bool:
-        """Whether etcd has rejected a run for lack of space, and has accepted none since."""
+        """Whether etcd has rejected a batch of events for lack of space, and has accepted none
+        since."""
         return self._failure is not None and self._failure.code == ErrorCode.ENGINE_FULL
 
     def _apply_own(self, run: LogRun, now: Now) -> None:
-        """Apply and publish a committed run of this node (rule 4)."""
+        """Apply and publish a batch of this node's events that etcd has committed (rule 4)."""
         self._last_run = ""
         replica = self._shared.replica
         before = replica.state.fullness()
@@ -540,5 +545,5 @@ def not_ready() -> Failure:
 
 
 def drafted_entries(drafts: list[Event] | None) -> int:
-    """The number of entries among the drafts of the current round."""
+    """The number of car entries among the uncommitted events of the current etcd transaction."""
     return sum(1 for event in drafts or () if isinstance(event.body, Enter))

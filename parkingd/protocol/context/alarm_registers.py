@@ -1,7 +1,7 @@
 """The replicated registers that keep the state of notifications and open faults across restarts.
 
-A node reads its own writes at once, and mints them when it can. So a node whose disk has failed
-still has them in memory.
+A node reads its own writes at once, and records them as events when it can. So a node whose disk
+has failed still has the writes in memory.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class AlarmRegisters:
         self._unrecorded[NOTIFIED + key] = shortened(text)
 
     def record(self, now: Now) -> None:
-        """Mint the writes, if this node can."""
+        """Record the pending writes as replicated events, if this node can."""
         shared = self._shared
         if not self._unrecorded or shared.replica.failing or not self._may_mint(now):
             return

@@ -5,7 +5,7 @@ such denials, from at most one summary a minute. So a flood at one gate adds at 
 day to their disks, and the counts are still exact.
 
 A flood that lasts, as from a camera that repeats a plate, also stops causing a commit for each
-denial on this node: its lines wait for the next shared one.
+denial on this node: their journal lines are written together with the next shared denial.
 """
 
 from __future__ import annotations
@@ -54,7 +54,8 @@ class DenialBudget:
         self._buckets: dict[int | None, _Bucket] = {}
 
     def spend(self, gate: int | None, now_ms: int) -> bool:
-        """Whether this denial is shared. If not, it is counted for the next summary."""
+        """Whether this denial is shared with the other nodes. If not, it is counted for the next
+        summary."""
         bucket = self._buckets.setdefault(gate, _Bucket(now_ms, now_ms))
         if bucket.full_ms <= now_ms:
             bucket.flood_ms = None

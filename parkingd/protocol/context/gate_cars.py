@@ -1,8 +1,8 @@
 """The car that stands at each gate: the latest line of the journal that shows a car there.
 
 The office reads these lines from the disk. The node keeps the last one in memory, so that it can
-check a click against it, and knows whether a denial needs a new line. After a start, it knows
-nothing about a gate until the next car.
+check an attendant's click against that line, and knows whether a denial needs a new line. After a
+start, it knows nothing about a gate until the next car.
 
 A denied driver *waits* until another car comes, an attendant dismisses the driver or opens the
 barrier, or `WAITING_MS` have passed.
@@ -34,7 +34,8 @@ class GateCars:
         self._lines: dict[int, Occurrence] = {}
 
     def note(self, lines: Iterable[Occurrence]) -> None:
-        """Take new lines of this node or of a member. They need not be in the order of time."""
+        """Update the last car of each gate from new journal lines of this node or of a member. They
+        need not be in the order of time."""
         for line in lines:
             if line.gate and line.type in _TYPES and (LOCAL, True) not in line.detail:
                 stored = self._lines.get(line.gate)
@@ -42,12 +43,12 @@ class GateCars:
                     self._lines[line.gate] = line
 
     def clear(self) -> None:
-        """Forget all lines, because their plates or their times have changed."""
+        """Forget all cached journal lines, because their plates or their times have changed."""
         self._lines.clear()
 
     def last(self, gate: int, now_ms: int) -> Occurrence | None:
-        """The latest line of this gate. One from a fast clock is dropped, or it would hide the
-        next cars."""
+        """The latest journal line that shows a car at this gate. A line with a time in the future
+        is dropped, because it would hide the next cars."""
         if gate in self._lines and self._lines[gate].at_ms > now_ms + AHEAD_MS_MAX:
             del self._lines[gate]
         return self._lines.get(gate)
@@ -80,8 +81,8 @@ class GateCars:
 
 
 def _replaces(line: Occurrence, stored: Occurrence) -> bool:
-    """Whether this line replaces the stored line of its gate. The later line wins, except among the
-    lines that several nodes have written for one request, where the first one wins."""
+    """Whether this journal line replaces the stored line of its gate. The later line wins, except
+    among the lines that several nodes have written for one request, where the first one wins."""
     if line.request is not None and (line.request, line.type) == (stored.request, stored.type):
         return line.at_ms < stored.at_ms
     return line.at_ms >= stored.at_ms

@@ -1,14 +1,14 @@
 """The journal: this node's audit log of what happened, with plate, gate, time and reason.
 
 Every applied event (local or remote), membership change, denied car, and start or end of a warning
-becomes one occurrence with an increasing seq. Occurrences are written in the same `Persist` as the
-events that they report, so the disk has both or neither. Watching clients are notified only when
-that batch is durable. No client therefore sees anything that a crash could undo, and the seqs
-continue after a restart.
+becomes one *line* (an `Occurrence`) with an increasing seq. Occurrences are written in the same
+`Persist` as the events that they report, so the disk has both or neither. Watching clients are
+notified only when that batch is durable. No client therefore sees anything that a crash could undo,
+and the seqs continue after a restart.
 
-The lines sum to the number of cars inside. Each type implies a change of that number, and a line
-with a different effect has the actual change in its details. For example, a car that enters again
-after a missed exit has two entries but counts once.
+Each type of line implies a change of the number of cars inside, and these changes sum to that
+number. A line with a different effect has the actual change in its details. For example, a car that
+enters again after a missed exit has two entries but counts once.
 
 An occurrence for a replicated event carries the event's dot, so a program that follows several
 nodes can deduplicate lines. A request that several nodes have recorded has one line, that of the
@@ -442,8 +442,9 @@ class Journal:
         return effect is not None and effect_dot(effect) != dot
 
     def _reconcile_count(self, more: int) -> None:
-        """Make the lines sum to the number of cars inside. ``more``: the change that the newest
-        lines report."""
+        """Make the changes that the journal lines report add up to the number of cars inside. Any
+        difference is added to the newest unsaved line about a car. ``more``: the change that the
+        newest lines report."""
         lines, inside = self._new, self._replica.state.inside
         self._inside += more
         if self._inside == inside or self._replica.has_minted:
@@ -459,7 +460,8 @@ class Journal:
         self._inside = inside
 
     def recount(self, now: Now) -> None:
-        """Advance the time of the count, and add a line if the count has changed without a car."""
+        """Update the number of cars inside for the present time. Add a journal line if the number
+        has changed although no car has entered or left."""
         state = self._replica.state
         wall_ms = self._wall_ms(now)
         state.count.advance(wall_ms)
@@ -545,8 +547,9 @@ class Journal:
     # --- saving and publishing -----------------------------------------------------------
 
     def move(self, lines: MovedLines) -> None:
-        """Correct the times of these lines with the next batch. It also repeats every erasure,
-        because a line may move to a time before one."""
+        """Correct the times of these journal lines with the next batch. If they move to an earlier
+        time, the batch also repeats every erasure of a plate, because a line may now precede an
+        erasure."""
         self._moved.append(lines)
         if lines.by_ms < 0 and self._erased:
             self._erasure_stamp = object()
@@ -590,12 +593,15 @@ class Journal:
         return (erasures(self._replica.state, new, self.used_seq),) if new else ()
 
     def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
-        """The line without the plates that an erasure covers.
+        """The journal line without the plates that an erasure covers. This matters in two cases:
 
-        This matters for a late event whose spelling of an erased plate has no register yet, and for
-        a line that a different clock has dated before the erasure. A second plate in a line is
-        erased with the margin of `erasures`, as at a node that had the line first, because the
-        exchange of lines does not compare readings.
+        - A late event has another spelling of an erased plate, and the erasure of that spelling is
+          not recorded yet.
+        - A different clock has dated the line before the erasure.
+
+        A second plate in the line's details is erased up to `CLOCKS_DIFFER_MS` after the erasure. A
+        node that had the line before the erasure uses the same margin (see `erasures`). Both must
+        get the same result, because the exchange of journal lines does not compare second plates.
         """
         state, until = self._replica.state, {}
         if line.plate is not None:
@@ -626,8 +632,8 @@ class Journal:
 
 
 def erasures(state: LotState, keys: Collection[str], upto: int) -> ErasedLines:
-    """The order to erase the plates with these erased keys from the lines up to the seq
-    ``upto``."""
+    """The instruction to erase plates from the journal lines up to the seq ``upto``. ``keys`` are
+    the hashes of these plates."""
     until = tuple((key, physical_ms(state.stays.erased[key]) + CLOCKS_DIFFER_MS) for key in keys)
     all_regions = tuple(
         (key, physical_ms(time) + CLOCKS_DIFFER_MS)
@@ -643,8 +649,8 @@ def _unless_erased(value: _T) -> _T | None:
 
 
 def _text(text: str | None, plate: str | None) -> Detail:
-    """The detail with the plate as it was given, if that is another plate or has letters which its
-    key lacks."""
+    """The detail of a journal line that shows the plate as it was given (``text``). It is empty
+    unless the text is another plate than the key ``plate``, or has letters that the key lacks."""
     if text and plate and (reading := misread_key(text, plate)):
         return ((READ_AS, reading),)
     return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
@@ -655,7 +661,7 @@ def _reason_of(body: Body) -> str | None:
 
 
 def _was(covers: tuple[Dot, ...]) -> Detail:
-    """The detail that identifies the event with the wrong time."""
+    """For the journal line of a time correction: the detail that names the original event."""
     if not covers:
         return ()
     origin, seq = covers[0]
@@ -666,8 +672,8 @@ _LineFields: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail
 
 
 def _has_no_line(body: Body) -> bool:
-    """Whether this event gets no line: an internal or unknown register, an erased plate, or the
-    closing of requests without a stay (as when a car was read twice)."""
+    """Whether this event gets no line: an internal or unknown register, an erased plate, or an
+    event that only marks request ids as used (as when a car was read twice)."""
     if isinstance(body, Removal):
         return body.is_bookkeeping
     if isinstance(body, Listing):

@@ -1,7 +1,7 @@
 """Late requests: what a node does with a request whose client has given up, or may have.
 
-Every entrance reports only facts: the client's deadline, the time of arrival, and that a client has
-disconnected. A request is *late* if
+Every interface that accepts requests reports only facts: the client's deadline, the time of
+arrival, and that a client has disconnected. A request is *late* if
 
 1. its deadline has passed when the node gets it, or passes while the process is paused;
 2. its client has disconnected; or
@@ -43,8 +43,9 @@ IsLate: TypeAlias = Callable[[int, Command, int], bool]
 
 
 def late_deadline_ms(command: Command, now: Now) -> int | None:
-    """The new deadline of a late request; None if it must have no effect. A reading whose arrival
-    is unknown cannot be ordered against later events."""
+    """The new deadline of a request whose client may have given up; None if it must have no effect.
+    That includes a reading whose time of arrival is unknown, because it cannot be ordered against
+    later events."""
     if not isinstance(command, Reading):
         return None
     is_dated = command.asked_ms is not None or command.time_ms is not None
@@ -52,7 +53,7 @@ def late_deadline_ms(command: Command, now: Now) -> int | None:
 
 
 class LateRequests:
-    """Decides which requests are late."""
+    """Decides which requests are late: their client has given up, or may have."""
 
     def __init__(self) -> None:
         self._untimed: dict[int, int] = {}

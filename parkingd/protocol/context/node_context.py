@@ -94,7 +94,7 @@ class NodeContext:
 
     @property
     def replica_id(self) -> ReplicaId:
-        """The id under which this node mints events."""
+        """The id under which this node creates events."""
         return self.replica.id
 
     @property
@@ -139,13 +139,14 @@ class NodeContext:
         return self._nonce
 
     def make_nonces_unique(self) -> None:
-        """From now on, use nonces that no other process of this node uses. The response to a
-        request on a return route goes to this node's address, where a later process may get it."""
+        """From now on, use nonces that no other process of this node uses. This is needed for a
+        request that is sent on a connection which the peer has opened. The response goes to this
+        node's address, where a later process may get it."""
         self._nonce = max(self._nonce, (self.incarnation % 2**42) << 21)
 
     def absent_nodes(self) -> dict[ReplicaId, str]:
-        """The names of the lot's replicas that are not alive. A replica whose join has not arrived
-        is like one that joins a moment later."""
+        """The names of the lot's replicas that are not alive. A replica whose join event has not
+        arrived is left out, as if it had not joined yet."""
         state = self.replica.state
         live = {self.settings.name, *(member.name for member in self.peers_in_lot())}
         return {
@@ -155,14 +156,16 @@ class NodeContext:
         }
 
     def attributed_to(self, by: str) -> AbstractContextManager[None]:
-        """A context in which minted entries, exits and removals have the author ``by``. Other
-        events that the node derives from a reading have no author."""
+        """A context in which new entries, exits and removals have the author ``by``. Other events
+        that the node derives from a reading have no author."""
         return self.replica.acting(by, (Enter, Exit, Removal))
 
     def goodbyes(self) -> dict[str, RecordedGoodbye]:
-        """The nodes that were stopped on purpose and have not returned, by name. The record keeps
-        their goodbyes across restarts, and the address book keeps a return that precedes the
-        withdrawal."""
+        """The nodes that were stopped on purpose and have not returned, by name.
+
+        The result survives a restart. The goodbyes are in the replicated state. The address book
+        shows that a node has returned, even before that node has withdrawn its goodbye.
+        """
         metadata = self.replica.state.metadata
         goodbyes: dict[str, RecordedGoodbye] = {}
         for replica, join in metadata.names.items():

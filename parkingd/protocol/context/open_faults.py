@@ -1,8 +1,9 @@
 """Keeps a fault open until there is evidence of its repair.
 
-Most faults are found again within seconds of a start. Those here show only at rare moments, or
-only to another machine, so a restart or a death would make them look repaired. A *subject* names
-what can fail, and a *fault* is a short text that describes the failure. Times are cluster time.
+Most faults are found again within seconds of a start. The faults in this module show only at rare
+moments, or only to another machine, so the restart or death of a node would make them look
+repaired. A *subject* names what can fail, and a *fault* is a short text that describes the failure.
+Times are cluster time.
 """
 
 from __future__ import annotations
@@ -40,8 +41,9 @@ class OpenFaults:
         return seen_ms
 
     def close_if_older(self, subject: str, worked_ms: int, now: Now) -> None:
-        """Note when the subject last worked; 0 if that is unknown. A fault that is dated far in the
-        future came from a wrong clock, and counts as older."""
+        """Close the subject's fault if the subject has worked since. ``worked_ms`` is when it last
+        worked; 0 if that is unknown. A fault that is dated far in the future came from a wrong
+        clock, and counts as older."""
         fault, seen_ms = self._read(subject)
         if fault and worked_ms:
             is_misdated = seen_ms > self._shared.clock.cluster_time_ms(now) + 60_000

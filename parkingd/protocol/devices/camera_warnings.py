@@ -159,7 +159,8 @@ class CameraWarnings:
         return max((it.quality for it in self._current_states(reports)), default=Quality())
 
     def refusals(self, reports: list[Report[CameraState]]) -> Iterator[Report[CameraState]]:
-        """The reports whose refusal needs action, unless the camera has moved to another node."""
+        """The reports in which a node has refused the camera's message, and an operator must act. A
+        report is left out if another node has accepted the camera since."""
         for report in reports:
             cause = CAUSES.get(report.state.cause)  # A later version may know more causes.
             if cause and report.state.needs_action and self._exchange.is_current(report.node):

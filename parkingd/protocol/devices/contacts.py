@@ -1,17 +1,18 @@
 """Turns the contacts of devices with this node into its own reports, log lines and counts.
 
 Each configured device has one report. A *stranger* is a sender that names no configured device.
-Senders choose their names, so strangers share `STRANGERS_MAX` reports, and those without a valid
-token give way first.
+Senders choose their names, so there can be any number of strangers. At most `STRANGERS_MAX` of them
+have a report, and those without a valid token are dropped first.
 
-A refusal is *open* until one of these happens:
+When the node refuses a message, that refusal is *open* until one of these happens:
 
 - the same sender is accepted under the same name;
 - the same sender or the same name is accepted, and no refusal follows for `SUPERSEDED_MS`;
 - no refusal follows for `OPEN_MS`, or `ANONYMOUS_OPEN_MS` if the sender is anonymous.
 
 An open refusal needs action, unless its sender is *anonymous*: a stranger without a valid token may
-be a port scanner. That needs action only if it recurs, and a configured device can be behind it.
+be a port scanner. An anonymous refusal needs action only if it recurs, and if the sender may be a
+configured device.
 """
 
 from __future__ import annotations
@@ -237,6 +238,6 @@ def _closed(device: _Device, state: CameraState) -> CameraState:
 
 
 def _rank(stranger: _Device) -> tuple[bool, int]:
-    """How important the report of a stranger is. When all slots are in use, the report with the
-    lowest rank is dropped."""
+    """How important the report about an unconfigured sender is. The number of such reports is
+    limited, and the one with the lowest rank is dropped first."""
     return bool(stranger.refusals) and not stranger.is_anonymous, stranger.refused_ms

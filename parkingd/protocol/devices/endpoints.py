@@ -78,9 +78,12 @@ class Endpoints:
         self._exchange.put(self._slots[name], state, now)
 
     def note_pulse(self, gate: int, fault: BarrierFault | None, now: Now) -> None:
-        """Record the result of a pulse. Call `note` for the same contact first. A rejection is
-        dated a little earlier, so that it does not count if another node has just served the same
-        car."""
+        """Record the result of a pulse to this gate's barrier. Call `note` for the same contact
+        first.
+
+        A rejected pulse is a fault until a later pulse succeeds. The fault is backdated a little,
+        so that it also ends if another node has just opened the barrier for the same car.
+        """
         time_ms = self._shared.clock.cluster_time_ms(now)
         slot = self._slots.get(barrier_name(gate))
         if fault is BarrierFault.REJECTED:

@@ -1,14 +1,15 @@
 """Brings the device reports of every node to all members, and erases their plates.
 
-Only its own node changes a report, and gives it a higher version. Once a second, a node sends each
-member the reports that this member has not acknowledged. So a new process gets all of
-them, a lost message is repeated, and nothing is sent while nothing changes. A node also relays the
-report of another node to a member that may not hear that node. The reports of a process are hidden
-when its node restarts or is forgotten. They are kept, because a forgotten node may return.
+Only the node that made a report changes it, and each change raises the report's version. Once a
+second, a node sends each member the reports that this member has not acknowledged. So a new process
+gets all reports, a lost message is repeated, and nothing is sent while nothing changes. A node also
+relays the report of another node to a member that may not hear that node. The reports of a process
+are hidden when its node restarts or is forgotten. They are kept, because a forgotten node may
+return.
 
-A plate can be anywhere in a message, in any spelling. So every `forget` clears the texts of all
-reports. A report carries a checksum of the erasures that its sender knows; a receiver that knows
-other erasures drops the texts, and lets the sender repeat the report.
+A plate can be anywhere in a message, in any spelling. So every erasure of a plate (`forget`) clears
+the texts of all reports. A report carries a checksum of the erasures that its sender knows; a
+receiver that knows other erasures drops the texts, and lets the sender repeat the report.
 
 Invariant: a text is held only if its message arrived after every erasure that this node knows.
 """
@@ -115,7 +116,7 @@ class ReportExchange:
         return state
 
     def has_own(self, slot: int) -> bool:
-        """Whether this node has put a report into the slot."""
+        """Whether this node has a report of its own under the number ``slot``."""
         return (self._shared.settings.name, slot) in self._slots
 
     def put(self, slot: int, state: State, now: Now) -> None:
@@ -190,10 +191,13 @@ class ReportExchange:
             self._current_for = None
 
     def _prune(self, node: str, number: int) -> None:
-        """Drop all but two of the reports in a slot. Keep the report of the member's known process,
-        and the best other one. While the member is silent, a relayed report may be of a later
-        process, or of an earlier one with a fast clock. The member does not repeat a report that
-        this node has acknowledged."""
+        """Keep at most two copies of the report ``number`` of ``node``: the copy from the
+        incarnation in the membership table, and the best copy from another incarnation.
+
+        Either may be the current one. While ``node`` is silent, a relayed copy may come from a
+        later process, or from an earlier process with a fast clock. A dropped copy would be lost,
+        because an acknowledged report is not sent again.
+        """
         slot = self._slots[node, number]
         member = self._shared.members.get(node)
         others = [
@@ -238,14 +242,15 @@ class ReportExchange:
         return now is None or now.mono_ms - since_ms >= GRACE_MS
 
     def _rank(self, stored: StoredReport) -> tuple[bool, int, int]:
-        """The sort key by which the best report of a slot is chosen. An obsolete report ranks last,
+        """The sort key by which the best copy of a report is chosen. An obsolete report ranks last,
         because a machine that has lost its disk may come back with a lower incarnation."""
         report = stored.report
         return not self._is_obsolete(report), report.incarnation, report.version
 
     def _is_obsolete(self, report: DeviceReport) -> bool:
-        """Whether another process has replaced the report's own, or its node is forgotten. Two
-        processes that start from copies of one disk may differ only in their replica ids."""
+        """Whether the process that made this report has been replaced, or its node is forgotten.
+        Replica ids are compared too: two processes that start from copies of one disk may differ
+        only in their replica ids."""
         shared = self._shared
         if report.node == shared.settings.name:
             return False
@@ -273,7 +278,7 @@ class ReportExchange:
 
 def by_device(reports: Iterable[Report[_DeviceT]]) -> dict[str, dict[str, Report[_DeviceT]]]:
     """Group reports by the name of their device, and then by node. A configured device takes the
-    place of a stranger with the same name."""
+    place of an unconfigured sender with the same name."""
     devices: dict[str, dict[str, Report[_DeviceT]]] = {}
     for report in reports:
         by_node = devices.setdefault(report.state.name, {})

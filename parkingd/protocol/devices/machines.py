@@ -1,9 +1,9 @@
 """What each node reports about its machine, and about the others' ports for cameras.
 
 Nodes with equal addresses are one machine. The sandbox of the service hides keepalived, so a node
-knows it only by its requests for ``/readyz/cameras``, which name the address that it manages. Those
-requests come over loopback and pass any firewall. So the machines also probe each other's port, at
-the address that cameras use.
+detects keepalived only by its requests for ``/readyz/cameras``. They name the address that
+keepalived manages. Those requests come over loopback and cannot show whether a firewall blocks the
+port. So the machines also probe each other's port, at the address that cameras use.
 """
 
 from __future__ import annotations
@@ -207,7 +207,8 @@ class Machines:
 
     @property
     def has_unheard_holder(self) -> bool:
-        """Whether the shared address answers although no running node holds it: a partition."""
+        """Whether the shared (virtual) IP address answers, although no node that is known to run
+        holds it. This indicates a partition."""
         return self.answers(_UNHEARD_HOLDER)
 
     @property
@@ -221,8 +222,8 @@ class Machines:
 
 
 def port_subject(node: str) -> str:
-    """The subject of the open fault of a blocked port. The value of that fault is the address of
-    the port."""
+    """The key under which `OpenFaults` records that the camera port of ``node`` is blocked. The
+    value of that fault is the address of the port."""
     return f"port {node}"
 
 

@@ -45,8 +45,8 @@ class Overview:
         return self._shared.settings.has_cameras or devices.has_cameras or has_local
 
     def cameras(self, name: str | None, now: Now) -> CameraList:
-        """One row for each camera: first the configured cameras by name, then the strangers.
-        ``name`` selects a single camera."""
+        """One row for each camera: first the configured cameras by name, then the senders that are
+        not configured. ``name`` selects a single camera."""
         rows = (self._row(reports, now) for reports in self._by_camera())
         return CameraList(tuple(row for row in rows if name in (None, row.name)))
 

@@ -1,8 +1,9 @@
 """How well each camera reads: its unreadable plates and unmatched exits in the last day.
 
 Every node counts the cars of all nodes, each once and by its best reading. A camera has become
-*worse* when too many of its last `RECENT` cars have one fault, after a time with less than half
-that share. So a loop that reads no plate is no warning, and nor are the exits of cars that were
+*worse* when too many of its last `RECENT` cars have the same fault, and the share of that fault was
+below half that limit at some earlier time. So a share that was high from the start causes no
+warning. Examples are an induction loop, which reads no plate, and the exits of cars that were
 parked before the site was set up.
 """
 
@@ -40,8 +41,12 @@ class _Camera:
     """Fault -> whether it has become frequent. A fault has no entry until it has been rare once."""
 
     def count(self, car: bytes, counters: set[str], now: Now) -> None:
-        """Add a car to these counters. A car that was read before stays only in the counters that
-        all its readings share, so its best reading decides."""
+        """Count one reading of a car. ``counters`` names the counters that apply to it, such as
+        `UNREADABLE`.
+
+        A car that is read several times counts once, and only in the counters that apply to every
+        reading. For example, it does not count as unreadable if one reading had a plate.
+        """
         hour = now.mono_ms // HOUR_MS
         if car in self.recent:
             hour, earlier = self.recent[car]
@@ -55,7 +60,8 @@ class _Camera:
             del self.recent[next(iter(self.recent))]
 
     def judge(self) -> None:
-        """Update `is_worse` from the recent cars."""
+        """Update `is_worse`: whether the share of unreadable plates or unmatched exits among the
+        recent cars has risen too high."""
         cars = [counters for _, counters in self.recent.values()]
         exits = [it for it in cars if EXITS in it]
         unreadable = sum(1 for it in cars if UNREADABLE in it)

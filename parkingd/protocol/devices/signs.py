@@ -2,7 +2,7 @@
 
 The node that serves gate 1 writes every sign, so the signs fail over with that gate. The other
 nodes only read them, so that a fault of a spare node shows before that node is needed. While the
-writer reports that it cannot use a sign, the first node that can writes it too.
+writer reports that it cannot use a sign, the first node that can use that sign also writes it.
 
 A sign shows a state, so a repeated write does no harm. It is written at each change and every
 `RENEW_MS`, which also repairs a failed write. A lamp is lit by a pulse that is renewed before it
@@ -60,7 +60,7 @@ class _Ordered(NamedTuple):
 
 
 class Signs:
-    """This node's orders to the signs."""
+    """Decides when this node writes to the signs, and when it reads them."""
 
     def __init__(
         self,

@@ -154,7 +154,8 @@ class OfficeAddress(NamedTuple):
 
 
 class EmptySlot(NamedTuple):
-    """A report without content. It withdraws the earlier report in its slot."""
+    """A report without content. It withdraws the node's earlier report with the same number
+    (slot)."""
 
     def to_wire(self) -> DeviceState:
         """The report as it is sent."""

@@ -1,1 +1,1 @@
-"""Judges whether cars get through, now and after the loss of a machine."""
+"""Checks whether cars get through, now and after the loss of a machine."""

@@ -1,7 +1,7 @@
 """Checks the ways by which cameras reach the nodes: the URL of each camera, and each node's port.
 
-Only another machine can see that a port is blocked, or that a camera leaves it out. Both are open
-faults, because they matter most after that machine has died.
+Only another machine can see that a port is blocked, or that a camera posts to one machine alone.
+Both findings are stored in `OpenFaults`, because they matter most after a machine has died.
 """
 
 from __future__ import annotations
@@ -68,7 +68,8 @@ class CameraRoutes:
         self, by_node: Mapping[str, Report[CameraState]], running: Mapping[str, Machine]
     ) -> str | None:
         """The node whose blocked port keeps out the camera with these reports. A firewall may block
-        only the other machine, so a message that arrived after the failed probes overrules them."""
+        only the machine that probes the port. So the port does not count as blocked if a message of
+        the camera arrived after the failed probes."""
         accepted_ms = {it: by_node[it].state.accepted_ms for it in running if it in by_node}
         if self.uses_shared_address(by_node):
             nodes = with_role(running, HOLDER)
@@ -110,8 +111,9 @@ class CameraRoutes:
         running: Mapping[str, Machine],
         are_all_ready: bool,
     ) -> Iterator[Risk]:
-        """The risks of one camera that a running node serves. A node that restarts forgets its
-        cameras, so only a message after the restart can show a mistake."""
+        """The reasons why this camera, which a running node serves, might not survive the loss of a
+        machine. A node that restarts forgets which cameras have posted to it. So only a message
+        after the restart can show that the camera posts to one node alone."""
         faults = self._faults
         subject = f"route {name}"
         address = self._machines.address

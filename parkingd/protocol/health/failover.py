@@ -1,7 +1,8 @@
 """Answers whether each lane would survive the loss of any one machine.
 
-The answer is yes only without any risk. `shared_address` and `camera_routes` have the risks on the
-way from the camera; those of the machines, and of their ways to the devices, are here.
+A *risk* is a reason why a lane might not. The answer is yes only if there is no risk.
+`shared_address` and `camera_routes` have the risks on the way from the camera; this module has the
+risks of the machines, and of their connections to the devices.
 """
 
 from __future__ import annotations
@@ -49,8 +50,8 @@ def machine_risks(
 def _endpoint_risks(
     shared: NodeContext, exchange: ReportExchange, running: Mapping[str, Machine]
 ) -> Iterator[Risk]:
-    """The risks of the relays and the broker. They carry no warning, because a node that fails to
-    reach one of these already has its own."""
+    """The reasons why a relay or the MQTT broker might be unreachable after the loss of a machine.
+    They raise no warning, because a node that cannot reach such a device already warns of that."""
     devices = shared.replica.state.metadata.devices
     needed = {MQTT, *map(barrier_name, devices.gates)}
     hosts = {it.name: it.host for it in devices.endpoints() if it.name in needed}

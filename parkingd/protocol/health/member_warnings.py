@@ -52,7 +52,8 @@ class MemberWarnings:
         """Node -> when its outages of the last `WINDOW_MS` ended."""
 
     def current(self, now: Now) -> Iterator[NodeWarning]:
-        """The warnings. Only the member that a warning names can show that it is over."""
+        """The current warnings about members. A warning about a missing or flapping member counts
+        as repaired only when that member runs again."""
         self._count_outages(now)
         for warning in (*self._missing(now), *self._flapping(now)):
             yield warning._replace(witnesses=(str(warning.values["name"]),))

@@ -12,7 +12,8 @@ UNKNOWN: Final = "unknown"
 
 
 class Risk(NamedTuple):
-    """One reason for the answer `NO` or `UNKNOWN`."""
+    """One reason why a lane would not (`NO`) or might not (`UNKNOWN`) survive the loss of a
+    machine."""
 
     answer: str
     text: str
@@ -22,5 +23,6 @@ class Risk(NamedTuple):
 
 
 def mistake(warning: NodeWarning) -> Risk:
-    """A risk with the answer `NO` that also raises this warning."""
+    """The finding that a lane would not survive the loss of a machine (`NO`), together with this
+    warning for the operator."""
     return Risk(NO, warning.text, warning)

@@ -80,8 +80,8 @@ class SiteHealth:
         return Assessment([*down, *causes], is_checking, failover)
 
     def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
-        """The mistakes that have lasted for `SETTLE_MS`. A blocked port need not wait, because it
-        has already failed several probes."""
+        """The warnings about a wrong failover setup that have lasted for `SETTLE_MS`. A blocked
+        port need not wait, because it has already failed several probes."""
         before = self._since_ms
         self._since_ms = {it.identity: before.get(it.identity, now.mono_ms) for it in mistakes}
         return [

@@ -138,7 +138,8 @@ class Handovers:
         is_lone = len(own) == len(names)
 
         def is_new(origin: ReplicaId, seq: int) -> bool:
-            """Whether the refuser lacks this dot, or may have another event under it."""
+            """Whether the node that refused this node's name lacks this dot, or may have another
+            event under it."""
             is_recent = origin == self._start_id and seq > self._start_seq
             return seq > safe.get(origin, seq) and (
                 is_recent or not at_refuser.contains(origin, seq)
@@ -165,8 +166,9 @@ class Handovers:
             yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
 
     def _caught_up(self, record: Record) -> Record:
-        """The record with its time on the current clock, if a slower one has stamped it. A node
-        without a name restamps nothing, and the receiver corrects only times in the future."""
+        """The record with its time moved forward, if a slow clock stamped it and has been corrected
+        since. No other step would repair that time: a node that has lost its name restamps nothing,
+        and the receiver corrects only times in the future."""
         offsets = self._shared.clock_offsets
         for own in offsets.made_here([record]):
             step_ms = offsets.step_since_ms(own, physical_ms(own[TIME]))
@@ -175,7 +177,8 @@ class Handovers:
         return record
 
     def _events(self, own: set[ReplicaId], at_refuser: CausalContext) -> Iterator[Event]:
-        """The changes by an operator that leave no record: settings, and unlisted plates."""
+        """The changes by an operator that must be handed over as events: settings, and removals
+        from the list of known plates."""
         replica = self._shared.replica
         for event in replica.state.metadata.events.values():
             key = event.body.key if isinstance(event.body, Setting) else None

@@ -7,10 +7,11 @@ the other. The one with the lower process number then decides by seniority: a pr
 has admitted outranks one that none has, and then the longer uptime wins. A process that is admitted
 while its hello or the refusal is in flight ignores that refusal, and asks again.
 
-A process *yields* while the other process refuses it, or any node does before a member has admitted
-it. It then records nothing and serves no gates. It retries for a while, because the holder may be
-dead, and then exits: see `identity.handover`. An admitted process that only members refuse serves
-no gates either, because they would not receive its claims.
+A process *yields* while the other process with its name refuses it. A process that no member has
+admitted yet also yields while any node refuses it. A yielding process records nothing and serves no
+gates. It retries for a while, because the holder may be dead, and then exits: see
+`identity.handover`. An admitted process that only members refuse serves no gates either, because
+they would not receive its claims.
 """
 
 from __future__ import annotations

@@ -12,20 +12,23 @@ So each hello also carries the last event that its receiver has announced to its
 Only a hello reply confirms the id, because a member replies to one process of a name at a time. If
 the member last knew the id on another machine that may still run, the node takes a new id too.
 
-Members that joined after the disk was copied are unknown to it, and may alone hold later events. So
-a member that lacks events of this disk cannot confirm the id: it was away, or has lost its disk.
-And the node waits for the nodes that discovery finds, for at most `amnesia_check_ms`. Their silence
-is no objection; otherwise a lane that works alone would get a new id at every start.
+Members that joined after the disk was copied are not named on that disk, and may be the only ones
+that hold later events. So a member that lacks events of this disk cannot confirm the id: it was
+away, or has lost its disk. And the node waits for the nodes that discovery finds, for at most
+`amnesia_check_ms`. Their silence is no objection; otherwise a lane that works alone would get a new
+id at every start.
 
 After a clean stop, only a later process can have continued the id, and every member has confirmed
 that process. So a member that stopped earlier may then lack the last events.
 
 Nothing is recorded until the id is decided, so no request is answered under an abandoned id.
 
-No id ever leaves the record, and machines that are switched on each morning start apart. So a node
-whose record has many old ids *defers* the new id until it is needed: see `may_defer_id` of
-`NodeContext`. Neither a late reply nor one that lacks events confirms the id if it names a replica
-that this disk did not know.
+No id is ever removed from the replicated state. Machines that are switched on each morning start at
+different times, and would add new ids every day. So a node whose state has many old ids *defers*
+the new id until it is needed: see `may_defer_id` of `NodeContext`.
+
+If a reply names a replica that this disk did not know, it confirms the id only if it comes in time
+and has all events of the id.
 """
 
 from __future__ import annotations
@@ -208,7 +211,8 @@ class OwnId:
         shared.may_defer_id = now.mono_ms < self._defer_until_ms
 
     def _replace_superseded(self, now: Now) -> None:
-        """Join again, once the other node with this name is gone."""
+        """Give up this replica id, because another node has since joined under the same name. This
+        waits until the other node is gone. This node then joins again with a new id."""
         if self._shared.has_name_conflict or self._superseded_ms is None:
             self._superseded_ms = now.mono_ms
         elif now.mono_ms - self._superseded_ms >= self._shared.settings.name_taken_ms:

@@ -1,12 +1,15 @@
-"""The rule that says which readings at a gate with a camera are one car, and when it gets a pulse.
+"""Decides which camera readings at a gate are one car, and when the barrier opens for that car.
 
-An `Approach` is what a gate remembers of one text: the passage of its latest readings, and the
-pauses between its earlier passages. A new reading is an `Approach` without a past. `predecessor`
-finds its past, and `continued` joins the two. See docs/reference/arm.md.
+A *passage* is one appearance of a car at a gate, however many readings report it. An `Approach` is
+what a gate remembers of one plate text: the latest passage, and the pauses between the earlier
+passages. A new reading is an `Approach` without history. `predecessor` finds the remembered
+`Approach` of the same car, and `continued` combines the two. See docs/reference/arm.md.
 
-A parked car cannot be told from a driver who tries again, except by its rhythm. So after `TRIES`
-passages, only one that is out of step opens the arm. Each such passage doubles the range of the
-pauses that are in step, which bounds their number.
+A car that is parked in view of the camera differs from a driver who tries again only in that its
+pauses are regular. A pause is *regular* if it is between half the shortest and twice the longest
+earlier pause. After `TRIES` passages, only a passage after an irregular pause opens the barrier.
+Each irregular pause at least doubles the regular range, so a parked car opens the barrier only a
+limited number of times.
 """
 
 from __future__ import annotations
@@ -109,7 +112,7 @@ def continued(old: Approach, new: Approach, reread_ms: int, *, is_strict: bool) 
 
 
 def is_standing(car: Approach) -> bool:
-    """Whether the last reading of this car has come too late for a pulse."""
+    """Whether this car was last read after the time until which the barrier may open for it."""
     return car.closes_ms is not None and car.seen_ms >= car.closes_ms
 
 

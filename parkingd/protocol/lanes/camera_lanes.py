@@ -3,12 +3,13 @@
 The rule is a guess about noisy input. The request of a person or a program is exact, so the rule
 does not apply to it.
 
-The node that has the client screens each reading before it is decided. It answers a rear plate
-itself. Any other reading goes on, with the record of its car (`Earlier`) and with or without the
-right to a pulse. The response completes the car's `Approach`, which the node sends to its members.
+The node that has the client checks each reading before it is decided. If the reading shows the rear
+plate of a car that has just passed, the node answers it at once. Any other reading is passed on
+with the result of the car's earlier readings (`Earlier`), and the node notes whether it may open
+the barrier. The response completes the car's `Approach`, which the node sends to its members.
 
-All of this is in memory, and no message is repeated. A node that lacks a car takes it for a new
-one, so every loss errs towards opening. `forget` clears all cars.
+All of this is in memory, and no message is repeated. A node that does not remember a car treats it
+as new. So lost data can only make the barrier open more often. `forget` clears all cars.
 """
 
 from __future__ import annotations
@@ -140,8 +141,8 @@ class CameraLanes:
         return replace(command, earlier=earlier)
 
     def _is_denial_shown(self, car: Approach, old: Approach | None, now: Now) -> bool:
-        """Whether the gate still shows this car's denial, so that another needs no line. A driver
-        who was dismissed, and comes back, is shown anew."""
+        """Whether the gate still shows this car's denial, so that a further denial needs no journal
+        line. A driver whom an attendant has dismissed, and who comes back, is shown anew."""
         if old is None or not car.denial:
             return False
         cars = self._shared.journal.gate_cars()
@@ -169,15 +170,16 @@ class CameraLanes:
         return replace(command, request=new.id)
 
     def is_shut(self, handle: int) -> bool:
-        """Whether this request gets no pulse, however it is decided."""
+        """Whether the barrier stays closed for this request, however the request is decided."""
         return handle in self.screened and bool(self.screened[handle].shut)
 
     def has_opened(self, handle: int) -> bool:
-        """Whether the passage of this request had a pulse when the request arrived."""
+        """Whether the barrier had already opened for this car when this request arrived."""
         return handle in self.screened and self.screened[handle].has_opened
 
     def on_let_in(self, command: LetIn, now: Now) -> None:
-        """Begin a new passage, so that the rear plate of this car is no exit."""
+        """Remember a car that an attendant lets in, so that a reading of its rear plate does not
+        count as an exit."""
         camera = self._shared.replica.state.metadata.devices.camera_at(command.gate, is_entry=True)
         if camera is not None and command.plate != NO_READING:
             reading = AskToEnter(command.plate, command.gate, command.request)
@@ -210,8 +212,8 @@ class CameraLanes:
         return plate, reading
 
     def _join(self, old: Approach | None, new: Approach, now: Now) -> Approach:
-        """Combine a reading with the remembered car, if there is one. If the record shows that this
-        car has since passed in the other direction, the reading starts a new visit."""
+        """Combine a reading with the remembered car, if there is one. If the replicated state shows
+        that this car has since passed in the other direction, the reading starts a new visit."""
         state = self._shared.replica.state
         visible, reread_ms = state.stays.visible, state.metadata.reread_ms
         is_strict = state.metadata.policy == STRICT
@@ -286,8 +288,8 @@ class CameraLanes:
         return car._replace(key=key, is_recorded=True, denial="")
 
     def note_pulses(self, now: Now) -> None:
-        """Record which cars have had their pulse. A final reply whose pulse was withheld gets the
-        warning that explains why."""
+        """Record for which cars the barrier has opened. If it was kept closed on purpose, the final
+        reply gets a warning that explains why."""
         replies = self._shared.outbox.replies
         for place, (handle, outcome, _) in enumerate(replies):
             reading = self.screened.pop(handle, None)
@@ -326,7 +328,8 @@ class CameraLanes:
             self._shared.outbox.send(member.link, message)
 
     def receive(self, sender: Sender, message: ApproachSeen, now: Now) -> None:
-        """Adopt a member's car, unless this node has a later reading of it."""
+        """Remember a car that a member has seen at a gate, unless this node has a later reading of
+        that car."""
         self._quality.count(message, now)
         sent_ms = now.mono_ms - self._shared.transit_ms(sender, message.wall_ms, now)
         car = message.car.shifted(sent_ms - message.mono_ms)

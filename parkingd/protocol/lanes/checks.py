@@ -1,4 +1,4 @@
-"""`device_check`: every node reads a barrier now, and the response has their new reports."""
+"""`device_check`: every node queries a barrier's relay now, and the response has the results."""
 
 from __future__ import annotations
 
@@ -34,7 +34,8 @@ class Checks:
         self.waiting: list[_Waiting] = []
 
     def on_request(self, handle: int, gate: int, deadline_ms: int, now: Now) -> None:
-        """Ask every node to read the barrier."""
+        """Start a `device_check`: ask every node to query the relay of this gate's barrier, without
+        opening it. `answer` sends the results to the client."""
         if not self._relays.exists(gate):
             self._shared.outbox.reply(handle, no_barrier(gate))
             return
@@ -44,7 +45,7 @@ class Checks:
         self._relays.send_to_peers(BarrierQuery(gate))
 
     def answer(self, now: Now) -> None:
-        """Answer the requests that have every report, or no more time."""
+        """Answer each `device_check` for which all nodes have reported, or that has timed out."""
         for request in list(self.waiting):
             name = barrier_name(request.gate)
             reports = [it for it in self._endpoints.current_reports() if it.state.name == name]

@@ -52,7 +52,8 @@ class Lanes:
             self.pulses.on_answer(fact, now)
 
     def housekeep(self, now: Now) -> None:
-        """Check the relays, and drop old openings and cars. Call this once a second."""
+        """Check the relays, and forget old cars and finished requests to open a barrier. Call this
+        once a second."""
         self.relays.tick(now)
         self.pulses.sample_context(now)
         self.pulses.forget(now)
@@ -68,7 +69,7 @@ class Lanes:
         return is_waiting or self.relays.is_any_own or self.requests.is_busy
 
     def advance(self, now: Now) -> None:
-        """Order the pulses that are due, and hold or release the replies in the outbox."""
+        """Send the barrier pulses that are due, and hold or release the replies in the outbox."""
         requests, pulses = self.requests, self.pulses
         pulses.follow_modes(now)
         self.cameras.note_decisions(now)

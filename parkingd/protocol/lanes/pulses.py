@@ -1,19 +1,23 @@
 """The order in which nodes pulse a barrier: the owner of the gate first, the other nodes in turn.
 
-An *opening* is the duty to pulse for one request id. The node that learns of a decision sends it to
-all members (`Opening`). Each node then waits `TURN_MS` for every node that precedes it in
-`Relays.nodes`, and pulses unless it has heard that the relay has confirmed. So an owner that is
-dead, frozen or older, or that lacks the route or the password, needs no rule of its own.
+A *pulse* is one command that closes the barrier's relay for a moment. An *opening* is the duty to
+pulse for one request id. The node that learns of a decision sends it to all members (`Opening`).
+Each node then waits one *turn* (`TURN_MS`) for every node that precedes it in `Relays.nodes`, and
+pulses unless it has heard that the relay has confirmed. So an owner that is dead, frozen or of an
+older version, or that lacks the route or the password, needs no rule of its own.
 
 A node repeats a failed pulse once in each turn, until `LAST_TRY_MS` after the reading. It has one
 pulse in flight for each gate, which serves all openings that were due when it began. After a pause
-it first waits one turn, because the confirmation may be in its sockets.
+of its process, it first waits one turn, because a confirmation may be unread in its sockets.
 
-A node that lacks the first record of a request id takes its retry for a new request. A member that
-has that record objects, which ends the opening. So a node that has not caught up with a member
-waits half a turn, even if it is the first. A record that has just arrived may be the effect of this
-very reading, stamped by a slow clock that the member has never heard. If such a record looks old,
-the member neither objects nor pulses.
+The retry of an old request must not open the barrier again:
+
+- A node that lacks the event of the first attempt mistakes the retry for a new request. A member
+  that has the event *objects*, which ends the opening.
+- To leave time for an objection, a node that has not caught up with a member waits half a turn,
+  even if it is the first in the order.
+- If the event looks old but has only just arrived, the member neither objects nor pulses. The event
+  may come from this very reading, stamped by a slow clock that the member does not know.
 
 A gate that is held open has a standing opening, which is due `RENEW_MS` after each confirmation.
 Every pulse ends by itself, so no relay stays closed when the nodes die.
@@ -85,7 +89,8 @@ SKIPPED: Final = "skipped"
 
 @dataclass(slots=True, eq=False)
 class Duty:
-    """An opening at this node. Times are monotonic milliseconds."""
+    """The task of opening a barrier for one request, as this node tracks it. Times are monotonic
+    milliseconds."""
 
     gate: int
     request: bytes
@@ -117,7 +122,8 @@ class _Barrier:
 
 
 class Pulses:
-    """The openings that one node knows."""
+    """Tracks the requests for which a barrier must open, and pulses the relay when it is this
+    node's turn."""
 
     def __init__(self, shared: NodeContext, relays: Relays, is_ready: Callable[[], bool]) -> None:
         self._shared = shared
@@ -134,19 +140,21 @@ class Pulses:
         """Gate -> the openings that have failed since the start."""
 
     def known(self, gate: int, request: bytes) -> Duty | None:
-        """The opening for this request, if it is recent."""
+        """The task of opening the barrier for this request, if there is a recent one."""
         return self._duties.get((gate, request))
 
     def earliest_arrival_ms(self, now: Now) -> int:
-        """Since when an input that the node reads now may have been waiting for it."""
+        """The earliest monotonic time at which an input that is read now may have arrived. Just
+        after a pause of this process, that is the start of the pause; otherwise it is now."""
         resumed_ms = self._shared.resumed_ms
         if resumed_ms is None or now.mono_ms - resumed_ms >= BACKLOG_MS:
             return now.mono_ms
         return resumed_ms - self._shared.paused_for_ms
 
     def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
-        """Whether some node's clock or a member's cluster time, right or wrong, has just shown this
-        time. A member may keep a cluster time that no clock shows any more."""
+        """Whether ``at_ms`` is within `LIVE_MS` of the present on any known clock, right or wrong.
+        This checks each node's wall clock, and also each member's cluster time, which may differ
+        from all wall clocks."""
         members = self._shared.members.all()
         resumed_ms = self._shared.resumed_ms
         offsets_ms = (
@@ -190,7 +198,8 @@ class Pulses:
     # --- messages and answers ------------------------------------------------------------
 
     def receive(self, sender: Sender, message: Opening | Opened, now: Now) -> None:
-        """Take over an opening, or note that a relay has confirmed."""
+        """Handle a member's message that a barrier must open (`Opening`), or that its relay has
+        confirmed a pulse (`Opened`)."""
         gate = message.gate
         sent_ms = now.mono_ms - self._shared.transit_ms(sender, message.wall_ms, now)
         if isinstance(message, Opened):
@@ -225,9 +234,13 @@ class Pulses:
             )
 
     def _is_outdated(self, sender: Sender, opening: Opening, now: Now) -> bool:
-        """Whether the id is old by the clocks of both nodes, and new by no known clock, which may
-        have stamped it. So a wrong clock stops no car. A sender that has made the record itself has
-        already judged its age."""
+        """Whether this message asks to open the barrier for a request that took effect long ago.
+
+        The request's event must be old by the clocks of both this node and the sender. It must also
+        not look new on any known clock, because that clock may have stamped it. So a wrong clock
+        stops no car. The result is false if the sender created the event, because the sender has
+        then checked its age.
+        """
         shared = self._shared
         duty = self.known(opening.gate, opening.request)
         effect = shared.replica.state.stays.request_effect(opening.request)
@@ -241,14 +254,16 @@ class Pulses:
         return min(opening.wall_ms, shared.clock.cluster_time_ms(now)) - at_ms >= OUTDATED_MS
 
     def has_long_held(self, effect: RequestEffect | None, now: Now) -> bool:
-        """Whether this node had this record `LIVE_MS` ago, which no clock can fake."""
+        """Whether this node already had this request's event `LIVE_MS` ago. That proves the request
+        old, even if wall clocks are wrong."""
         return effect is not None and any(
             now.mono_ms - at_ms >= LIVE_MS and context.contains(*effect_dot(effect))
             for at_ms, context in self._contexts
         )
 
     def _drop(self, opening: Opening, now: Now) -> None:
-        """Object to an outdated opening, or follow the objection of a member."""
+        """Keep the barrier closed for an outdated request. If this node has found it outdated, tell
+        the members. If a member has, cancel the local task of opening the barrier."""
         duty = self.known(opening.gate, opening.request)
         if not opening.is_outdated:
             self._relays.send_to_peers(opening._replace(wall_ms=now.wall_ms, is_outdated=True))
@@ -260,7 +275,7 @@ class Pulses:
             self._barriers[duty.gate].duties.remove(duty)
 
     def on_answer(self, answer: BarrierAnswered, now: Now) -> None:
-        """Handle the result of an order."""
+        """Handle the result of a command to a barrier's relay."""
         if (pulse := self._relays.on_answer(answer, now)) is None:
             for gate, barrier in self._barriers.items():
                 if barrier.fault is BarrierFault.UNAUTHORIZED and not self._relays.is_refused(gate):
@@ -334,7 +349,7 @@ class Pulses:
             contexts.popleft()
 
     def forget(self, now: Now) -> None:
-        """Drop the finished openings that no retry can ask for."""
+        """Forget the finished tasks of opening a barrier, once they are too old for any retry."""
         while self._duties:
             key, duty = next(iter(self._duties.items()))
             if duty.result is None or now.mono_ms - duty.known_ms < REMEMBERED_MS:
@@ -342,7 +357,8 @@ class Pulses:
             del self._duties[key]
 
     def advance(self, now: Now) -> None:
-        """Pulse, announce and give up, as far as that is due."""
+        """Do what is due for each barrier that must open: pulse its relay, tell the members, or
+        give up after the timeout."""
         for answer in self._relays.overdue(now):
             self.on_answer(answer, now)
         due_ms = [
@@ -355,12 +371,14 @@ class Pulses:
 
     @property
     def _awake_ms(self) -> int:
-        """When the sockets have been read after the last pause."""
+        """The monotonic time by which this node has read the messages that queued up during its
+        last pause; 0 if it was never paused."""
         resumed_ms = self._shared.resumed_ms
         return 0 if resumed_ms is None else resumed_ms + TURN_MS
 
     def _pulse(self, gate: int, barrier: _Barrier, now: Now) -> list[int]:
-        """Order a pulse if it is this node's turn. Returns when to look again."""
+        """Send a pulse to the barrier's relay if it is this node's turn. Returns when to check
+        again."""
         now_ms = now.mono_ms
         handshake_ms = self._relays.handshake_ms(gate)
         live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
@@ -386,7 +404,8 @@ class Pulses:
         return [now_ms + TURN_MS]
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:
-        """Announce the openings, and fail those that are over. Returns when to look again."""
+        """Tell the members for which requests this barrier must open, and fail the requests that
+        have timed out. Returns when to check again."""
         now_ms = now.mono_ms
         due_ms = []
         for duty in barrier.duties:
@@ -403,8 +422,9 @@ class Pulses:
         return due_ms
 
     def _announce(self, duty: Duty, now: Now) -> None:
-        """Send the opening to all members. It is sent again after half a turn, so that a lost
-        confirmation is repeated before the next node pulses."""
+        """Tell all members that the barrier must open for this request. The message is sent again
+        after half of `TURN_MS`. A member whose confirmation was lost then repeats it, before the
+        next node pulses."""
         age_ms = now.mono_ms - duty.read_ms
         is_repeated = now.mono_ms > duty.known_ms
         duty.announce_ms = now.mono_ms + TURN_MS // 2

@@ -1,9 +1,9 @@
-"""Which nodes can switch the barrier of a gate, and this node's orders to its relays.
+"""Which nodes can switch the barrier of a gate, and this node's commands to its relays.
 
-The node reads each relay every `CHECK_MS` and when its settings change, so that a wrong password on
-a spare node shows before it is needed. The result of every order becomes the relay's state in
-`devices.endpoints`. After a refused login, the periodic read stops until the settings change,
-another order has a different result, or another node has opened the barrier for a car.
+The node queries each relay every `CHECK_MS` and when its settings change, so that a wrong password
+on a spare node shows before it is needed. The result of every command becomes the relay's state in
+`devices.endpoints`. After a refused login, the periodic query stops until the settings change,
+another command has a different result, or another node has opened the barrier for a car.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ class Relays:
         return 0 if relay is None else relay.handshake_ms
 
     def is_refused(self, gate: int) -> bool:
-        """Whether the relay has refused the present login at this node's last order."""
+        """Whether the relay has refused the present login at this node's last command."""
         return gate in self._refused and self._refused[gate] == self._relay(gate)
 
     def exists(self, gate: int) -> bool:
@@ -91,7 +91,7 @@ class Relays:
         return self.is_any_own or bool(self._attached_to)
 
     def is_own(self, gate: int) -> bool:
-        """Whether this node has a way to the barrier of the gate."""
+        """Whether this node is set up to switch the barrier of the gate."""
         return gate in self._attached or self._settings.barrier(gate) is not None
 
     @property
@@ -105,7 +105,8 @@ class Relays:
         return bool(self._check_ms)
 
     def nodes(self, gate: int) -> list[str]:
-        """The live nodes that have a way to the barrier: the owner first, then by name."""
+        """The live nodes that are set up to switch the barrier: the gate's owner first, then by
+        name."""
         shared = self._shared
         names = [member.name for member in self._shared.peers_in_lot()]
         if self._settings.barrier(gate) is None:
@@ -116,7 +117,8 @@ class Relays:
         return sorted(names, key=lambda name: (claim is None or name != claim.owner, name))
 
     def rank(self, gate: int) -> int:
-        """How many nodes try to pulse before this one. This node must have a way to the barrier."""
+        """How many nodes try to pulse before this one. This node must be set up to switch the
+        barrier."""
         return self.nodes(gate).index(self._shared.settings.name)
 
     def is_any_peer_unsynced(self) -> bool:
@@ -137,7 +139,7 @@ class Relays:
         return self._order(Pulse(gate, self._shared.next_nonce(), length_ms, not_after_ms), now)
 
     def check(self, gate: int, now: Now, *, is_periodic: bool = False) -> None:
-        """Read the relay, unless that is in progress."""
+        """Query the relay of this gate without switching it, unless a query is in progress."""
         checks = (it.order for it in self._sent.values() if isinstance(it.order, CheckBarrier))
         if self.is_own(gate) and all(order.gate != gate for order in checks):
             self._check_ms[gate] = now.mono_ms + CHECK_MS
@@ -146,12 +148,13 @@ class Relays:
             self._order(CheckBarrier(gate, self._shared.next_nonce()), now)
 
     def check_if_refused(self, gate: int, now: Now) -> None:
-        """Read a relay that has refused the login, because it may have been corrected."""
+        """Query this gate's relay again if it has refused the login, because the login may work by
+        now."""
         if self.is_refused(gate):
             self.check(gate, now)
 
     def on_endpoint_checked(self, fact: EndpointChecked, now: Now) -> None:
-        """When the node has connected to the broker, read the relays behind it."""
+        """When the node has connected to the MQTT broker, query the relays behind it."""
         if fact.name != MQTT or fact.fault is not None:
             return
         for gate in self.own_gates:
@@ -168,7 +171,7 @@ class Relays:
         return order.number
 
     def on_answer(self, answer: BarrierAnswered, now: Now) -> Pulse | None:
-        """Report the result of an order. Returns the order if it was a pulse."""
+        """Report the result of a command to a relay. Returns the command if it was a pulse."""
         if (sent := self._sent.pop(answer.number, None)) is None:
             return None
         order, fault, gate = sent.order, answer.fault, sent.order.gate
@@ -192,7 +195,7 @@ class Relays:
         return order
 
     def overdue(self, now: Now) -> list[BarrierAnswered]:
-        """The failures of the orders that the adapter has not answered in time."""
+        """The failures of the relay commands that the adapter has not answered in time."""
         since_ms = self._shared.resumed_ms or 0
         return [
             BarrierAnswered(number, BarrierFault.NO_ANSWER)
@@ -209,7 +212,8 @@ class Relays:
         self.tick(now)
 
     def tick(self, now: Now) -> None:
-        """Follow the settings and the reports, and start the checks that are due."""
+        """Update the known relays from the settings and from the members' reports, and start the
+        relay queries that are due."""
         devices, before = self._settings, self._devices
         if devices is not before:
             self._devices = devices

@@ -1,9 +1,13 @@
 """Which requests open a barrier, and their responses.
 
 An `enter` that is admitted, an `exit`, a `let-in` and a `gate pulse` open the barrier of their gate
-if they are *live*: less than `LAST_TRY_MS` have passed since the earliest of their arrival, their
-own time, and the first effect of their request id. A request that a node finds after a pause is as
-old as that pause. `track` admits nobody, and opens nothing.
+if they are *live*: less than `LAST_TRY_MS` old. The age of a request counts from the earliest of:
+
+- its arrival, or the start of the pause if the node finds it after a pause of the process;
+- the time that the request states;
+- the first effect of its request id.
+
+`track` admits nobody, and opens nothing.
 
 The response waits until the relay has confirmed or the opening has failed, and says which.
 """
@@ -101,8 +105,9 @@ class LaneRequests:
         self._clients.pop(handle, None)
 
     def read_ms(self, command: Opener, arrived_ms: int | None, now: Now) -> int:
-        """When the car of a new request was read. An `enter` takes this time to the nodes that it
-        is passed on to, which may know of a barrier that this node does not."""
+        """The monotonic time at which the car of a new request was read. A forwarded `enter`
+        carries this time, because the receiving node may know of a barrier that this node does
+        not."""
         times_ms = [self._pulses.earliest_arrival_ms(now), arrived_ms]
         if isinstance(command, AskToEnter):
             times_ms.append(command.read_ms)
@@ -117,7 +122,7 @@ class LaneRequests:
         return min(ms for ms in times_ms if ms is not None)
 
     def on_granted(self, reading: Reading, warnings: tuple[str, ...]) -> None:
-        """Open the barrier, if the gate has one and the request is live."""
+        """Open the barrier, if the gate has one and the request is less than `LAST_TRY_MS` old."""
         if self._may_open(reading, warnings):
             self._decided.append((reading, warnings))
 
@@ -138,7 +143,9 @@ class LaneRequests:
             self.on_granted(client.reading, warnings)
 
     def start_openings(self, now: Now) -> None:
-        """Hand the granted requests that are live to `Pulses`."""
+        """Start to open the barrier for each request that was granted since the last call. A
+        request that is `LAST_TRY_MS` old or older opens nothing. A retry is as old as the first
+        effect of its request id."""
         decided, self._decided = self._decided, []
         for reading, warnings in decided:
             read_ms = reading.read_ms
@@ -149,10 +156,15 @@ class LaneRequests:
             self._pulses.open(reading.gate, reading.request, read_ms, now, is_again=is_again)
 
     def _first_effect_ms(self, reading: Reading, now: Now, *, is_known: bool) -> int | None:
-        """When the request id took effect, by the monotonic clock. A time in the future is wrong,
-        and counts as equally far in the past. A record from before the machine booted is never
-        live, because the clock may have resumed where it stopped. Nor is one that the monotonic
-        clock proves old, because a wrong wall clock may show its time again."""
+        """When the request id first took effect, by the monotonic clock; None if it has not. A
+        wrong wall clock must not make an old request look new, so:
+
+        - A time in the future counts as equally far in the past.
+        - An event from before the machine booted counts as too old to open the barrier, because the
+          wall clock may have resumed where it stopped.
+        - An event is at least as old as the monotonic clock proves, because a wrong wall clock may
+          show the event's time again.
+        """
         effect = self._record_of(reading, is_known=is_known)
         if effect is None:
             return None
@@ -200,16 +212,21 @@ class LaneRequests:
         outbox.replies = passed
 
     def _result_without_opening(self, client: _Client, now: Now) -> str:
-        """The value of ``barrier`` for a granted request that has no opening here. It is `SKIPPED`,
-        unless this node has retried the request and a member may have pulsed. That is possible if
-        this node lacked the record before, or if a wrong clock may just have stamped it."""
+        """The response field ``barrier`` for a granted request for which this node has not tried to
+        open the barrier.
+
+        It is `PENDING` if this node has retried the request and a member may have opened the
+        barrier. That is possible if the request's event was not here before, or if a wrong clock
+        may just have stamped that event. Otherwise it is `SKIPPED`.
+        """
         effect = self._record_of(client.reading, is_known=True) if client.was_recorded else None
         at_ms = None if effect is None else physical_ms(effect[EFFECT_TIME])
         may_be_new = at_ms is None or self._pulses.is_new_by_any_clock(at_ms, now)
         return PENDING if client.is_retried_here and may_be_new else SKIPPED
 
     def release(self, now: Now) -> None:
-        """Send the replies whose opening has a result, or whose client cannot wait for it."""
+        """Send the replies for which the attempt to open the barrier has ended, or whose client
+        cannot wait any longer."""
         held, self.held = self.held, []
         for reply, duty, deadline_ms in held:
             if duty.result is None and now.mono_ms < deadline_ms:

@@ -1,8 +1,8 @@
-"""A loop beside a camera records nothing, because the camera counts the same cars.
+"""An induction loop beside a camera records nothing, because the camera counts the same cars.
 
 The loop still opens the barrier, which may depend on it: at an exit always, and at an entrance if a
 car without a plate would be admitted. The node that has the client decides that alone, because the
-report takes no space.
+loop's report fills no parking space.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from parkingd.protocol.context.node_context import NodeContext
 
 
 def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) -> bool:
-    """Whether this is the report of a loop in a lane that has a camera."""
+    """Whether this is the report of an induction loop in a lane that has a camera."""
     if command.plate != NO_READING or command.view is None:
         return False
     is_entry = not isinstance(command, RecordExit)
@@ -26,7 +26,7 @@ def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) 
 
 
 def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now: Now) -> Outcome:
-    """The response to the report of a loop that is not counted."""
+    """The response to the report of an induction loop that is not counted."""
     gate = command.gate
     no_event = (shared.replica_id, 0)
     warnings = (WARNING_BESIDE_CAMERA,)

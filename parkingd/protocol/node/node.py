@@ -263,7 +263,7 @@ class Node:
 
     @property
     def replica_id(self) -> ReplicaId:
-        """The id under which this node mints events."""
+        """The id under which this node creates events."""
         return self._shared.replica_id
 
     @property
@@ -304,8 +304,8 @@ class Node:
 
     @property
     def barrier_counts(self) -> tuple[Mapping[tuple[int, str], int], Mapping[int, int]]:
-        """The number of this node's pulses by gate and result, and the number of failed openings by
-        gate."""
+        """The number of this node's pulses by gate and result, and the number of requests for which
+        the barrier failed to open, by gate."""
         relays = self._lanes.relays  # A count starts at 0, so that its first increase shows.
         return relays.pulses, {**dict.fromkeys(relays.own_gates, 0), **self._lanes.pulses.failures}
 
@@ -336,7 +336,8 @@ class Node:
 
     @property
     def has_whole_record(self) -> bool:
-        """Whether this node is ready, and has lost no car to damage."""
+        """Whether this node is ready, and no car may be missing from its state because of damaged
+        data."""
         return self.is_ready() and not self._damage_repair.may_lack_cars
 
     @property
@@ -345,7 +346,8 @@ class Node:
         return self._past.copying.state().complete
 
     def past_since_ms(self, now: Now) -> int:
-        """The wall time at which the lines of the shared past begin, alike on all nodes."""
+        """The wall time at which the combined journal of all nodes begins. It is the same on all
+        nodes."""
         return self._past.oldest_ms(now)
 
     @property
@@ -654,7 +656,8 @@ class Node:
             self._on_late(lambda handle, _command, _deadline_ms: handle in abandoned, now)
 
     def _on_late(self, is_late: IsLate, now: Now) -> None:
-        """Apply the rules for late requests to every queue."""
+        """Apply the rules for requests whose clients may have given up (`late_requests`) to every
+        queue."""
         self._schedule.wake()
         self._intake.on_late(is_late, now)
         self._entering.on_late(is_late)
@@ -834,7 +837,7 @@ class Node:
             self._own_id.on_discovery_done()
 
     def _record_pending(self, now: Now) -> None:
-        """Record the stays of an abandoned lot again, as soon as this node may mint."""
+        """Record the stays of an abandoned lot again, as soon as this node may create events."""
         may_record = self._readiness.may_mint(now) and self.is_joined()
         if may_record:
             self._founding.record_pending(now)

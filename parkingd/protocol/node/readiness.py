@@ -1,4 +1,4 @@
-"""Readiness checks: whether a node may answer, mint, claim gates or report itself as synced."""
+"""Readiness checks: whether a node may answer, create events, claim gates or report as synced."""
 
 from __future__ import annotations
 
@@ -46,10 +46,11 @@ class Readiness:
             )
 
     def is_synced(self) -> bool:
-        """Whether nothing is known to be missing after one full exchange since the start, or after
-        discovery if this node is alone.
+        """Whether this node has caught up since its start, and knows of no missing event.
 
-        Full: each node had what the other had, and our join was on the member's disk or overdue.
+        A node that is alone has caught up after discovery. Any other node needs one *full*
+        anti-entropy exchange. After it, each side has what the other had, and this node's join
+        event is on the member's disk, unless the wait for that has timed out.
         """
         return self._has_caught_up() and self._parts.replication.is_complete
 
@@ -83,11 +84,16 @@ class Readiness:
         return is_behind or bool(parts.peering.book.missing()) or self.may_be_catching_up()
 
     def may_miss_cars(self) -> bool:
-        """Whether another node may know of a car that this node does not. In addition to the cases
-        of `may_lack_events`, it counts a member that has said goodbye or was forgotten, an address
-        that has never answered, a member whose events wait for its disk, a member without a full
-        exchange since it was found or since this node was paused, and a request that a failing
-        disk, here or at a member, may have left to delegation."""
+        """Whether another node may know of a car that this node does not. This is true in the cases
+        of `may_lack_events`, and also if:
+
+        - a member has said goodbye or was forgotten;
+        - an address has never answered;
+        - the events of a member wait for its disk;
+        - a member has had no full exchange since it was found, or since this node was paused;
+        - a request may have been delegated to another node because of a failing disk, here or at a
+          member.
+        """
         shared, peering = self._parts.shared, self._parts.peering
         if shared.is_strong:
             return False
@@ -115,8 +121,8 @@ class Readiness:
         return ready and not is_ending and not parts.snapshots.is_joining
 
     def may_mint(self, now: Now) -> bool:
-        """Whether this node may mint events. A node that serves gates does not wait for a member to
-        store its join, because no other node would decide for the cars at those gates."""
+        """Whether this node may create events. A node that serves gates does not wait for a member
+        to store its join event, because no other node would decide for the cars at those gates."""
         parts = self._parts
         if parts.snapshots.is_joining or not parts.own_id.is_sure or parts.shared.is_yielding:
             return False
@@ -134,14 +140,15 @@ class Readiness:
         return not self._parts.gates.is_stopped
 
     def may_mint_unprompted(self, now: Now) -> bool:
-        """Whether this node may mint events that no client requested."""
+        """Whether this node may create events that no client requested."""
         return not self._parts.leaving.is_leaving and self.may_mint(now)
 
     def may_claim(self, now: Now) -> bool:
         """Whether this node may claim gates: after one exchange with a member.
 
-        The founder has no member to ask, nor has a node that is alone. But the first member that a
-        node contacted may just have left, while the others have not answered yet.
+        The founder of the lot needs no exchange, nor does a node that is alone. A node counts as
+        alone only after all reachable nodes have had time to answer, because the first member that
+        it contacted may just have left.
         """
         parts = self._parts
         if not (self._has_joined(now) and self.may_mint(now)):

@@ -1,7 +1,10 @@
 """The blocked and marked plates that have come to a gate.
 
-Only the deciding node has the line of a denial, so each node reports what its journal shows.
-`forget` clears the plates of all reports.
+A plate is *marked* if its group or reason in the list of known plates has a word that a recipient
+has chosen.
+
+Only the deciding node has the journal line of a denial, so each node reports what its journal
+shows. `forget` clears the plates of all reports.
 """
 
 from __future__ import annotations
@@ -30,7 +33,8 @@ _NO_ARRIVALS: Final = (("by", "import"), ("by", "merge"))
 
 
 class Arrival(NamedTuple):
-    """A blocked or marked car that has come to a gate. Times are cluster time."""
+    """A car that has come to a gate, and whose plate is blocked or is marked for notification.
+    Times are cluster time."""
 
     plate: str
     """Empty after a `forget`."""
@@ -121,7 +125,8 @@ class Arrivals:
         return sorted(arrivals, key=lambda it: it.reported_ms)
 
     def _listing(self, recipient: Recipient, plate: str, now_ms: int) -> tuple[str, str] | None:
-        """Why the recipient wants to hear of this plate, and what the list says about it."""
+        """("blocked" or "marked", what the list of known plates says about this plate); None if the
+        recipient does not want to hear of the plate."""
         rights = self._shared.replica.state.rights_of(plate, now_ms)
         if rights.entry is None:
             return None

@@ -22,7 +22,8 @@ DELIVERY_SLOTS: Final = _FREE_SLOTS[-RECIPIENTS_MAX:]
 
 
 class Board(Generic[StateT]):
-    """The reports of one kind, from all nodes. Each node writes its own into ``slots``."""
+    """The reports of one kind, from all nodes. Each node writes its own under the report numbers in
+    ``slots``."""
 
     def __init__(self, exchange: ReportExchange, kind: type[StateT], slots: range) -> None:
         self._exchange = exchange
@@ -31,7 +32,8 @@ class Board(Generic[StateT]):
         self._appended = 0
 
     def replace(self, states: Sequence[StateT], now: Now) -> None:
-        """Replace all reports of this node. States beyond the number of slots are left out."""
+        """Replace all reports of this node. States beyond the maximum number of reports are left
+        out."""
         for index, slot in enumerate(self._slots):
             if index < len(states):
                 self._exchange.put_if_changed(slot, states[index], now)
@@ -39,12 +41,14 @@ class Board(Generic[StateT]):
                 self._exchange.put_if_changed(slot, EmptySlot(), now)
 
     def append(self, state: StateT, now: Now) -> None:
-        """Add a report. If all slots are in use, it replaces this node's oldest one."""
+        """Add a report. If this node already has its maximum number of reports, the oldest one is
+        replaced."""
         self._exchange.put(self._slots[self._appended % len(self._slots)], state, now)
         self._appended += 1
 
     def is_any_full(self) -> bool:
-        """Whether a running node uses all its slots, and so may have left out a report."""
+        """Whether a running node has its maximum number of reports, and so may have left out a
+        report."""
         counts = Counter(report.node for report in self.read())
         return len(self._slots) in counts.values()
 

@@ -109,13 +109,20 @@ class Channel:
 
     @property
     def subject(self) -> str:
-        """The subject of the channel's open fault."""
+        """The key under which `OpenFaults` records that deliveries to this recipient fail."""
         return f"delivery {self.report.recipient}"
 
     @property
     def sender(self) -> str | None:
-        """The node that sends to this recipient. It is the node whose last failure is the oldest.
-        If no node has failed, it is the one that has run longest."""
+        """The node that sends to this recipient. Each rule breaks the ties of the rule before it:
+
+        - a node that has finished its checks after its start;
+        - a node whose last attempt has not failed, or else the one whose failure is the oldest;
+        - a healthy node: one that is ready and has no critical warning;
+        - the node that has known the recipient longest.
+
+        Only a healthy node sends the heartbeat to an outside monitor.
+        """
         ranks = (
             (not it.is_settled, it.failed_ms, it.is_impaired, it.known_ms, node)
             for node, it in self.reports.items()

@@ -2,8 +2,9 @@
 
 Every node does this, so that it can take over from the sender without waiting again.
 
-A warning that disappears is not always repaired. It gets its all-clear only if its witnesses run
-and have finished their checks. If a witness is no longer a member, the warning ends in silence.
+A warning that disappears is not always repaired. Its *witnesses* are the nodes that can verify the
+repair. Recipients are told of the repair only if the witnesses run and have finished their checks.
+If a witness is no longer a member, the warning ends without a message.
 """
 
 from __future__ import annotations
@@ -56,7 +57,7 @@ class Alarm(NamedTuple):
 
 @dataclass(slots=True)
 class News:
-    """The difference between the warnings and the ledger of one recipient."""
+    """The difference between the active warnings and what one recipient has been told."""
 
     alarms: list[Alarm] = field(default_factory=list)
     """The worst first."""
@@ -66,7 +67,8 @@ class News:
 
     @property
     def entries(self) -> dict[str, LedgerEntry | None]:
-        """The changes of the ledger after the delivery."""
+        """The changes to the `Ledger` (what the recipient has been told) once this news is
+        delivered."""
         return dict.fromkeys(self.repaired) | {it.report.key: it.entry for it in self.alarms}
 
 
@@ -134,8 +136,8 @@ class Incidents:
 
     def _time(self, key: str, age_ms: int, now_ms: int) -> None:
         """Update the times of an active warning. To a node that is cut off, every device seems
-        dead. So a warning that began while this node was alone has to last again when a member is
-        back."""
+        dead. So if a warning began while this node was alone, the wait before its notification
+        restarts when a member is back."""
         is_alone = not self._shared.peers_in_lot()
         incident = self._known.get(key)
         if incident is None or now_ms - incident.seen_ms >= QUIET_MS:
@@ -157,9 +159,9 @@ class Incidents:
     def news(
         self, ledger: Mapping[str, LedgerEntry], omitted: str, settled: Collection[str], now: Now
     ) -> News:
-        """Compare the active warnings with a recipient's ledger, and return what must be sent.
-        ``omitted``: the key of a warning that this recipient does not get. ``settled``: the nodes
-        that have finished their checks."""
+        """Compare the active warnings with what a recipient has been told (``ledger``), and return
+        what must be sent. ``omitted``: the key of a warning that this recipient does not get.
+        ``settled``: the nodes that have finished their checks."""
         news = News()
         time_ms = self._shared.clock.cluster_time_ms(now)
         is_any_due = False

@@ -207,8 +207,9 @@ class Notifier:
 
     def _needs_retry(self, channel: Channel, now: Now) -> bool:
         """Whether to send a message to a failing recipient of warnings although there is no news.
-        Only a delivery ends its fault and lets the heartbeat continue. No such message is needed if
-        a new warning will soon be sent."""
+        Only a successful delivery shows that the recipient works again, and lets the heartbeat to
+        the outside monitor continue. No such message is needed if a new warning will soon be
+        sent."""
         key = _failure_key(channel)
         return (
             channel.recipient.warnings

@@ -1,9 +1,10 @@
-"""`devices apply`: replaces the tables of the devices, and says what changes.
+"""`devices apply`: replaces the configuration of the devices (TOML tables).
 
-Only the tables that differ are written, so concurrent changes of different tables all take effect.
+The response says what changes. Only the tables that differ are written, so concurrent changes of
+different tables all take effect.
 
 A password that no table names any more is erased, but only while all nodes are heard: a node that
-is cut off may be writing a later table that keeps it.
+is cut off may be writing a later table that still uses the password.
 """
 
 from __future__ import annotations
@@ -136,7 +137,7 @@ def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
 
 
 def erase_unused_passwords(shared: NodeContext, now: Now) -> None:
-    """Erase the passwords that no text names, if all nodes are heard."""
+    """Erase the passwords that no stored configuration uses, if all nodes are reachable."""
     if shared.absent_nodes():
         return
     metadata = shared.replica.state.metadata

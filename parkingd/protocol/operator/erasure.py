@@ -1,9 +1,10 @@
 """Erasure (`forget`): removes a plate from the history and the known plates of every node.
 
 The command writes one register of the lot for each key of the plate (see `core.events.erased`).
-Every node that receives the register erases the plate from its marks, requests, log, journal and
-database. An unreachable member does so when it returns. A node that holds the plate under a key
-that the command did not know writes the register for that key: see `core.state.erased_spellings`.
+Every node that receives the register erases the plate from its exit marks (tombstones), requests,
+log, journal and database. An unreachable member does so when it returns. A node that holds the
+plate under a key that the command did not know writes the register for that key: see
+`core.state.erased_spellings`.
 """
 
 from __future__ import annotations
@@ -102,7 +103,8 @@ def _nothing_found(plate: str, *, is_sure: bool) -> str:
 
 
 class SpellingErasure:
-    """Writes the registers for the spellings of erased plates that this node holds."""
+    """Extends the erasure of a plate to its other spellings that this node holds, by writing one
+    register for each."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
@@ -111,7 +113,8 @@ class SpellingErasure:
         """The `erasure_stamp` of the last search."""
 
     def tick(self, now: Now) -> None:
-        """Search the state after each new erasure, and take the findings of the log scan."""
+        """Record an erasure for each further spelling of an erased plate. The spellings come from a
+        search of the state after each new erasure, and from the scan of the event log."""
         replica = self._shared.replica
         state, spellings = replica.state, replica.log_erasure.spellings
         is_due = bool(state.stays.erased) and self._searched is not state.stays.erasure_stamp

@@ -39,8 +39,9 @@ def naming(start: str, plates: str) -> str:
 
 
 def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[str, str]]:
-    """The warnings about periods that stay in effect. Each is the first part of its text, and the
-    plate as the text names it. ``zone`` is the time zone of the lot."""
+    """The warnings about a plate's periods of validity that stay in effect after this write. Each
+    is a pair: the start of the warning's text, and the plate as that text shows it. ``zone`` is the
+    time zone of the lot."""
     if _keeps_earlier(write, now_ms):
         yield EARLIER_KEPT, write.key
     if later := list(_kept_later(write, now_ms)):
@@ -60,8 +61,12 @@ def _keeps_earlier(write: PlateWrite, now_ms: int) -> bool:
 
 
 def _kept_later(write: PlateWrite, now_ms: int) -> Iterator[Ticket]:
-    """The allowed periods that the request does not mention, and that follow lost access or extend
-    the ticket beyond the end that the request gives."""
+    """The future periods of access that stay in effect although the request does not mention them.
+    A period is returned only if:
+
+    - it begins after a time for which the request takes access away; or
+    - it extends the ticket beyond the end that the request gives.
+    """
     unmentioned = {it.start for it in write.before} - {it.start for it in write.rows}
     given_end_ms = max((it.end for it in write.rows), default=None)
     from_end = list(dropwhile(lambda it: it.end != given_end_ms, write.after))

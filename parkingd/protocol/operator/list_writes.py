@@ -1,7 +1,7 @@
 """One request that changes the list of known plates: its events, and what it has to warn about.
 
-The rows of a plate are combined before anything is minted, and a change without effect is skipped.
-So importing a file is idempotent, also if it has several periods of a plate.
+The rows of a plate are combined before any event is created, and a change without effect is
+skipped. So importing a file is idempotent, also if it has several periods of a plate.
 """
 
 from __future__ import annotations
@@ -192,8 +192,8 @@ class ListWrite:
         self._mint(Listing(key, ACCESS_NONE), entries)
 
     def _mint(self, body: Listing, covered: Sequence[Listed]) -> None:
-        """Create the event that replaces these entries. If they are more than one event can cover,
-        the next change covers the rest."""
+        """Create the event that replaces these entries. One event can replace only a limited number
+        of entries; the next change replaces the rest."""
         covers = tuple(map(dot_of, covered[:COVERS_MAX]))
         event = self._replica.mint(body._replace(covers=covers), self._now_ms)
         self.created.append((event.origin, event.seq))

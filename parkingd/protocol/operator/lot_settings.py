@@ -186,7 +186,8 @@ class LotSettings:
         return outcome
 
     def _pulse(self, command: PulseGate, now: Now) -> Outcome:
-        """Record the pulse. `lanes` sends it."""
+        """Record an operator's command to open a barrier once. The package `lanes` switches the
+        relay."""
         if not self._has_barrier(command.gate):
             return no_barrier(command.gate)
         key = pulse_key(command.gate)

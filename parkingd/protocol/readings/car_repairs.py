@@ -1,4 +1,4 @@
-"""The commands by which an operator repairs the record of cars: corrections and removals."""
+"""The commands by which an operator repairs the list of cars inside: corrections and removals."""
 
 from __future__ import annotations
 
@@ -79,8 +79,8 @@ class CarRepairs:
         self._shared = shared
 
     def perform(self, command: Correct | CorrectToExit | Remove, now: Now) -> Outcome:
-        """Validate a correction or a removal, and mint its events. The caller sends the returned
-        response once they are on disk."""
+        """Validate a correction or a removal, and create its events. The caller sends the returned
+        response once the events are on disk."""
         match command:
             case Correct():
                 return self._correct(command, now)

@@ -2,9 +2,10 @@
 
 An import is idempotent: it may be repeated at any time and on any node, also with added rows. Known
 rows are skipped, and so is an entry that precedes the last exit of its car. An entry from a period
-whose exit marks have been collected is skipped with a warning, because that car may have left long
-ago. A later entry of a car that is inside begins a new stay, unless it is a second reading. A row
-with both times records an entry and an exit. The result gives the reason for every skipped row.
+whose exit marks (tombstones) have been garbage-collected is skipped with a warning, because that
+car may have left long ago. A later entry of a car that is inside begins a new stay, unless it is a
+second reading. A row with both times records an entry and an exit. The result gives the reason for
+every skipped row.
 """
 
 from __future__ import annotations
@@ -411,8 +412,9 @@ class Importer:
         return None
 
     def _begin_stay(self, row: ImportRow, plate: str, ends: HybridTime, physical_ms: int) -> None:
-        """Record the entry of a completed stay, unless a record of the car shows it already. The
-        entry has the id that a row of its own would have, so the two forms of a list agree."""
+        """Record the entry of a row that has both an entry and an exit time, unless that entry is
+        known. The entry gets the request id that a separate entry row would have. So a file with
+        one row per stay and a file with one row per event give the same result."""
         if row.since_ms is None:
             return
         replica = self._shared.replica
@@ -449,9 +451,9 @@ class Importer:
     # behind, and that the local readings happened after that row.
 
     def _inside(self, plate: str, physical_ms: int) -> tuple[Stay, ...]:
-        """The visible stays of this plate. If there are none, the stays that clock repair may make
-        visible: the exit that hides them is ahead of this clock, or got this clock's time instead
-        of its own."""
+        """The visible stays of this plate. If there are none, the stays that are hidden only by an
+        exit whose time may still be corrected. Such an exit has a time in the future, or was
+        stamped with this node's time instead of the time that was given for it."""
         replica = self._shared.replica
         stays, intended_ms = replica.state.stays, replica.intended_times_ms
         if visible := stays.visible(plate):
@@ -465,14 +467,20 @@ class Importer:
         return stays.open_after((it for it in stays.stays_of(plate) if time_of(it) <= latest), left)
 
     def _before_readings(self, plate: str, physical_ms: int) -> HybridTime | None:
-        """The time for an exit with a future timestamp: before the local readings; None: now."""
+        """The time to use for an imported exit whose own time is in the future: just before the
+        car's first stay that was not imported. None, which means now, if there is no such stay."""
         stays = self._inside(plate, physical_ms)
         read = [time_of(stay) for stay in stays if not is_imported(stay)]
         return min(read) - 1 if read else None
 
     def _has_left_since(self, plate: str, row_ms: int, physical_ms: int) -> bool:
-        """Whether the car has an exit after the imported row. An exit mark whose entry time is in
-        the future came from an import itself, and counts only by its timestamp."""
+        """Whether the car is taken to have left after an imported row whose time ``row_ms`` is in
+        the future.
+
+        That time is wrong, so any recorded exit of the car counts. The exception is an exit whose
+        entry time is also in the future: it came from an import too, and counts only if its
+        timestamp is not before ``row_ms``.
+        """
         latest_ms = physical_ms + AHEAD_MS_MAX
         stays = self._shared.replica.state.stays
         is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= row_ms

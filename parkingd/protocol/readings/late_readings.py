@@ -1,9 +1,13 @@
 """Orders a late reading against the records of its car that a wrong clock may have stamped.
 
-Such a record may belong to a later visit, and only its restamped time can tell. A record that is
-closed is never restamped. So while clock repair may be pending, a late reading leaves every
-record with a doubtful time open. When the times are final, the node orders the two. A record that
-still has a future time then counts as the earlier one.
+A *late reading* is an entry or exit that is recorded with an earlier time than now. A *record* is a
+stay or an exit mark (tombstone). Clock repair *restamps* a record: it corrects the record's time.
+
+A record with a doubtful time may belong to a later visit of the car, and only its corrected time
+can show that. But a record that a reading has removed is never restamped. So while clock repair may
+be pending, a late reading leaves every doubtful record *open*: it does not remove it. When the
+times are final, the node orders the reading and the record. A record that still has a future time
+then counts as the earlier one.
 
 The dots of the open records are saved with the reading. After a restart the times alone decide,
 except that a record which still has a future time counts as the earlier one.
@@ -45,7 +49,8 @@ restarts cannot restamp its entry in time. If doubled, a car that has left is sh
 
 
 class _Postponed(NamedTuple):
-    """A late reading that has left records open. Its times in milliseconds are monotonic."""
+    """A backdated reading that cannot be ordered yet against some stays or exits of its car. Its
+    times in milliseconds are monotonic."""
 
     doubtful: tuple[Stay | Mark, ...]
     entry: bytes | None
@@ -97,15 +102,16 @@ class LateReadings:
         self._save(self._postponed)
 
     def _save(self, readings: Iterable[_Postponed]) -> None:
-        """Add the records of these readings to the saved value."""
+        """Save which stays and exit marks these readings have yet to be ordered against."""
         for reading in readings:
             for record in reading.doubtful:
                 self._left_open.setdefault(dot_of(record), hybrid.physical_ms(reading.time))
         self._shared.replica.saved_values[META_POSTPONED] = pack_intended(self._left_open)
 
     def doubtful_records(self, plate: str, now: Now) -> tuple[Stay | Mark, ...]:
-        """The records that a late reading must leave open. A stay from before the car's last exit
-        is among them, because a slow clock that nobody has noticed may have stamped it."""
+        """The stays and exit marks of this plate that a backdated reading must not remove yet,
+        because their times may be wrong. This includes a stay from before the car's last exit: a
+        slow clock that nobody has noticed may have stamped it."""
         shared, stays = self._shared, self._shared.replica.state.stays
         if shared.is_strong:  # etcd has ordered the records.
             return ()
@@ -126,8 +132,8 @@ class LateReadings:
         *,
         is_time_given: bool = False,
     ) -> None:
-        """Order the event of a late reading against these records, as soon as that is possible.
-        ``is_time_given``: it is an entry that a client has backdated."""
+        """Order the event of a backdated reading against these stays and exit marks, as soon as
+        that is possible. ``is_time_given``: the event is an entry that a client has backdated."""
         if not doubtful:
             return
         entry = None
@@ -166,7 +172,8 @@ class LateReadings:
         return self._may_lack_events() or bool(self._shared.clock.warnings(now))
 
     def _are_times_final(self, now: Now) -> bool:
-        """Whether every member has had time to restamp its records, and to send them here."""
+        """Whether every member has had time to correct its wrong timestamps, and to send the
+        corrections here."""
         shared = self._shared
         jumped_ms = shared.clock_offsets.periods[-1].since_ms
         found_ms = (member.alive_since_ms for member in shared.members.alive())

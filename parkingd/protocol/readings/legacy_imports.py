@@ -1,8 +1,8 @@
 """Recognises imported rows whose cars came and left under version 0.1.0.
 
 That version derived the id of a row from the hash of the file and the line number, and dropped an
-exit mark as soon as every member had it. So neither the row's id nor a mark shows that the row is
-known. The request effects do, for the day that they are kept.
+exit mark (tombstone) as soon as every member had it. So neither the row's id nor a mark shows that
+the row is known. Only the stored effects of requests show that, and they are kept for one day.
 """
 
 from __future__ import annotations

@@ -51,8 +51,9 @@ class PassageRecording:
         self._waiting_cars = waiting_cars
 
     def perform(self, command: Reading, now: Now) -> Outcome | None:
-        """Record a reading, and return its response. None means that the events so far are drafts,
-        and the command must be performed again when the quorum has confirmed them."""
+        """Record a reading, and return its response. None means that the events so far are not
+        committed yet, and the command must be performed again when the etcd quorum has confirmed
+        them."""
         outcome = self._perform(command, now)
         shared = self._shared
         if not isinstance(outcome, Entry | Exit):
@@ -103,8 +104,8 @@ class PassageRecording:
         return command.time_ms or self._shared.event_time_ms(now) - late_ms
 
     def _record(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
-        """Record the next leg of a passage. A leg that replaces another gets the time just after
-        it."""
+        """Record the next entry or exit of a passage (one car at one gate). If it replaces a
+        withdrawn entry or exit, it gets the time just after the withdrawn one."""
         command = replace(command, request=placed.next_id)
         if (replaced := placed.leg) is None:
             return self._recording.perform(command, now)
@@ -171,7 +172,7 @@ class PassageRecording:
         return outcome
 
     def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
-        """The gate's latest record of this plate or a look-alike."""
+        """The gate's latest entry or exit of this plate or a look-alike."""
         stays = self._shared.replica.state.stays
         read_ms = self._read_ms(command, now)
         age_ms = self._shared.event_time_ms(now) - read_ms

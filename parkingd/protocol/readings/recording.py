@@ -1,8 +1,8 @@
 """The commands that record entries and exits, and the dispatch of all changes of cars.
 
-A write is decided on the state in memory, minted, and acknowledged once it is on disk. Writes are
-idempotent: a retry with the same request id gets the original response, whichever node recorded the
-effect. An id that was used for another plate or command is refused.
+A write is decided on the state in memory, recorded as events, and acknowledged once it is on disk.
+Writes are idempotent: a retry with the same request id gets the original response, whichever node
+recorded the effect. An id that was used for another plate or command is refused.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ AHEAD_MS_MAX: Final = 60_000
 
 
 class Recording:
-    """The commands that change the record of cars."""
+    """The commands that change which cars are inside."""
 
     def __init__(
         self,
@@ -129,8 +129,8 @@ class Recording:
         self._rereads = rereads
 
     def perform(self, command: CarChange, now: Now) -> Outcome:
-        """Validate a change of cars, and mint its events. The caller sends the returned response
-        once they are on disk."""
+        """Validate a change of cars, and create its events. The caller sends the returned response
+        once the events are on disk."""
         outcome = self._perform(command, now)
         hand_counts.note_change(self._shared, now)
         return outcome
@@ -382,9 +382,9 @@ class Recording:
     def _may_be_later_visit(
         self, known: Stay | Mark | None, at: HybridTime | None, now: Now
     ) -> bool:
-        """Whether this record may be later than a backdated reading, because another node's fast
-        clock has stamped it. Treating the reading as a second one would then move the record into
-        an earlier visit."""
+        """Whether this stay or exit mark may be later than a backdated reading, because another
+        node's fast clock has stamped it. Treating the reading as a duplicate would then move the
+        stay or exit into an earlier visit."""
         shared = self._shared
         return (
             known is not None
@@ -455,12 +455,14 @@ class Recording:
         return backdated_time(time_ms, physical_ms, is_exit=is_exit)
 
     def _is_dated(self, command: Track | RecordExit, now: Now) -> bool:
-        """Whether the time of this reading is more than a lower bound. If it is not, the reading
-        must not yield to a record that looks later."""
+        """Whether the time of this reading is known: the client gave it, or the node knows the
+        present time. Otherwise the time is only a lower bound, and a stay or exit that looks later
+        must not override the reading."""
         return command.time_ms is not None or not self._shared.clock.is_time_unknown(now)
 
     def _latest_plausible(self, command: Track | RecordExit, now: Now) -> HybridTime:
-        """The latest time of a record against which this reading is ordered: see `is_before`."""
+        """The limit up to which the timestamp of a stay or exit mark is trusted when this reading
+        is ordered. A later timestamp counts as wrong: see `is_before`."""
         if command.time_ms is not None or command.asked_ms is None:
             return HYBRID_MAX
         return latest_plausible_time(self._shared, now)
@@ -468,7 +470,8 @@ class Recording:
     def _doubtful_records(
         self, command: Track | RecordExit, plate: str, at: HybridTime | None, now: Now
     ) -> tuple[Stay | Mark, ...]:
-        """The records against which this reading cannot be ordered yet: see `late_readings`."""
+        """The stays and exit marks against which this reading cannot be ordered yet: see
+        `late_readings`."""
         if at is not None and command.time_ms is None:
             return self._late_readings.doubtful_records(plate, now)
         if at is not None and isinstance(command, Track):
@@ -517,8 +520,9 @@ def backdating_ms(shared: NodeContext, command: Reading, now: Now) -> int:
 def _exit_of_stay_at(
     stays: Stays, plate: str, at: HybridTime | None, latest: HybridTime
 ) -> Mark | None:
-    """The later exit that has ended the stay which the car had at this time. A client that gives up
-    may report the same exit elsewhere, under another request id. ``latest``: see `is_before`."""
+    """The exit that later ended the stay which the car had at the time ``at``. It may be a
+    duplicate of the exit at ``at``: a client that gives up may report the same exit to another
+    node, under another request id. ``latest``: see `is_before`."""
     if at is None:
         return None
     for mark in stays.marks_of(plate):

@@ -73,8 +73,12 @@ READINGS_MAX: Final = 1_000
 
 
 def restamp_cause(request: bytes) -> bytes:
-    """The cause of a restamped stay. It is derived from the request id, so nodes that receive the
-    same reading record one stay. The request id itself closes any other stay that it creates."""
+    """The id (cause) for a stay that is recorded again with the time of a second reading.
+
+    It is derived from the reading's request id, so nodes that receive the same reading record one
+    stay. The request id itself cannot be used: it is recorded as ended, which hides any stay that
+    another node creates under it.
+    """
     return blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"again").digest()
 
 
@@ -163,8 +167,8 @@ class Rereads:
     def is_duplicate(
         self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool, ms: int | None = None
     ) -> bool:
-        """Whether a reading at this gate and time is a duplicate of this stay or mark. ``ms``: an
-        upper limit of the window."""
+        """Whether a reading at this gate and time is a duplicate of this stay or exit mark. ``ms``:
+        an upper limit of the window."""
         if known is None or known[GATE] != gate:
             return False
         reread_ms = self._shared.replica.state.metadata.reread_ms
@@ -207,16 +211,17 @@ class Rereads:
         return event.origin, event.seq
 
     def _is_comparable(self, stay: Stay) -> bool:
-        """Whether this node's time can order a reading before this stay. An unconfirmed clock may
-        have been set back since another clock stamped the stay."""
+        """Whether this node's time can be compared with the time of this stay. It can if clocks
+        have agreed, or if this node has stamped the stay since it booted. Otherwise the local clock
+        may have been set back since the stay was stamped."""
         return self._shared.clock.was_agreed or self._shared.clock_offsets.of(stay) is not None
 
     def _is_in_doubt(self, known: Stay | Mark, now: Now) -> bool:
-        """Whether the car may have passed in the other direction since this record."""
+        """Whether the car may have passed in the other direction since this entry or exit."""
         return self._may_miss_cars() or self.is_future(known, now)
 
     def is_future(self, known: Stay | Mark, now: Now) -> bool:
-        """Whether a fast clock has stamped this record."""
+        """Whether a fast clock has stamped this entry or exit."""
         return time_of(known) > hybrid.latest_of(self._shared.event_time_ms(now))
 
     def _record(self, body: Enter | Exit, now: Now, at: HybridTime | None) -> Event:
@@ -245,7 +250,7 @@ class Rereads:
 
     def on_entered(self, event: Event, now: Now) -> None:
         """Handle an entry from another node. If this node read the same car at the same moment, the
-        node that minted the later of the two stays removes it.
+        node that created the later of the two stays removes it.
 
         Connected nodes exchange events within milliseconds. An entry that arrives later was
         recorded during a partition, and is a conflict that an operator must resolve.

@@ -1,9 +1,10 @@
 """Which times may still be moved forward by clock repair.
 
-A slow clock makes an entry look older than it is, until its node restamps it. A backdated exit that
-closed such a record could end a later visit of the car for good. So the exit leaves it open and
-only hides it by its time, and the restamped record is then ordered correctly. A backdated entry
-leaves it open too, until `late_readings` can order the two.
+A slow clock makes an entry look older than it is, until its node corrects the time. The entry may
+really be later than a backdated exit. If that exit removed the stay, it would end a later visit of
+the car for ever. So the exit only hides the stay, by having the later timestamp. After the
+correction, the two are in the right order. A backdated entry does not remove such a stay either,
+until `late_readings` can order the two.
 """
 
 from __future__ import annotations
@@ -37,7 +38,8 @@ def latest_slow_time(shared: NodeContext, now: Now) -> HybridTime:
 
 
 def slow_stays(shared: NodeContext, plate: str, slow_until: HybridTime) -> tuple[Stay, ...]:
-    """The stays that a backdated entry must leave open. ``slow_until``: `latest_slow_time`."""
+    """The stays that a backdated entry must not remove, because a slow clock may have stamped them.
+    ``slow_until``: `latest_slow_time`."""
     if not slow_until or shared.is_strong:  # In that mode, etcd has ordered the records.
         return ()
     stays = shared.replica.state.stays.stays_of(plate)

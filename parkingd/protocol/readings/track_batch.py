@@ -1,6 +1,6 @@
-"""Fast path for a batch of `track` requests: ordinary entries are minted together.
+"""Fast path for a batch of `track` requests: ordinary entries are recorded together.
 
-An ordinary entry closes no stay, is not a duplicate reading and gets no warning, so `recording` has
+An ordinary entry ends no stay, is not a duplicate reading and gets no warning, so `recording` has
 nothing to decide about it. Every other request goes through `recording`, in order. The events and
 responses are the same as if the requests had arrived one by one.
 """

@@ -2,10 +2,14 @@
 
 `rereads` merges readings of the same plate. A reading with another plate is the same car only if it
 directly follows that car at its gate, and the plates differ in look-alike characters alone: fleet
-plates and numbered test plates differ in real characters. A car waits for the answer to `enter`, so
-there either reading, or both, may be unreadable. Where cars need not stop, such a reading is a car.
+plates and numbered test plates differ in real characters.
 
-At a gate with a camera, `lanes.approaches` recognises more, and names the record in `Earlier`.
+With `enter`, the car stops and waits for the answer. So two readings in a row may be one car even
+if one or both are unreadable. Where cars need not stop, an unreadable reading counts as another
+car.
+
+At a gate with a camera, `lanes.approaches` recognises more cases, and names the car's entry or exit
+in `Earlier`.
 """
 
 from __future__ import annotations
@@ -36,7 +40,7 @@ def may_be_one_car(plate: str, other: str) -> bool:
 
 
 class WaitingCars:
-    """Finds and changes the record of the car at a gate."""
+    """Finds and changes the recorded entry or exit of the car at a gate."""
 
     def __init__(self, shared: NodeContext, rereads: Rereads) -> None:
         self._shared = shared
@@ -145,7 +149,7 @@ class WaitingCars:
         return event.origin, event.seq
 
     def withdraw_leg(self, placed: passages.Placed, now: Now) -> None:
-        """Take back the leg that this message replaces."""
+        """Take back the entry or exit that this message replaces."""
         assert placed.leg is not None
         assert placed.leg.record is not None
         self.withdraw(placed.leg.record, now)

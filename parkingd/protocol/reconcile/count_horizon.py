@@ -1,7 +1,8 @@
 """The events that advance the horizon of the count: see `core.lot.horizon`.
 
-The horizon moves by one day each day, and further if the record has too many marks. An exit that it
-passes is forgotten, so the stay that this exit has ended is removed in the same batch.
+The *horizon* is the time before which the estimated count ignores exit marks (tombstones). It moves
+by one day each day, and further if the replicated state has too many exit marks. An exit that the
+horizon passes is forgotten, so the stay that this exit has ended is removed in the same batch.
 """
 
 from __future__ import annotations
@@ -29,7 +30,8 @@ second."""
 
 
 class HorizonSteps:
-    """Decides when the horizon moves."""
+    """Decides when to advance the horizon: the time before which the estimated count ignores
+    exits."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
@@ -37,7 +39,8 @@ class HorizonSteps:
         """The monotonic time since which the horizon has been in the future."""
 
     def next_step(self, now: Now) -> list[Setting | Removal]:
-        """The events of the next step, if one is due. The lot must have `count likely`."""
+        """The events that advance the horizon of the count, if that is due. The lot must have
+        `count likely`."""
         shared, state = self._shared, self._shared.replica.state
         present = from_ms(shared.event_time_ms(now))
         horizon = horizon_of(state.metadata)
@@ -55,9 +58,12 @@ class HorizonSteps:
         return _settle(selection, end_of_ms(min(target, _step_limit(selection.history))))
 
     def _replacement(self, present: HybridTime, now: Now) -> list[Setting | Removal]:
-        """The write that replaces a horizon in the future, once the present time has lasted for
-        `LASTING_MS`. The wait matters: if the present time is the wrong one, the earlier horizon
-        subtracts the settled exits a second time."""
+        """The write that moves the count's horizon back, after the horizon has been in the future
+        for `LASTING_MS`; empty until then.
+
+        The wait matters, because the present time may be the wrong one. An earlier horizon would
+        then subtract exits that the count has already subtracted.
+        """
         if self._ahead_since_ms is None:
             self._ahead_since_ms = now.mono_ms
         has_lasted = now.mono_ms - self._ahead_since_ms >= LASTING_MS
@@ -77,7 +83,7 @@ def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:
 
 
 def _step_limit(history: History) -> HybridTime:
-    """The time up to which one step may go."""
+    """The latest time to which the horizon of the count may advance in one step."""
     marks = (it.end for it in history.ended())
     unmatched = [*history.anonymous[:STEP_REMOVALS_MAX], *history.pairing.exit_of.values()]
     return min(

@@ -1,9 +1,13 @@
 """Events that follow from the state and the time, and that no request causes.
 
-A lot can become full or cease to be, because stays and the entries of known plates expire. Exits at
-two nodes can together take a count by hand below zero. And a stay that has long been probably gone
-is removed, because its plate is personal data. The live node with the lowest replica id checks all
-this once a second, and writes the events for all. It also advances the horizon of the count.
+There are three cases:
+
+- A lot becomes full or is no longer full, because stays and the entries of known plates expire.
+- Exits at two nodes together take a manual count below zero.
+- A car has long been presumed gone. Its stay is removed, because its plate is personal data.
+
+The live node with the lowest replica id checks all this once a second, and writes the events for
+all nodes. It also advances the horizon of the count.
 """
 
 from __future__ import annotations
@@ -109,7 +113,8 @@ class DerivedEvents:
         return changes
 
     def _removals(self, now: Now) -> Iterator[Removal]:
-        """The removals of the stays that have not counted for as long as the journal is kept."""
+        """The removals of the stays whose cars have been presumed gone for longer than the
+        retention time of the journal."""
         shared, state = self._shared, self._shared.replica.state
         before = from_ms(max(0, shared.clock.expiry_time_ms(now) - shared.settings.journal_ms))
         if before >= _counting_since(state.metadata):

@@ -1,11 +1,13 @@
 """Repair for a passage whose messages were handled by nodes that lacked each other's events.
 
-Every node that sees one of these stays removes it:
+A *passage* is one car at one gate, and a *leg* is one entry or exit of a passage. Every node
+removes the following stays when it sees them:
 
-  - A stay that one node has corrected while another has withdrawn it. A corrected stay outlives a
-    removal that did not know it. An exit that hides the stay may be withdrawn later.
-  - A stay beside that of a later leg of its passage. The search needs only the two stays, because a
-    merge of lots or a lost disk may have dropped the event that ended the earlier leg.
+- A stay that one node has corrected while another has withdrawn it. The corrected stay survives the
+  concurrent withdrawal. It is removed even if an exit hides it, because that exit may be withdrawn
+  later.
+- A stay whose passage also has a stay from a later leg. The search uses only the two stays, because
+  a merge of lots or a lost disk may have dropped the event that ended the earlier leg.
 """
 
 from __future__ import annotations
@@ -38,7 +40,7 @@ twice as long. If doubled, each tick of a busy node delays its requests longer."
 
 
 class _Replacement(NamedTuple):
-    """A stay, and the stay of a later leg of the same passage."""
+    """A stay, and the stay of a later entry in the same passage (one car at one gate)."""
 
     outdated: Stay
     later: Stay
@@ -78,7 +80,8 @@ class DisputedPassages:
             self._unchecked |= dict.fromkeys(body.causes)
 
     def check_all(self) -> None:
-        """Check all causes, because a snapshot may have brought such events."""
+        """Check the stays of all requests, because a snapshot may have brought conflicting
+        corrections and withdrawals."""
         self._unchecked, self._may_have_later_legs = None, True
 
     def tick(self, now: Now) -> None:
@@ -103,8 +106,9 @@ class DisputedPassages:
         ]
 
     def _replaced(self, stays: Stays) -> list[Stay]:
-        """The stays that a later leg has replaced, from the next slice of the search. A new search
-        begins when the last one has ended and the stays have changed."""
+        """The stays that a later entry of the same passage (one car at one gate) has replaced, from
+        the next slice of the search. A new search begins when the last one has ended and the stays
+        have changed."""
         steps = list(islice(self._search, SEARCHED_MAX))
         if not steps and self._may_have_later_legs and stays.sums.identities != self._searched_sum:
             self._search = self._steps(stays)
@@ -140,8 +144,9 @@ class DisputedPassages:
 
 
 def _is_same_car(stays: Stays, stay: Stay, later: Stay) -> bool:
-    """Whether the stay of a later leg is not another car with a reused id. Times may be wrong, so
-    it is enough that all legs from one stay to the other have similar plates."""
+    """Whether two stays with the same passage id are one car, and not two cars with a reused id.
+    They are if their times are close. Times may be wrong, so it is also enough that all entries and
+    exits from ``stay`` to ``later`` have similar plates."""
     if abs(stay_since_ms(later) - stay_since_ms(stay)) < PASSAGE_MS:
         return True
     plates = [later[PLATE]]

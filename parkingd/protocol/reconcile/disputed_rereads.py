@@ -9,7 +9,8 @@ stay for each car that has not left. Concurrent merges can break it in three way
 - One stay for two cars: two nodes have corrected one unreadable entry to different cars, or one has
   corrected it after another recorded its exit. Every node records each car again.
 
-The cause of a new stay is derived from a request id, so the repairs of several nodes are one car.
+The id (cause) of a new stay is derived from a request id. So if several nodes make the same repair,
+their stays count as one car.
 """
 
 from __future__ import annotations
@@ -63,7 +64,8 @@ class DisputedRereads:
         self._is_all_due = True
 
     def check_all(self) -> None:
-        """Check all plates, because a snapshot may have brought the decisions."""
+        """Check all plates, because a snapshot may have brought conflicting decisions of two
+        nodes."""
         self._is_all_due = True
 
     def on_event(self, event: Event) -> None:
@@ -79,7 +81,7 @@ class DisputedRereads:
             self._due[body.plate] = None
 
     def tick(self, now: Now) -> None:
-        """Check the noted plates and causes, and repair them. Call this once a second."""
+        """Check the noted plates and request ids, and repair them. Call this once a second."""
         if not (self._due or self._corrected or self._is_all_due) or not self._may_mint(now):
             return
         stays = self._shared.replica.state.stays
@@ -98,8 +100,9 @@ class DisputedRereads:
                 self._remove_doubles(plate, now)
 
     def _separate_cars(self, cause: bytes, received: dict[Dot, str], now: Now) -> None:
-        """Give each car a stay of its own, if the stay of this cause stands for several cars.
-        ``received`` has the plates of received corrections, whose cars may have left already."""
+        """Give each car a stay of its own, if the stay that the request ``cause`` created stands
+        for several cars. ``received`` has the plates of received corrections, whose cars may have
+        left already."""
         replica = self._shared.replica
         stays = replica.state.stays
         corrected = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)
@@ -180,8 +183,9 @@ def _covered_stay(stays: Stays, request: bytes) -> Stay | None:
 
 
 def _left_before(stays: Stays, cause: bytes, reading: bytes) -> bool:
-    """Whether the stay of this cause was ended only by exits under its first plate, all of them
-    before this second reading."""
+    """Whether the car had left before the second reading with the request id ``reading``. That is
+    so if the stay of the request ``cause`` was ended only by exits under its first plate, and all
+    of those exits precede the reading."""
     if (entry := stays.requests.get(cause)) is None:
         return False
     read = stays.requests[reading][EFFECT_TIME]

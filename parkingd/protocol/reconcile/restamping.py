@@ -56,7 +56,7 @@ SLICE_MAX: Final = 500
 
 
 class _Misdated(NamedTuple):
-    """A record with a wrong time, and the period whose clock offset stamped it."""
+    """A stay or exit mark with a wrong time, and the period whose clock offset stamped it."""
 
     record: Stay | Mark
     period: Period
@@ -114,7 +114,7 @@ class Restamping:
         return count
 
     def _find(self, offset_ms: int) -> None:
-        """Queue the records of periods in which the clock was wrong."""
+        """Queue for repair the stays and exit marks that were stamped while the clock was wrong."""
         shared = self._shared
         wrong = {
             period
@@ -163,14 +163,16 @@ class Restamping:
         self._waiting.extend(earlier + later)
 
     def _has_given_time(self, record: Stay | Mark) -> bool:
-        """Whether the record has exactly the time that a client or an imported row gave."""
+        """Whether this stay or exit mark has exactly the time that a client or an imported row
+        gave."""
         if len(record) == STAY_FIELDS and has_time_of_row(record) and not is_corrected(record):
             return True
         intended_ms = self._shared.replica.intended_times_ms.get(dot_of(record))
         return intended_ms == physical_ms(time_of(record))
 
     def _move_lines(self, wrong: set[Period], offset_ms: int) -> None:
-        """Correct the journal lines that have the time of a wrong period, also from a repair."""
+        """Correct the times of the journal lines that were stamped with the clock offset of a
+        ``wrong`` period. This includes lines that an earlier repair has moved to such an offset."""
         shared, offsets = self._shared, self._shared.clock_offsets
         spread_ms = shared.settings.clock_spread_ms_max
         for period, last_line in offsets.unsure():
@@ -196,14 +198,19 @@ class Restamping:
         )
 
     def _tolerance_ms(self, offset_ms: int) -> int:
-        """The error up to which events of this offset keep their times. The time on disk is behind
-        by the length of the outage, which may be less than the spread of clocks that agree."""
+        """The largest clock error for which events with this clock offset keep their times.
+
+        Usually this is the tolerated spread between clocks. It is smaller if the node had continued
+        from the latest time on disk. That time is known to be behind by the length of the outage,
+        even if the outage was shorter than the spread.
+        """
         is_lower_bound = offset_ms == self._lower_bound_ms
         return STEP_MS_MIN if is_lower_bound else self._shared.settings.clock_spread_ms_max
 
     def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
-        """These records with the times that the clock gave them, in place of a client's times. Also
-        forgets the clock's times of all other records."""
+        """These stays and exit marks, each with the time that this node's clock gave it in place of
+        a time that a client gave. Also forgets the remembered clock times of all other stays and
+        exit marks."""
         times = self._by_clock
         if not times:
             return records
@@ -212,13 +219,14 @@ class Restamping:
         return cast("list[Stay | Mark]", dated)
 
     def _restamp_removal(self, mark: Mark, now: Now) -> None:
-        """Mint a new mark that closes the same requests as this removal's mark. A slow clock has
-        stamped the old mark, so it would expire too early."""
+        """Create a new tombstone for this removal, which names the same request ids. A slow clock
+        has stamped the old tombstone (``mark``), so it would expire too early."""
         shared = self._shared
         shared.replica.mint(removals.closing(mark[PLATE], mark[CAUSES]), shared.event_time_ms(now))
 
     def _restamp(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
-        """Restamp one record. Returns False if it was closed meanwhile or needs no repair."""
+        """Record one stay or exit mark again with the corrected time. Returns False if it was
+        removed meanwhile or needs no repair."""
         replica = self._shared.replica
         is_kept = replica.state.stays.has(record[PLATE], dot_of(record))
         if not is_kept or abs(moved_ms) <= self._tolerance_ms(period.offset_ms):

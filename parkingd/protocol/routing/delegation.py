@@ -128,8 +128,9 @@ class Delegation:
     # --- local requests and their replies ------------------------------------------------
 
     def watch(self, request: tuple[int, _Lane, int]) -> tuple[int, _Lane, int]:
-        """Remember this (handle, request, deadline) until its local reply. Returns it with a
-        request id, without which it would count twice if a member recorded it too."""
+        """Remember this (handle, command, deadline) until its local reply, so that the command can
+        be delegated. Returns the tuple, with a new request id if the command had none. Without an
+        id, the command would count twice if a member recorded it too."""
         handle, command, deadline_ms = request
         if command.request is None:
             command = replace(command, request=self._shared.new_request_id())
@@ -138,7 +139,12 @@ class Delegation:
         return request
 
     def screen_replies(self, now: Now) -> None:
-        """Remove the replies that no client may see from the outbox, and act on them."""
+        """Take the replies that no client may see out of the outbox:
+
+        - After `storage_failed`, the request is delegated to a member, if possible.
+        - The reply to a member's request is sent to that member.
+        - A second reply to an answered request is dropped.
+        """
         outbox, opened = self._shared.outbox, self._open
         is_active = self.delegated or self._answered or self._accepted or self._given_up
         # The replies decide, not the disk: it may have recovered since it failed a request.
@@ -331,7 +337,9 @@ class Delegation:
         return Accepted(handle, command, sent_ms + request.remaining_ms) if is_new else None
 
     def take_abandoned(self, now: Now) -> set[int]:
-        """The handles of the requests that their members no longer repeat, except readings."""
+        """Take the handles of the requests that members have delegated to this node and no longer
+        repeat. Readings are left out, because they are recorded even if their client has given
+        up."""
         sent = self._sent_ms
         handles = {handle for handle, ms in sent.items() if now.mono_ms - ms >= SILENT_MS}
         for handle in handles:

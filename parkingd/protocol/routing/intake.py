@@ -1,10 +1,10 @@
 """Request dispatch: routes each read or write of the lot to the component that handles it.
 
 A request runs at once, or is queued until the node is ready for it: a write until the replica may
-mint, a read until there is a lot, and every request while a snapshot is being joined. A request
-that is still queued at its deadline fails with `not_ready` and has no effect; `late_requests` has
-the exception. Long responses are paginated, one page per turn of the event loop, so that they do
-not delay heartbeats.
+create events, a read until there is a lot, and every request while a snapshot is being joined. A
+request that is still queued at its deadline fails with `not_ready` and has no effect;
+`late_requests` has the exception. Long responses are paginated, one page per turn of the event
+loop, so that they do not delay heartbeats.
 
 The table `commands.VERBS` says which requests need a quorum.
 """
@@ -170,7 +170,8 @@ class Intake:
                 self.on_request(handle, command, until_ms, now)
 
     def on_late(self, is_late: IsLate, now: Now) -> None:
-        """Refuse the queued requests that are late, but give the readings a new deadline."""
+        """Refuse the queued requests whose clients may have given up. A reading (`track`, `exit` or
+        `back_out`) gets a new deadline instead."""
         waiting, self.waiting = self.waiting, []
         for handle, command, deadline_ms in waiting:
             is_on_time = not is_late(handle, command, deadline_ms)
@@ -207,8 +208,8 @@ class Intake:
     def _import(
         self, handle: int, command: ImportRows, totals: ImportResult, deadline_ms: int, now: Now
     ) -> None:
-        """Import the rows in order. A second row of one plate starts a new round, because each row
-        is checked against what the rows before it have recorded."""
+        """Import the rows in order. A second row of one plate starts a new etcd transaction,
+        because each row is checked against what the rows before it have recorded."""
         first, rest = _split_at_duplicate(command)
 
         def decide(now: Now) -> None:
@@ -289,8 +290,8 @@ class Intake:
             replies.answer(handle, answer, is_read=True)
 
     def _write(self, command: Write, now: Now) -> Outcome | None:
-        """Perform a write, and return its outcome. None means that the request needs another round:
-        see `PassageRecording.perform`."""
+        """Perform a write, and return its outcome. None means that the request needs another etcd
+        transaction: see `PassageRecording.perform`."""
         if isinstance(command, ForgetPlate):
             return forget_plate(self._shared, command, now)
         if isinstance(command, Reading):

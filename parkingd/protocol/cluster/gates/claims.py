@@ -168,7 +168,8 @@ class Claims:
         return True if is_earlier or member.state not in GONE else None
 
     def are_all_named(self) -> bool:
-        """Whether heartbeats and claims agree: owners name their gates, and no claim is unseen."""
+        """Whether heartbeats and claims agree: each owner lists its gates in its heartbeats, and
+        every claim that is known to exist has arrived here."""
         return not (self._unnamed or self.unseen)
 
     def is_named(self, gate: int) -> bool:
@@ -264,7 +265,8 @@ class Claims:
             self._taken_over[gate] = (*claimant(before), claim.owner, now.mono_ms)
 
     def prune_unseen(self, now: Now) -> bool:
-        """Drop the unseen claims that have arrived or expired. Returns whether there were any."""
+        """Drop the entries of `UnseenClaims` whose claim has arrived, or that have expired. Returns
+        whether there were any."""
         has_pruned = self.unseen.prune(now)
         if has_pruned:
             self._changes += 1  # Every heartbeat has to be compared with the claims again.

@@ -271,7 +271,8 @@ class Gates:
             self._is_due = True
 
     def on_quorum_response(self) -> None:
-        """Schedule the claims of the orphans that were waiting for a quorum."""
+        """Schedule the claims to the gates that have lost their owner. These claims were waiting
+        for a response from the etcd quorum."""
         self._is_due |= self._awaits_quorum
         self._awaits_quorum = False
 
@@ -304,7 +305,8 @@ class Gates:
         return live
 
     def _owner(self, gate: int, live: dict[str, int], now: Now) -> tuple[str | None, bool]:
-        """The node that has the gate or is about to get it, and whether the gate is an orphan."""
+        """The node that has the gate or is about to get it, and whether the gate is an orphan (has
+        no live owner)."""
         if gate in self._claims.unseen:
             return self._claims.unseen.owner(gate), False
         claim = self._claims.greatest(gate)
@@ -328,8 +330,9 @@ class Gates:
         return None, True
 
     def _given_up_ms(self, claim: Claim, now: Now) -> int:
-        """How long the live owner may omit the gate from its heartbeats. If the claim has arrived
-        late, the owner may have been ineligible for most of that time already."""
+        """How long a live owner may omit its gate from its heartbeats before the gate counts as
+        given up. The time is shorter if the owner has long reported that it cannot serve, as when
+        its claim arrived here late. It is 0 if the owner's disk is failing."""
         owner = self._shared.members.get(claim.owner)
         if owner is not None and owner.is_disk_failing:
             return 0
@@ -342,9 +345,9 @@ class Gates:
         """Make sure that this node serves the gate under a fencing token of at least ``seen``,
         which the barrier has seen. Returns whether it does.
 
-        That token counts like any greater claim. If its node is alive, the claim is in transit or
-        that node's heartbeat will name the gate. Otherwise the claim is lost, and this node claims
-        the gate again with a higher epoch.
+        A greater token proves that some node has made a greater claim. If that node is alive, this
+        node waits: the claim is in transit, or a heartbeat will name the gate. Otherwise the claim
+        is lost, and this node claims the gate again with a higher epoch.
         """
         own = self.served_under(gate)
         if own is None or not self.can_serve(now):
@@ -358,9 +361,13 @@ class Gates:
         return True
 
     def take_over(self, gate: int, seen: FencingToken | None, now: Now) -> bool:
-        """Claim a gate whose owner this node's clients cannot reach, above every claim that is
-        known, that may follow a release, or that the barrier has ``seen``. Returns whether this
-        node serves the gate now."""
+        """Claim a gate whose owner this node's clients cannot reach. Returns whether this node
+        serves the gate now. The new epoch is higher than:
+
+        - the epoch of every known claim;
+        - the epoch under which the owner may have reclaimed a gate that it had released;
+        - the epoch of the fencing token that the barrier has ``seen``.
+        """
         if not self.can_serve(now):
             return False
         claim = self._claims.greatest(gate)
@@ -379,11 +386,13 @@ class Gates:
     # --- time ----------------------------------------------------------------------------
 
     def check_soon(self) -> None:
-        """Schedule a check of the plan, because the members or this node's eligibility changed."""
+        """Schedule a check of the assignment of gates to nodes, because the members or this node's
+        eligibility changed."""
         self._is_due = True
 
     def tick(self, now: Now) -> None:
-        """Do this node's part of the plan: accept, take back, claim and release gates."""
+        """Do this node's part of the planned assignment of gates: accept, take back, claim and
+        release gates."""
         has_changes = self._is_due or self._claims.count != self._seen_count
         if not has_changes and now.mono_ms < self._next_ms:
             return
@@ -445,7 +454,8 @@ class Gates:
                 self._mint(gate, claim.epoch + 2, now)
 
     def _rebalance(self, live: dict[str, int], now: Now) -> None:
-        """Claim the orphans that the plan assigns to this node, and release gates to rebalance."""
+        """Claim the ownerless gates that the plan assigns to this node, and release gates to
+        rebalance."""
         own = self._shared.settings.name
         owners: dict[int, str | None] = {}
         orphans: set[int] = set()
@@ -482,8 +492,9 @@ class Gates:
     def _plan_without_suspects(
         self, owners: dict[int, str | None], live: dict[str, int], now: Now
     ) -> dict[int, str]:
-        """New owners for the orphans that may be waiting for a suspect. The suspect may be dead,
-        although a witness cannot confirm that yet."""
+        """New owners for the gates that have stayed without an owner, chosen without the suspect
+        members. The first plan may have chosen a suspect that is dead, although other members
+        cannot confirm that yet."""
         silent = live.keys() & self._failure_detector.unconfirmed_suspects(now)
         others = {gate: owner for gate, owner in owners.items() if owner not in silent}
         plan = assign_orphans(others, [name for name in live if name not in silent])
@@ -491,19 +502,20 @@ class Gates:
         return {gate: plan[gate] for gate, at_ms in self._orphaned_ms.items() if at_ms <= due_ms}
 
     def _is_heartbeat_awaited(self, now: Now) -> bool:
-        """Whether a new member has not sent a heartbeat yet. It may serve a gate that looks like an
-        orphan, under a claim that has not arrived here."""
+        """Whether a new member has not sent a heartbeat yet. It may serve a gate that seems to have
+        no owner, under a claim that has not arrived here."""
         return any(
             member.beat == 0 and now.mono_ms - member.alive_since_ms < UNSERVED_MS
             for member in self._claims.up()
         )
 
     def _has_quorum(self, now: Now) -> bool:
-        """Whether this node still reaches the etcd quorum, which shows that the missing owners are
-        cut off, and not this node. Always true outside the mode `strong`.
+        """Whether this node still reaches the etcd quorum, which shows that the missing gate owners
+        are cut off, and not this node. Always true outside the mode `strong`.
 
         A quorum must respond after the owners have disappeared. If the quorum itself was lost for a
-        while, the owners may regain it at the same moment and keep serving their gates.
+        while, the owners may regain it at the same moment as this node, and keep serving their
+        gates. So the result stays false for `UNSERVED_MS` after the quorum is back.
         """
         shared = self._shared
         if not shared.is_strong:

@@ -18,7 +18,7 @@ stood still for longer, marks after it may be gone."""
 
 
 def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) -> None:
-    """Start the estimate if this setting asks for it. Call this before minting the setting."""
+    """Start the estimate if this setting asks for it. Call this before recording the setting."""
     replica = shared.replica
     now_ms = shared.event_time_ms(now)
     metadata = replica.state.metadata
@@ -32,8 +32,9 @@ def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) ->
 
 
 def before_first_loop(shared: NodeContext, now: Now) -> None:
-    """Record the estimate as a count by hand. With a loop no stay expires, so the stays that are
-    probably gone would otherwise count again."""
+    """Before the lot gets its first induction loop, record the estimated number of cars as a manual
+    count. In a lot with a loop no stay expires. So without this count, the cars that are presumed
+    to have left would count as inside again."""
     state = shared.replica.state
     now_ms = shared.event_time_ms(now)
     if state.metadata.is_likely and state.corrections.gone:

@@ -50,7 +50,7 @@ every hello, and hellos are retried every few seconds."""
 
 
 class Founding:
-    """Founds or joins a lot, and decides when this node may mint events in it."""
+    """Founds or joins a lot, and decides when this node may create events in it."""
 
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
@@ -63,7 +63,7 @@ class Founding:
         self._orphan_ms: int | None = None
 
     def discovery_ready(self, fact: DiscoveryReady, now: Now) -> None:
-        """Start the founding window."""
+        """Start the wait after which this node founds a lot, if it finds none to join."""
         settings = self._shared.settings
         if self._ready_ms is None:
             self._ready_ms = now.mono_ms
@@ -124,9 +124,9 @@ class Founding:
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now, *, is_receiving: bool, deadlines_ms: Iterable[int] = ()) -> None:
-        """Found a lot when the window has passed, or when no node delivers the state of the lot
-        that this node has joined. Also mint the join event of a new replica id.
-        ``deadlines_ms``: those of the waiting requests."""
+        """Found a lot when the search for an existing lot has timed out, or when no node delivers
+        the state of the lot that this node has joined. Also create the join event of a new replica
+        id. ``deadlines_ms``: the deadlines of the waiting requests."""
         shared = self._shared
         if shared.is_strong:
             if shared.lot is not None:
@@ -161,9 +161,12 @@ class Founding:
         return at_ms >= earliest_ms and any(at_ms >= it - REQUEST_MARGIN_MS for it in deadlines_ms)
 
     def on_pause(self, gap_ms: int) -> None:
-        """Extend the search for a lot, and the wait for its state, by a pause in which this node
-        could hear nobody. The first part of the pause still counts as waiting, so that the waits
-        end even on a machine that stalls all the time."""
+        """After a pause of this process, extend two timeouts: the search for a lot, and the wait
+        for the lot's state. The node could hear nobody during the pause.
+
+        The first `pause_guard_ms` of the pause are not added, so that the timeouts expire even on a
+        machine that stalls all the time.
+        """
         gap_ms -= self._shared.settings.pause_guard_ms
         if self._orphan_ms is not None:
             self._orphan_ms += gap_ms
@@ -172,18 +175,20 @@ class Founding:
             self._started_ms += gap_ms
 
     def on_snapshot_ended(self) -> None:
-        """Restart the wait for the lot's state, because `tick` does not run during a join."""
+        """Restart the wait for the lot's state, because `tick` does not run while a snapshot is
+        being merged."""
         self._orphan_ms = None
 
     def wait_for_handshake(self, now: Now) -> None:
-        """Extend the founding window, because a candidate may be about to respond."""
+        """Wait longer before founding a lot, because a discovered node may be about to respond."""
         if self._ready_ms is not None and self._shared.lot is None:
             latest = self._ready_ms + HANDSHAKE_WAIT_FACTOR * self._window_ms
             if self._ready_ms + self._window_ms <= now.mono_ms < latest:
                 self._window_ms = now.mono_ms - self._ready_ms + 100
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When the window ends, or when to check again which node should found the lot."""
+        """When the search for an existing lot ends, or when to check again which node should found
+        the lot."""
         if self._shared.lot is not None or self._ready_ms is None or self._shared.is_strong:
             return None
         return max(self._ready_ms + self._window_ms, now_ms + 100)
@@ -200,7 +205,7 @@ class Founding:
         return lot_id(from_ms(self._shared.event_time_ms(now)), self._shared.replica_id)
 
     def mint_founding(self, lot: bytes, now: Now) -> None:
-        """Mint the events that create a lot with this node's configuration."""
+        """Create the events that found a lot with this node's configuration."""
         shared, settings = self._shared, self._shared.settings
         physical = shared.event_time_ms(now)
         found = Found(lot, settings.spaces, settings.gates, settings.admission)

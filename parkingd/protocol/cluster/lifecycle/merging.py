@@ -1,14 +1,19 @@
 """Decides which settings win when lots with no event in common merge.
 
-Before the first event of another lot arrives, a node saves its own lot's settings and weight. When
-settings arrive from other nodes, and after each exchange, it checks every value that has changed.
-If its own proposal wins by `core/state/merge_rules`, the node writes its value again, later than
-the write that replaced it. Otherwise it adopts the other lot's proposal, and records the dropped
-value if that deserves a warning.
+The *weight* of a lot is the size of its history. A *proposal* is one lot's value for a setting,
+with that weight.
 
-Every such write carries the weight of the lot that proposed the value. So any number of lots may
-merge at once, and each node decides from what has reached it: the nodes that had the heaviest
-proposal defend it, and no node gives it up.
+Before the first event of another lot arrives, a node saves its own lot's settings and weight. When
+settings arrive from other nodes, and after each exchange, it checks every value that has changed:
+
+- If its own proposal wins by `core/state/merge_rules`, the node writes its value again, later than
+  the write that replaced the value.
+- Otherwise it adopts the other lot's proposal. It records the dropped value if that deserves a
+  warning.
+
+Each of these writes carries the weight of the lot that proposed the value. So any number of lots
+may merge at once, and each node decides from what it has received. The nodes that had the heaviest
+proposal write it again, and no node gives it up.
 """
 
 from __future__ import annotations
@@ -120,14 +125,16 @@ class PreMergeState:
         self.weigh()
 
     def awaits_joins(self, now: Now) -> bool:
-        """Whether joins of the other lot are on their way, so that no weight is known yet."""
+        """Whether join events of the other lot are still on their way. Without them, the sizes of
+        the two lots cannot be compared."""
         return now.mono_ms - self.since_ms < JOINS_MS and any(
             new.events.upto(it) and it not in self._metadata.names
             for it, new in self.new_replicas.items()
         )
 
     def weigh(self) -> None:
-        """Update the weight of this lot, without the replicas that belong to the other lots."""
+        """Update the weight of this lot (the size of its history), without the replicas that belong
+        to the other lots."""
         others = {*filter(self._is_foreign, self.context.vector), *self._replacements()}
         own = {it: upto for it, upto in self.context.vector.items() if it not in others}
         self.weight = Weight(*size_of(self._metadata, own), self.weight.is_used)
@@ -147,8 +154,9 @@ class PreMergeState:
                 yield replica
 
     def _is_foreign(self, replica: ReplicaId) -> bool:
-        """Whether this replica has joined one of the other lots. Its events may be here already:
-        they came with a member's record, or the replica got this lot's record instead."""
+        """Whether this replica has joined one of the other lots. Its events may be here already, in
+        two cases: they came with a member's state, or the replica received this lot's state instead
+        of the other lot's."""
         join = self._metadata.names.get(replica)
         is_founder = self._founding is not None and replica == self._founding[DOT_ORIGIN]
         return join is not None and join.founder in self.new_replicas and not is_founder
@@ -177,9 +185,13 @@ class PreMergeState:
         return not (is_member and set_ms >= self._began_ms)
 
     def lot_of(self, replica: ReplicaId) -> CausalContext:
-        """The events of this new replica, and of the others that have joined the same lot. A member
-        of this lot may have joined that one with a new id, after the merge. A replica with only its
-        join does not count, because it may be a new machine that has met both lots."""
+        """The events of this new replica, and of the other new replicas that have joined the same
+        lot. Two kinds of other replicas are left out:
+
+        - A member of this node's lot. It may have joined the other lot with a new id, after the
+          merge.
+        - A replica whose only event is its join. It may be a new machine that has met both lots.
+        """
         joins, own_names = self._metadata.names, self._own_names
         founder = joins[replica].founder if replica in joins else None
         fellows = [
@@ -197,7 +209,8 @@ class PreMergeState:
         return self.context.upto(replica) > 1
 
     def proposal_of(self, current: RegisterState, behind: Weight) -> Proposal:
-        """The registers as a proposal of the lot that wrote them."""
+        """These register values as a candidate for the merged setting. ``behind`` is the weight
+        (size of the history) of the lot that wrote them."""
         by = self._name
         if current.dot is not None:
             origin = current.dot[DOT_ORIGIN]
@@ -211,7 +224,8 @@ class PreMergeState:
         )
 
     def proposal(self, keys: Keys) -> Proposal:
-        """The proposal that is winning as far as this node knows; initially that of its own lot."""
+        """The value of these registers that is winning the merge, as far as this node knows;
+        initially that of its own lot."""
         if keys in self._adopted:
             return self._adopted[keys]
         own = self._registers.get(keys, RegisterState((AUTO,), Note(Source.DEFAULT)))
@@ -280,8 +294,9 @@ class LotMerge:
     def on_setting(self, event: Event, now: Now) -> None:
         """Handle a setting from another node. Must be called before `reconcile`.
 
-        An operator may have set the value behind a partition, before the merge. A write of the
-        merge has then replaced it, although it is this lot's latest proposal.
+        An operator may have set the value behind a partition, before the merge. An automatic write
+        of the merge has then overwritten that value. It is still this lot's latest choice, so it
+        becomes the value that this lot proposes.
         """
         assert isinstance(event.body, Setting)
         before = self._recent(now)
@@ -366,8 +381,9 @@ class LotMerge:
         reported: tuple[Dropped, ...],
         now: Now,
     ) -> None:
-        """Choose between two proposals, and write what the last write lacks: the winning value and
-        the dropped ones. ``reported`` holds the dropped values that the last write names."""
+        """Choose between two lots' values for these registers. Write the registers again if their
+        last write lacks the winning value, or does not name all dropped values. ``reported`` holds
+        the dropped values that the last write names."""
         replica = self._shared.replica
         physical = self._shared.event_time_ms(now)
         own = before.proposal(keys)

@@ -15,11 +15,11 @@ from parkingd.protocol.replica.saved_values import META_AWAITS_SHARE
 
 
 class OwnGoodbye:
-    """Keeps this node's goodbye in the record up to date."""
+    """Keeps this node's goodbye in the replicated state up to date."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
-        """Find out whether this process starts without a share. ``may_mint`` must be false while
-        the node is leaving."""
+        """Find out whether this process starts without a share of the free spaces. ``may_mint``
+        must be false while the node is leaving."""
         self._shared = shared
         self._may_mint = may_mint
         is_waiting = bool(shared.replica.saved_values[META_AWAITS_SHARE])
@@ -28,7 +28,8 @@ class OwnGoodbye:
         none. `FairShares` clears it."""
 
     def record(self, now: Now) -> None:
-        """Record the goodbye, if some member stays. The last node to leave keeps its share."""
+        """Record the goodbye, if some member stays. The last node to leave keeps its share of the
+        free spaces."""
         shared = self._shared
         is_any_staying = any(not member.leaving for member in shared.peers_in_lot())
         if shared.settings.ephemeral or not is_any_staying:

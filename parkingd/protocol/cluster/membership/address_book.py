@@ -62,7 +62,8 @@ class AddressBook:
         return any(entry.address == address for entry in self._entries.values())
 
     def missing(self) -> list[str]:
-        """Names of the members that are not alive and did not say goodbye in this run."""
+        """Names of the members that are not alive and did not say goodbye since this process
+        started."""
         get = self._shared.members.get
         members = ((name, get(name)) for name in self._entries)
         return [name for name, m in members if m is None or m.state not in (ALIVE, LEFT)]

@@ -1,13 +1,16 @@
-"""Compares the members that the record waits for with the members that this process has reached.
+"""Compares the members in the replicated state with the members that this process has reached.
 
-The membership table starts empty in every process, but the record names every node that has joined
-and was not forgotten. Such a member is listed even if this process has never reached it: as
-suspect at first, and as dead after `CONNECT_MS`. A silent member whose goodbye is in the record has
-left, whether or not this process heard the goodbye. A forgotten member is not listed unless it
-returns.
+The membership table starts empty in every process. The replicated state names the *awaited*
+members: every node that has joined and was not forgotten.
 
-A member that the record waits for is *missing*, which is a warning, once it has been silent for
-`CONNECT_MS`, or for `STOPPED_MS` after a goodbye.
+- An awaited member is listed even if this process has never reached it: as suspect at first, and as
+  dead after `CONNECT_MS`.
+- A silent member whose goodbye is in the replicated state has left, whether or not this process
+  heard the goodbye.
+- A forgotten member is not listed unless it returns.
+
+An awaited member is *missing*, which is a warning, once it has been silent for `CONNECT_MS`, or for
+`STOPPED_MS` after a goodbye.
 """
 
 from __future__ import annotations
@@ -31,7 +34,7 @@ machine cleanly. If halved, the replacement of a machine causes a warning."""
 
 
 class Unreached(NamedTuple):
-    """A member of the record that this process has not reached."""
+    """A member that the replicated state names, but that this process has not reached."""
 
     name: str
     replica: ReplicaId
@@ -59,7 +62,8 @@ class Attendance:
         ]
 
     def unreached(self, now: Now) -> list[Unreached]:
-        """The members of the record that are not in the membership table."""
+        """The members that the replicated state names, but that this process has not reached since
+        it started. They are not in the membership table."""
         awaited = self._awaited()
         self._since_ms = {name: self._since_ms.get(name, now.mono_ms) for name in awaited}
         return [
@@ -80,8 +84,9 @@ class Attendance:
         return dict(sorted(states.items()))
 
     def missing(self, now: Now) -> list[str]:
-        """The names of the awaited members that have been dead or stopped for too long. A member
-        that stopped with a failing disk cannot start again, so it counts as dead."""
+        """The names of the members that have been dead or stopped for too long, and are not
+        forgotten. A member that stopped with a failing disk cannot start again, so it counts as
+        dead."""
         limits_ms = {DEAD: CONNECT_MS, LEFT: STOPPED_MS}
         failing = {m.name for m in self._shared.members.all() if m.is_disk_failing}
         return [
@@ -93,7 +98,8 @@ class Attendance:
         ]
 
     def silent(self, now: Now) -> list[str]:
-        """The names of the suspect members, and of the dead ones that the record waits for."""
+        """The names of the suspect members, and of the dead ones that the replicated state still
+        counts as members."""
         return [
             name
             for name, state in self.states(now).items()
@@ -101,7 +107,8 @@ class Attendance:
         ]
 
     def stopped(self, now: Now) -> list[str]:
-        """The names of the awaited members that have left."""
+        """The names of the nodes that have left, but that the replicated state still counts as
+        members."""
         states = self.states(now)
         return [name for name in states if states[name] is LEFT and name in self._since_ms]
 
@@ -111,7 +118,7 @@ class Attendance:
         return now.mono_ms - (self._since_ms[name] if member is None else member.last_heard_ms)
 
     def _awaited(self) -> dict[str, ReplicaId]:
-        """Name -> replica id of the other nodes that the record waits for."""
+        """Name -> replica id of the other nodes that the replicated state counts as members."""
         metadata, own = self._shared.replica.state.metadata, self._shared.settings.name
         return {
             join.name: replica

@@ -2,8 +2,8 @@
 
 Discovery proposes addresses, and members gossip the addresses of other members. Each address gets
 hellos with exponential backoff until a node responds. The table is bounded. When it is full, a new
-candidate is queued until it can replace an incompatible node, or an address that has had its turn.
-When a member falls silent, hellos to its address resume.
+candidate is queued until it can replace an incompatible node, or an address that has not answered
+`TURN_HELLOS` hellos. When a member falls silent, hellos to its address resume.
 """
 
 from __future__ import annotations
@@ -150,8 +150,8 @@ class Candidates:
             self._shared.counters["candidates_refused"] += 1
 
     def _make_room(self) -> bool:
-        """Evict an address that needs no more hellos, or else one that has had its turn. Returns
-        False if there is neither."""
+        """Evict an address that needs no more hellos, or else one that has not answered
+        `TURN_HELLOS` hellos. Returns False if there is neither."""
         for entry in self._entries.values():
             if self._is_obsolete(entry):
                 del self._entries[entry.address]

@@ -137,8 +137,8 @@ class FailureDetector:
         return has_update or self.beat_wanted
 
     def _join_roll_call(self, number: int, now: Now) -> None:
-        """Join a roll call: send a heartbeat at once, and expect one from every member that has not
-        yet responded to this call."""
+        """Join a roll call, in which every node must prove that it is alive. Send a heartbeat at
+        once, and expect one from every member that has not yet responded to this call."""
         self.calls = number
         if self.thinning.every == 1:
             return  # Every heartbeat of this node is published anyway.
@@ -181,7 +181,8 @@ class FailureDetector:
         self._is_due = True
 
     def on_claim(self, owner: str, incarnation: int) -> None:
-        """Record that a claim has arrived. Its owner may run, although it counts as dead here."""
+        """Record that a claim to a gate has arrived. The node that made it may be running, although
+        it counts as dead here."""
         member = self._shared.members.get(owner)
         if member is not None and member.state is DEAD and member.incarnation == incarnation:
             self._claimants.add(owner)
@@ -211,8 +212,8 @@ class FailureDetector:
         return self._unknown_nodes.owner(name, incarnation, now).since_ms
 
     def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
-        """Whether a watched owner is dead, by the same rules as a member. The suspicions of other
-        members count too, because they imply an earlier silence."""
+        """Whether a gate owner that is not a member here is dead, by the same rules as a member.
+        The suspicions of other members count too, because they imply an earlier silence."""
         node = self._unknown_nodes.get(name, incarnation)
         if node is None:
             return False

@@ -5,7 +5,7 @@ reached another one, it cannot know whether it is the first to start or whether 
 name or the cookie is wrong. It still serves its gates. But a rollout must not proceed to the next
 node, because every node would found its own lot.
 
-A node that has ever reached another one, in this run or an earlier one, does not wait. So a node
+A node that has ever reached another one, since its last start or before, does not wait. So a node
 that is partitioned from a running lot does not wait, even after a restart.
 """
 
@@ -66,7 +66,8 @@ class FirstContact:
         return is_given or not self._table.failed_sources.isdisjoint(_CONFIGURED_SOURCES)
 
     def _knows_a_peer(self) -> bool:
-        """Whether this node knows of another node, from this run or from its disk."""
+        """Whether this node knows of another node, from a contact since its start or from its
+        disk."""
         shared = self._shared
         if shared.members.all() or not self._book.is_empty:
             return True

@@ -23,7 +23,8 @@ one direction only. If halved, such a watcher causes two false suspicions a minu
 
 
 class HeartbeatThinning:
-    """Chooses this node's publishing rate and its watchers."""
+    """Chooses how many of this node's heartbeats go to all members, and the few members (watchers)
+    that get every heartbeat."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
@@ -35,7 +36,8 @@ class HeartbeatThinning:
         """Watchers that have suspected this node, and when."""
 
     def update(self, now: Now) -> None:
-        """Choose the rate and the watchers from the members that are alive now."""
+        """Choose how often heartbeats go to all members, and which members (watchers) get every
+        heartbeat. Both depend on the members that are alive now."""
         shared = self._shared
         alive = shared.members.alive()
         share = shared.settings.members_a_beat

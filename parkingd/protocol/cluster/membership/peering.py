@@ -123,8 +123,9 @@ class Peering:
         return self._original is not None or now.mono_ms < self._original_due_ms
 
     def _query_lots(self, now: Now) -> None:
-        """Repeat the hello to each member that has not named a lot. Such a member is a witness, and
-        blocks every failover for as long as it has not heard of this node."""
+        """Repeat the hello to each member that has not named a lot. The failure detector needs such
+        a member to confirm suspicions. So the member blocks every failover for as long as it has
+        not heard of this node."""
         shared = self._shared
         if not shared.has_lot:
             return
@@ -414,8 +415,12 @@ class Peering:
         return self._has_heartbeats(member, now) and not is_better
 
     def _first_clock_offset_ms(self, hello: Hello, now: Now) -> int:
-        """The clock offset of a new member. A hello that is read just after a pause may have waited
-        through it, so a lag of up to that length is no evidence against the cluster time."""
+        """The clock offset of a new member.
+
+        Just after a pause of this process, the hello may have waited in the socket, which makes the
+        member's clock look slow. So the offset is raised towards the cluster time, by at most the
+        length of the pause.
+        """
         shared = self._shared
         offset_ms = hello.wall_ms - now.mono_ms
         if shared.resumed_ms is None or now.mono_ms - shared.resumed_ms > BACKLOG_READ_MS:

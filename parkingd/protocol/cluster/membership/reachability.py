@@ -136,9 +136,9 @@ class Reachability:
         return warning._replace(witnesses=(member.name,))
 
     def _with_others(self, report: Unreachable, member: Member, now: Now) -> Unreachable:
-        """Add to the report the members to which its receiver may have no link, and the durable
-        vector of one of them in turn. The receiver could never discard a tombstone without knowing
-        what they have on disk."""
+        """Add two things to the report for ``member``: the other members to which it may have no
+        link, and the version vector of what one of them has on disk. Successive reports take these
+        members in turn. Without the vectors, ``member`` could never discard a tombstone."""
         shared = self._shared
         others = [m for m in shared.members.alive() if m.reach.return_route and m is not member]
         report = report._replace(others=tuple(m.name for m in others[:HELLO_PEERS_MAX]))

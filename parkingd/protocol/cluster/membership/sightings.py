@@ -1,10 +1,10 @@
 """Sightings: gossip about the heartbeats of suspects.
 
-A witness confirms a suspicion if it does not hear the suspect itself. At the ends of a chain of
-links all witnesses do so, although the suspect runs. So while a member suspects a node, every node
-reports the latest heartbeat of that node that it knows of, directly or from such a report (van
-Renesse, Minsky and Hayden 1998). Only a greater heartbeat number counts as news, so reports that
-circulate cannot keep a dead node alive.
+A member confirms a suspicion if it does not hear the suspect itself. If the working links form a
+chain, all neighbours of one end confirm a suspicion of the other end, although the suspect runs. So
+while a member suspects a node, every node reports the latest heartbeat of that node that it knows
+of, directly or from such a report (van Renesse, Minsky and Hayden 1998). Only a greater heartbeat
+number counts as news, so reports that circulate cannot keep a dead node alive.
 """
 
 from __future__ import annotations

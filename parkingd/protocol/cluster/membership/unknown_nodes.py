@@ -186,8 +186,9 @@ class UnknownNodes:
         )
 
     def _is_echoed(self, node: UnknownNode, now: Now) -> bool:
-        """Whether to echo the suspicion of an unknown node. A member that needs confirmation from
-        all live members needs it from this node too, although this node never knew the suspect."""
+        """Whether this node should repeat a member's suspicion of an unknown node in its own
+        heartbeats. A member that needs confirmation from all live members needs it from this node
+        too, although this node never knew the suspect."""
         if was_heard(node, now):
             return False
         is_owner = node.owner_ms is not None and now.mono_ms - node.owner_ms < ECHO_MS

@@ -1,4 +1,4 @@
-"""Warns when the record is about to reach its limit of replica ids."""
+"""Warns when the replicated state is about to reach its limit of replica ids."""
 
 from __future__ import annotations
 

@@ -65,7 +65,7 @@ class OfficeView(NamedTuple):
 
 
 class PlateFacts(NamedTuple):
-    """What the record has about one plate."""
+    """What the replicated state has about one plate."""
 
     since_ms: int | None
     """When its latest stay began; None: it is not inside."""
@@ -177,7 +177,7 @@ class OfficeQueries:
         return [(key, matches[key]) for key in ranked(matches, times_ms)]
 
     def plate(self, key: str) -> PlateFacts:
-        """What the record has about this plate key."""
+        """What the replicated state has about this plate key."""
         stays = self._shared.replica.state.stays.seen(key)
         texts = (extra[EXTRA_RAW] for *_, extra in stays if extra is not None)
         text = next((it for it in texts if it and not misread_key(it, key)), None)

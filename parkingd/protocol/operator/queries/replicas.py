@@ -1,7 +1,7 @@
 """Answers `replicas`: the version vector of every node, and what each lacks.
 
 A node reports its causal context in every anti-entropy exchange, but that is seconds ago, and each
-event since then would look missing. So a request first sends a root query to the live members,
+event since then would look missing. So a request first sends a checksum query to the live members,
 whose answers carry their contexts, and waits `REFRESH_MS` for them. A member that does not answer
 keeps its last report, and its row has the age of that report. This node's own row is from the start
 of the request, so that the events which arrive during the wait do not count as missing elsewhere.
@@ -9,8 +9,8 @@ of the request, so that the events which arrive during the wait do not count as 
 A node *lacks* the events of the union of all known contexts that are not in its own. For a silent
 member that is an upper bound, and the events that it has recorded meanwhile are unknown.
 
-A site collects hundreds of replica ids over the years. Only the present id of each node is an
-origin of its own; all other ids are summed up as `OLD_IDS`.
+A site collects hundreds of replica ids over the years. Only the present id of each node is shown
+separately; all other ids are summed up as `OLD_IDS`.
 """
 
 from __future__ import annotations

@@ -448,7 +448,8 @@ class Reports:
                 yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
 
     def _overdue_marks(self, now: Now) -> Iterator[NodeWarning]:
-        """Warn of exit marks that cannot be collected because a member has not received them."""
+        """Warn of exit marks (tombstones) that cannot be garbage-collected because a member has not
+        received them."""
         shared = self._shared
         state = shared.replica.state
         overdue_ms = shared.clock.expiry_time_ms(now) - MARKS_MS - OVERDUE_MS

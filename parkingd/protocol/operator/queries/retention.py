@@ -1,5 +1,5 @@
-"""How much of the log and of the exit marks (tombstones) is kept, and for which members' disks it
-waits.
+"""How many log events and exit marks (tombstones) are kept, and which members have yet to store
+them.
 
 Garbage collection waits until the durable vector of every replica in the roster covers an event:
 see `core.lot.roster`. These figures come from the same vectors. A replica that has not reported its
@@ -18,7 +18,7 @@ from parkingd.protocol.replica.replica import Replica
 
 
 def retained_log(replica: Replica) -> Retained:
-    """How many events the replication log keeps, and for which members they wait."""
+    """How many events the replication log keeps, and which members have yet to store them."""
     log, context = replica.log, replica.state.context
     origins = log.origins()
 
@@ -36,7 +36,7 @@ def retained_log(replica: Replica) -> Retained:
 
 
 def retained_tombstones(replica: Replica) -> Retained:
-    """How many exit marks are kept, and for which members they wait."""
+    """How many exit marks (tombstones) are kept, and which members have yet to store them."""
     stays = replica.state.stays
     return Retained(stays.mark_count, _waits_for(replica, lambda it: _marks_after(stays, it)))
 
@@ -44,7 +44,8 @@ def retained_tombstones(replica: Replica) -> Retained:
 def _waits_for(
     replica: Replica, count_after: Callable[[Mapping[ReplicaId, int]], int]
 ) -> tuple[tuple[str, int], ...]:
-    """The members whose disks may lack something, each with the count for its durable vector."""
+    """(name, number of missing items) for each member whose disk may lack something.
+    ``count_after`` computes that number from the version vector of the member's disk."""
     state = replica.state
     roster = state.roster.members(state.context.vector, state.metadata.released)
     counts = {
@@ -55,8 +56,9 @@ def _waits_for(
 
 
 def _marks_after(stays: Stays, durable: Mapping[ReplicaId, int]) -> int:
-    """The number of marks that this vector does not cover, up to `TOMBSTONES_COUNTED_MAX`. The
-    newest come first, because few of them have been replaced by a later exit."""
+    """The number of exit marks (tombstones) that this version vector does not cover, up to
+    `TOMBSTONES_COUNTED_MAX`. The newest are checked first, because few of them have been replaced
+    by a later exit."""
     count = 0
     for origin, order in stays.mark_order.items():
         for seq, plate in reversed(order):

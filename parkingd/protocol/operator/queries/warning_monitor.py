@@ -62,8 +62,8 @@ class WarningMonitor:
         return site
 
     def _expire_lines(self, now: Now) -> None:
-        """Delete the journal lines that are past their retention. This waits while copies are being
-        stored, because those would bring old lines back."""
+        """Delete the journal lines that are past their retention. This waits while journal lines
+        from other nodes are being stored, because those copies would bring old lines back."""
         shared = self._shared
         if not shared.clock_offsets.has_jumped(now) and not self._is_storing_copies():
             self._next_expiry_ms = now.mono_ms + EXPIRY_MS

@@ -1,1 +1,1 @@
-"""How a request about a car becomes an event: plate keys, idempotency, minting."""
+"""How a request about a car becomes an event: plate keys, idempotency, event creation."""

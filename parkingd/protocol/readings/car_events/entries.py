@@ -1,4 +1,4 @@
-"""Mints the events for entries and exits, for every kind of request.
+"""Creates the events for entries and exits, for every kind of request.
 
 An entry or exit that is reported later, by an import or an operator, is backdated. An entry from
 before the car's last exit thus does not revive the car, and an exit ends no later stay.
@@ -53,8 +53,9 @@ def backdated_time(
 
 
 def is_before(record: Stay | Mark, at: HybridTime | None, latest: HybridTime) -> bool:
-    """Whether the record precedes an event at this time; None: now. A time after ``latest`` came
-    from a wrong clock and says nothing, so such a record counts as earlier."""
+    """Whether this stay or exit mark precedes an event at the time ``at`` (None means now). A time
+    after ``latest`` came from a wrong clock and says nothing, so such a record counts as
+    earlier."""
     return at is None or not at < time_of(record) <= latest
 
 
@@ -72,12 +73,13 @@ def mint_entry(
     latest: HybridTime = HYBRID_MAX,
     spared: tuple[Stay | Mark, ...] = (),
 ) -> Event:
-    """Record that this car came in. The event closes the earlier stays of the plate that are known
+    """Record that this car came in. The event ends the earlier stays of the plate that are known
     here.
 
     ``text`` is the plate as it was given. ``at`` is when the car came, if that was earlier than
     now. ``since_ms`` is the time to display instead of the time of the event. A stay later than
-    ``latest`` has a wrong time, and counts as earlier. The records in ``spared`` are left open.
+    ``latest`` has a wrong time, and counts as earlier. The stays and exit marks in ``spared`` are
+    not affected.
     """
     stays = replica.state.stays
     known = stays.stays_of(plate)
@@ -96,7 +98,7 @@ def mint_entry(
 
 
 class NewCars:
-    """Collects the entries of cars that are not inside, and mints them as one batch."""
+    """Collects the entries of cars that are not inside, and records them as one batch."""
 
     def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
         self._replica = replica
@@ -145,7 +147,7 @@ class NewCars:
         self._times.append(at)
 
     def record(self) -> Sequence[Stay]:
-        """Mint the collected entries. Returns the stays of these cars."""
+        """Create the events of the collected entries. Returns the stays of these cars."""
         if not self._entries:
             return ()
         cars = list(self._entries.values())
@@ -170,11 +172,16 @@ def mint_exit(
     slow_until: HybridTime = 0,
     spared: tuple[Stay | Mark, ...] = (),
 ) -> tuple[Event, Exit]:
-    """Record that this car left, which ends every earlier stay. ``text``, ``at``, ``latest`` and
-    ``spared`` are as for an entry; ``since_ms``: when the car came, if the exit reports that.
-    ``misread``: a stay that was recorded as an entry but was really this exit.
-    ``is_provisional``: clock repair may move this exit before other exits, so it replaces none.
-    ``slow_until``: a backdated exit closes no record before this time: see `slow_times`."""
+    """Record that this car left, which ends every earlier stay.
+
+    - ``text``, ``at``, ``latest`` and ``spared``: as in `mint_entry`.
+    - ``since_ms``: when the car came, if the exit reports that.
+    - ``misread``: a stay that was recorded as an entry but was really this exit.
+    - ``is_provisional``: a clock correction may move this exit before other exits, so it replaces
+      no other exit.
+    - ``slow_until``: a backdated exit removes no stay or exit mark from before this time, because a
+      slow clock may have stamped it. See `slow_times`.
+    """
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
     inside = [stay for stay in visible if is_before(stay, at, latest)]
@@ -219,14 +226,14 @@ def mint_exit(
 
 
 def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """The ids of the requests that created these stays, which their removal must close. Another
-    node may have recorded one of these requests too."""
+    """The ids of the requests that created these stays. A removal of the stays must name these ids,
+    so that it also ends any stay that another node has recorded for the same request."""
     return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
 
 
 def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """The causes for the removal of stays whose exit was missed: the ids of their requests, and the
-    notes that the count needs about them (see `core.count.notes`)."""
+    """The field ``causes`` for the removal of stays whose exit was missed: the ids of their
+    requests, and the notes that the count needs about them (see `core.count.notes`)."""
     notes = [since_note(known)] if known and state.metadata.is_likely else []
     if any(map(state.count.is_counted_by_hand, known)):
         notes.insert(0, COUNTED_NOTE)
@@ -234,5 +241,5 @@ def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[by
 
 
 def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:
-    """The dots that an event names to close these stays, within its limit."""
+    """The dots that an event must name to end these stays, but no more than fit into one event."""
     return tuple([(origin, seq) for seq, origin, *_ in stays[:COVERS_MAX]])

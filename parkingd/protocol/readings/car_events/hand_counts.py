@@ -1,6 +1,8 @@
-"""Shrinks the difference of a count by hand as its cars become known: see `core.lot.hand_count`.
+"""Adjusts a manual count of the cars as the unknown cars become known.
 
-Only `count listed` uses the difference. `count likely` derives its number from the count itself.
+A manual count is stored as its *difference* from the number of recorded cars: see
+`core.lot.hand_count`. This module shrinks that difference. Only `count listed` uses it.
+`count likely` derives its number from the manual count itself.
 """
 
 from __future__ import annotations
@@ -16,7 +18,8 @@ from parkingd.protocol.values import removals
 def note_unmatched_exit(
     shared: NodeContext, request: bytes, plate: str, at: HybridTime, now: Now
 ) -> None:
-    """Note an exit that matched no car. Its car may be one that only the count knew."""
+    """Handle an exit that matched no car. If an earlier manual count found more cars than were
+    recorded, assume that one of the extra cars has left."""
     count = shared.replica.state.metadata.hand_count
     if count.difference > 0 and at > count.time:
         _write(shared, removals.remembered_id(plate, _counted_id(request)), now)
@@ -24,7 +27,8 @@ def note_unmatched_exit(
 
 
 def note_settled(shared: NodeContext, request: bytes, now: Now) -> None:
-    """Note that this unmatched exit was settled or withdrawn."""
+    """Adjust the manual count, if necessary, after this unmatched exit was assigned to a car or
+    withdrawn."""
     requests, count = shared.replica.state.stays.requests, shared.replica.state.metadata.hand_count
     effect = requests.get(request)
     if effect is None:
@@ -38,7 +42,8 @@ def note_settled(shared: NodeContext, request: bytes, now: Now) -> None:
 
 
 def note_already_left(shared: NodeContext, stays: tuple[Stay, ...], now: Now) -> None:
-    """Note that the car of these stays entered again, or that an operator removed it."""
+    """Adjust the manual count, if necessary, because the car of these stays had already left: it
+    has entered again, or an operator has removed it."""
     count = shared.replica.state.metadata.hand_count
     if count.difference < 0:
         before_count = sum(1 for stay in stays if time_of(stay) <= count.time)
@@ -53,8 +58,8 @@ def note_change(shared: NodeContext, now: Now) -> None:
 
 
 def _counted_id(request: bytes) -> bytes:
-    """A derived request id. If it is remembered, the exit of ``request`` has lowered the
-    difference."""
+    """A request id that is derived from ``request``, and serves as a flag. It is recorded when the
+    exit of ``request`` is subtracted from the extra cars of a manual count."""
     return derived_id(request, "counted")
 
 

@@ -1,8 +1,11 @@
-"""A leg is one entry or exit of a passage. This module finds its record, and takes it back.
+"""Finds and withdraws the entries and exits that a passage has recorded.
+
+A *passage* is one car at one gate, however many messages report it. A *leg* is one entry or exit of
+a passage.
 
 A leg is withdrawn by a removal whose request id is derived from that of the leg, so several nodes
-may withdraw it at once. Withdrawing restores the stay that the leg had ended, under a derived
-cause. Older versions apply all of these events as they are.
+may withdraw it at once. If the leg had ended a stay, that stay is restored, also under a derived
+request id. Older versions apply all of these events as they are.
 """
 
 from __future__ import annotations
@@ -57,7 +60,7 @@ _LATER_LEG: Final = b"\xffleg"
 
 
 class Leg(NamedTuple):
-    """One entry or exit of a passage, as its request id has recorded it."""
+    """One entry or exit of a passage (one car at one gate), as its request id has recorded it."""
 
     id: bytes
     plate: str
@@ -72,7 +75,7 @@ class Leg(NamedTuple):
 
     @property
     def stay(self) -> Stay | None:
-        """The record, if the leg is an entry."""
+        """The recorded stay, if this is an entry."""
         record = self.record
         return record if record is not None and len(record) == STAY_FIELDS else None
 
@@ -83,24 +86,26 @@ def derived_id(request: bytes, purpose: str) -> bytes:
 
 
 def is_later_leg(request: bytes) -> bool:
-    """Whether this is the request id of a leg that is not the first of its passage."""
+    """Whether this is the request id of an entry or exit that is not the first of its passage (one
+    car at one gate)."""
     return request.endswith(_LATER_LEG, 0, -1)
 
 
 def next_leg_id(request: bytes) -> bytes:
-    """The request id of the leg after this one."""
+    """The request id of the next entry or exit in the same passage (one car at one gate)."""
     if is_later_leg(request):
         return request[:-1] + bytes([(request[-1] + 1) % 256])
     return derived_id(request, "leg")[len(_LATER_LEG) + 1 :] + _LATER_LEG + b"\0"
 
 
 def withdrawal_id(request: bytes) -> bytes:
-    """The request id under which the record of this request is withdrawn."""
+    """The request id under which the entry or exit of this request is withdrawn."""
     return derived_id(request, "withdrawn")
 
 
 def ending_id(request: bytes) -> bytes:
-    """The request id that withdraws the record of this request in advance: its car backed out."""
+    """The request id that cancels the entry or exit of ``request`` in advance, because the car has
+    backed out of the gate."""
     return derived_id(request, "ended")
 
 
@@ -111,12 +116,13 @@ def is_withdrawn(stays: Stays, record: Stay | Mark) -> bool:
 
 
 def id_of(record: Stay | Mark) -> bytes:
-    """The id of the request that made this record, or else its own dot."""
+    """The id of the request that made this stay or exit mark, or else its own dot."""
     return record[REQUEST] or dot_cause(dot_of(record))
 
 
 def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
-    """The leg that this request has recorded at this gate; None if it has had no effect."""
+    """The entry or exit that this request has recorded at this gate; None if it has had no
+    effect."""
     effect = stays.request_effect(request)
     if effect is None:
         return None
@@ -143,7 +149,7 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
 
 
 def latest_record(stays: Stays, plate: str) -> Stay | Mark | None:
-    """The stay of this car if it is inside, or else the mark of its last exit."""
+    """The stay of this car if it is inside, or else the mark (tombstone) of its last exit."""
     if inside := stays.visible(plate):
         return max(inside, key=time_of)
     marks = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
@@ -151,8 +157,8 @@ def latest_record(stays: Stays, plate: str) -> Stay | Mark | None:
 
 
 def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
-    """Take this entry or exit back. The event has the time of the record, so that both fall into
-    the same period of a report."""
+    """Take this entry or exit back. The withdrawal has the same time as the entry or exit, so that
+    both fall into the same period of a report."""
     replica, stays = shared.replica, shared.replica.state.stays
     plate = record[PLATE]
     request = id_of(record)
@@ -233,7 +239,8 @@ class _Ended(NamedTuple):
 
 
 def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
-    """The earlier stay that this one has replaced. A second reading replaces no visit."""
+    """The earlier stay that this one has replaced. A second reading of the same entry does not
+    count as a replacement."""
     entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
     left = stays.latest_mark_time(stay[PLATE])
     candidates = []
@@ -249,7 +256,8 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
 
 
 def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:
-    """Record the stay again. As for an import, it shows an earlier time than that of its event."""
+    """Record an ended stay again. Like an imported stay, it shows its original time of entry, which
+    is earlier than the time of the new event."""
     if ended is not None:
         cause = derived_id(ended.request, "restored")
         flags = FLAG_IMPORTED | FLAG_REREAD

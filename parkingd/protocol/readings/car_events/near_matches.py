@@ -61,8 +61,9 @@ def _was_ever_set(state: LotState) -> bool:
 
 
 def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: str) -> bool:
-    """Whether this request has recorded this reading under this other key. Only a stay keeps its
-    reading. Without a stay, the request may have had any reading that is like the key."""
+    """Whether this request has recorded the plate ``reading`` under the different plate ``key``.
+    Only a stay stores what was read. If the request has no stay, any reading that is similar to
+    ``key`` is accepted."""
     if request is None or (effect := state.stays.request_effect(request)) is None:
         return False
     extras = [stay[EXTRA] for stay in state.stays.stays_of_cause(request) if stay[PLATE] == key]
@@ -73,7 +74,8 @@ def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: s
 
 
 def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) -> bool:
-    """Whether this request was a second reading of a look-alike, which needs no list."""
+    """Whether this request was recorded as a second reading of a plate that differs only in
+    look-alike characters. Such a match does not depend on the list of known plates."""
     effect = None if request is None else state.stays.request_effect(request)
     if effect is None or effect[EFFECT_VERB] != VERB_REREAD:
         return False
@@ -145,8 +147,8 @@ def likeness_warnings(
 
 
 def strangers_warning(state: LotState, now_ms: int) -> str:
-    """The warning that estimates how many strangers ``near-match on`` would mistake for an allowed
-    plate that has not expired."""
+    """The warning that estimates how many unlisted cars ``near-match on`` would mistake for an
+    allowed plate that has not expired."""
     plates, matched = state.plate_list, 0
     tried = list(strangers(plates.texts, 1_000))
     if not tried:

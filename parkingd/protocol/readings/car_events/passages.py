@@ -1,6 +1,7 @@
 """The model of a passage: what a message means, given the earlier messages about its car.
 
-`track`, `enter`, `exit` and `back_out` all ask `place`. See docs/internals/cars.md#passages.
+A *passage* is one car at one gate, however many messages report it. `track`, `enter`, `exit` and
+`back_out` all ask `place`. See docs/internals/cars.md#passages.
 
 A passage has no storage of its own. It is a chain of remembered requests with derived ids, so it is
 on every disk and in snapshots, and nodes that get the same message at once record the same request:
@@ -67,7 +68,7 @@ class Message(NamedTuple):
 
 
 class Step(Enum):
-    """What a message does to the record."""
+    """What a message does to the recorded entry or exit of its car."""
 
     RECORD = auto()
     """The message begins a leg, as a reading without a passage would."""
@@ -81,7 +82,8 @@ class Step(Enum):
 
 
 class Placed(NamedTuple):
-    """A message, and its place in its passage."""
+    """A message about a car at a gate, and what it does given the earlier messages about that
+    car."""
 
     message: Message
     step: Step
@@ -126,7 +128,8 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
 
 
 def _change(leg: Leg, message: Message) -> Step:
-    """What a current message does to a leg that still has its record."""
+    """What a message that is not outdated does to an entry or exit (``leg``) that is still
+    recorded."""
     if message.is_entry != (leg.stay is not None):
         return Step.WITHDRAW
     if message.plate is None or may_be_same_car(message.plate, leg.plate):
@@ -135,7 +138,8 @@ def _change(leg: Leg, message: Message) -> Step:
 
 
 def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
-    """Whether the message is about another car, or another visit, than the leg."""
+    """Whether the message is about another car, or another visit, than the recorded entry or exit
+    ``leg``."""
     plate = message.plate
     is_unlike = (
         plate is not None
@@ -173,7 +177,8 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
 
 
 def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
-    """Close a leg whose record another request has made, after that record was withdrawn."""
+    """Record that this entry or exit (``leg``) is withdrawn, if its stay or exit mark came from
+    another request. The withdrawal itself names only that other request."""
     if leg.record is not None and id_of(leg.record) != leg.id:
         shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)
 
@@ -194,7 +199,8 @@ def _is_begun(stays: Stays, leg_id: bytes) -> bool:
 
 
 def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
-    """The leg as this note describes it; None if there is no such note."""
+    """The entry or exit ``leg_id``, with the plate and time that are stored under the request id
+    ``note``; None if that id is not recorded."""
     effect = stays.requests.get(note)
     if effect is None:
         return None

@@ -61,8 +61,8 @@ def readable_key(shared: NodeContext, text: str) -> str | None:
 def names_a_car(stays: Stays, key: str, request: bytes | None, *, is_entry: bool) -> bool:
     """Whether this key is a car's plate, and not a camera's word for an unreadable plate.
 
-    Version 0.1.0 recorded such a word as a plate. It remains one for the exit of that car, and for
-    a retry of a request that was recorded under it.
+    Version 0.1.0 recorded such a word as a plate. The word still counts as a plate for the exit of
+    that car, and for a retry of a request that was recorded under it.
     """
     if key not in UNREAD_WORDS:
         return True

@@ -1,9 +1,10 @@
 """Merges of two requests into one car, and the cycles that concurrent merges can form.
 
 A node merges a request into another for a second reading, for simultaneous readings, and for an
-entry that replaces a stay. It closes the request with a removal. The other request is the
-*successor*, whose stay represents the car from then on. Nodes that lack each other's events may
-choose opposite successors. Then every request is closed, although the car has not left.
+entry that replaces a stay. It *closes* the first request: a removal names the request's id, which
+ends every stay of that request. The other request is the *successor*, whose stay represents the car
+from then on. Nodes that lack each other's events may choose opposite successors. Then every request
+is closed, although the car has not left.
 
 So the removal of a merge names its successor, in a note: see `removals.merge`.
 """
@@ -24,8 +25,9 @@ from parkingd.protocol.values import removals
 
 
 def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
-    """The requests of this car that are closed only by merges into each other, successors first. An
-    exit, a correction or any other removal of a successor breaks the cycle."""
+    """The requests of this car whose stays were ended only by being merged into each other, in a
+    cycle. The target of a merge (its successor) comes first. An exit, a correction or any other
+    removal of a successor breaks the cycle."""
     closers = _closers(stays, plate)
     successors = _successors(stays, closers)
     merged: dict[bytes | None, list[bytes]] = {}
@@ -42,8 +44,9 @@ def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
 
 
 def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
-    """Request -> the removals that close it. A second reading may have a look-alike plate, so the
-    search includes the plates under which other nodes have recorded these requests."""
+    """For each request id of this car, the removals that end the stays of that request. A second
+    reading may have a look-alike plate, so the search includes the plates under which other nodes
+    have recorded these requests."""
     closers: dict[bytes, list[Mark]] = {}
     plates = [stays.slot_key(plate)]
     for each in plates:
@@ -56,10 +59,13 @@ def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
 
 
 def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, bytes]:
-    """The successor of each removal that merges into one of these closed requests.
+    """For each removal that merges a request into one of the requests in ``closers``: that target
+    request (the successor).
 
-    Older versions name no successor. Their replacing entry is the event before the removal. Their
-    second reading belongs to the stay that the same request has replaced at another node.
+    Older versions do not name the successor, so it is inferred:
+
+    - If an entry has replaced a stay, that entry is the event just before the removal.
+    - A second reading belongs to the stay that the same request has replaced at another node.
     """
     names = {removals.successor_note(it): it for it in closers}
     entries = {dot_of(stay): it for it in closers for stay in stays.stays_of_cause(it)}
