@@ -434,7 +434,7 @@ class EqualNodes:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Digest(ListAnswer[EqualNodes]):
-    """The roots of all members, and the members that did not answer."""
+    """The state checksums (roots) of all members, and the members that did not answer."""
 
     items: tuple[EqualNodes, ...]
     unreachable: tuple[str, ...]
@@ -561,7 +561,7 @@ class CameraList(ListAnswer[Camera]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Remark:
-    """A sentence of the answer, in the form for programs."""
+    """A sentence of the answer, with a code and values from which a program can translate it."""
 
     code: str
     text: str
@@ -1019,7 +1019,8 @@ class OfficeWarning:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PastEvent:
-    """An event of the shared past. It has the fields of its ``type``, as in the journal."""
+    """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
+    journal."""
 
     time: datetime
     type: str
@@ -1110,7 +1111,7 @@ class FoundPlate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SearchResult(ListAnswer[FoundPlate]):
-    """The plates by their match, and then the most recently seen first."""
+    """The plates that were found: the best match first, then the most recently seen."""
 
     items: tuple[FoundPlate, ...]
     more: bool
