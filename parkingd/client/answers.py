@@ -1230,7 +1230,8 @@ def event_of(document: Mapping[str, Any]) -> Event:
 
 @cache
 def _readers(kind: Any) -> tuple[tuple[str, _Reader | None], ...]:
-    """The fields of a class, each with its converter; None: the JSON value is used as it is."""
+    """The fields of a class, each with its converter. The converter is None if the JSON value is
+    used as it is."""
     hints = get_type_hints(kind)
     return tuple((each.name, _reader(hints[each.name])) for each in fields(kind))
 

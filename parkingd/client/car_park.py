@@ -560,7 +560,8 @@ class Requests:
 
     @_request
     def add_token(self, name: str, role: str) -> Token:
-        """Create a token for all nodes. Only this answer shows it."""
+        """Create a token that all nodes accept, and return it. The token cannot be read again
+        later."""
         return self._ask(Token, "token_add", name=name, role=role)
 
     @_request
@@ -725,8 +726,8 @@ class Requests:
     def _perform(
         self, procedure: Callable[[Ask], Document | Trouble], total_s: float | None = None
     ) -> Document:
-        """Run a procedure. ``total_s``: the timeout of all its requests together; None: each has
-        the usual timeout."""
+        """Run a procedure. ``total_s`` is the timeout of all its requests together. If it is None,
+        each request has the usual timeout."""
         until_s = None if total_s is None else monotonic() + total_s - self._waited_s
 
         def ask(

@@ -165,7 +165,7 @@ class CurrentStore:
         self._store.watch()
 
     def close(self) -> bool:
-        """Close the store. True: everything that was submitted is on the disk."""
+        """Close the store. Returns whether everything that was submitted is on the disk."""
         return self.store.close(STORE_CLOSE_S)
 
     def _reported(self, fact: Fact) -> None:

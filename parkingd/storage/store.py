@@ -235,8 +235,8 @@ class SqliteStore:
     def close(self, timeout_s: float) -> bool:
         """Commit the queued batches, unless commits fail, and close the file.
 
-        True: everything submitted is on the disk. False: something is not, or the disk did not
-        answer within ``timeout_s``. The method is idempotent.
+        Returns whether everything submitted is on the disk. The result is also False if the disk
+        did not answer within ``timeout_s``. The method is idempotent.
         """
         self._closing.set()
         self._queue.put(None)

@@ -51,7 +51,7 @@ class HandCount(NamedTuple):
 
     @property
     def value(self) -> str:
-        """This count as the text that its register stores."""
+        """The text with which this count is stored in its register."""
         return "/".join(map(str, self))
 
     def updated_by(self, remaining: HandCount) -> HandCount:

@@ -34,7 +34,8 @@ class Horizon(NamedTuple):
 
     @classmethod
     def first(cls, now: HybridTime) -> Horizon:
-        """The horizon of a lot that begins to estimate now."""
+        """The first horizon of a lot that turns on `count likely` now: the count ignores the exits
+        that are older than `HISTORY`."""
         return cls(end_of_ms(max(0, now - HISTORY)), now)
 
     @property

@@ -315,7 +315,7 @@ class LotMetadata:
                 return 0
 
     def setting_event(self, key: str) -> Event | None:
-        """The event that wrote this register last; None: it was never written."""
+        """The event that wrote this register last; None if it was never written."""
         return self.events.get(("setting", key, 0))
 
     def founding_event(self) -> Event | None:

@@ -23,7 +23,8 @@ ONE_REGION: Final = 1
 
 
 def all_regions_until(state: LotState, key: str) -> HybridTime:
-    """The time up to which the plate of this erased key is erased in all regions; 0: it is not."""
+    """The time up to which the plate of this erased key is erased in all regions; 0 if there is no
+    such erasure."""
     event = state.metadata.setting_event(erasure_register(key))
     value = event.body.value if event is not None and isinstance(event.body, Setting) else 0
     if isinstance(value, str) or value <= ONE_REGION:

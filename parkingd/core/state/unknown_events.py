@@ -32,8 +32,8 @@ class UnknownEvents:
 
     @property
     def is_root_complete(self) -> bool:
-        """Whether the root (state checksum) is complete: no unknown event is stored that a later
-        version would include in its root."""
+        """Whether the root (state checksum) covers all stored events that it should. It does not if
+        this node stores an event that only a later version can apply and include."""
         return not self._in_root
 
     def add(self, unread: UnknownRecord, *, save: bool = True) -> None:

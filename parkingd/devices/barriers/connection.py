@@ -54,7 +54,8 @@ def discard_on_close(peer: socket.socket) -> None:
 
 
 def limit_delivery(peer: socket.socket, limit_ms: int) -> None:
-    """Make the kernel end the connection if data stays unacknowledged for so long. 0: no limit."""
+    """Make the kernel end the connection if data stays unacknowledged for this time. The value 0
+    removes the limit."""
     if hasattr(socket, "TCP_USER_TIMEOUT"):  # Only Linux has it.
         peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms)
 

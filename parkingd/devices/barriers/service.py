@@ -52,7 +52,7 @@ class _Worker:
         self._reader = ThreadPoolExecutor(1, "device-read")
 
     def start(self, value: int | None, not_after_ms: int) -> Future[str | None]:
-        """Write this value; None: only read."""
+        """Write this value to the device. If the value is None, only query the device."""
         if value is None:
             return self._reader.submit(self._driver.read, not_after_ms)
         return self._writer.submit(self._driver.write, value, not_after_ms)

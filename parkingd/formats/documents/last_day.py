@@ -145,8 +145,8 @@ class LastDay:
         return max(self._joined_ms, now_ms if self._begun_ms is None else self._begun_ms)
 
     def grown(self, now_ms: int) -> list[int | None]:
-        """The growth in occupancy since the end of each slot, oldest slot first; None: not
-        known."""
+        """The growth in occupancy since the end of each slot, oldest slot first; an unknown value
+        is None."""
         known_ms = self.known_ms(now_ms)
         found: list[int | None] = []
         grown = 0

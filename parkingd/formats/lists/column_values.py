@@ -97,7 +97,7 @@ class ListValues:
                     values.add([""], lines[:1])
 
     def of(self, names: tuple[str, ...] | None) -> list[ColumnValues]:
-        """The columns with these names; None: those of a list without a header."""
+        """The columns with these names. For a list without a header, the names are None."""
         counts: Counter[str] = Counter()
         found = []
         for name in names or [""] * self.widths.get(names, 0):

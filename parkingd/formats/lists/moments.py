@@ -92,7 +92,8 @@ class DateOrders:
     """Infers the order of day and month from dates such as ``13/01/2026``."""
 
     def __init__(self, given: str | None = None) -> None:
-        """``given`` is the order from the command line; None: infer it from the dates."""
+        """``given`` is the order from the command line. If it is None, the order is inferred from
+        the dates."""
         self.given = given
         self.day_first: str | None = None
         """A date that can only begin with the day."""

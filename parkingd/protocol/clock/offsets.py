@@ -242,7 +242,7 @@ class ClockOffsets:
         return min([stamped_ms, *(it.since_ms for it in later)])
 
     def of(self, record: Stay | Mark) -> Period | None:
-        """The period whose clock offset stamped this stay or exit mark; None: it was not stamped
+        """The period whose clock offset stamped this stay or exit mark; None if it was not stamped
         since this boot.
 
         A corrected stay has the time of the misread stay, which may belong to an earlier period or

@@ -8,7 +8,7 @@ arrival, and that a client has disconnected. A request is *late* if
 3. its client has stated no deadline, as over HTTP, and the request changes something and has waited
    `UNATTENDED_MS` for this process. An open connection proves nothing, because a proxy may hold it.
 
-A late `track` or `exit` reports something that has happened. It is recorded as of its arrival (see
+A late `track`, `exit` or `back_out` reports a fact. It is recorded as of its arrival (see
 `Recording`), so it undoes no later event. Every other late request has no further effect: its
 client may have got another response elsewhere, or a person may have decided otherwise since.
 """

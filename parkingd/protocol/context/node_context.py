@@ -191,7 +191,8 @@ class NodeContext:
         self.replica.state.clock.limit(self.clock.cluster_time_ms(now))
 
     def note_commit_latency(self, commit_ms: int) -> None:
-        """Record that a commit takes ``commit_ms``; 0: the disk is fast again."""
+        """Record that a commit takes ``commit_ms``. The value 0 means that the disk is fast
+        again."""
         self.replica.is_stalling = commit_ms >= STALL_MS
         if self.replica.is_stalling:
             self.replies.release_reads()

@@ -43,7 +43,7 @@ class Rhythm:
 
     @property
     def interval_ms(self) -> int:
-        """The usual time between two heartbeats; 0: it is not known."""
+        """The usual time between two heartbeats; 0 if it is not known."""
         gaps = self._gaps_ms
         is_steady = len(gaps) == GAPS and max(gaps) <= min(gaps) * STEADY_RATIO
         is_known = len(gaps) > 1 if self._is_declared else is_steady

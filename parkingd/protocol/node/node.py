@@ -251,13 +251,13 @@ class Node:
 
     @property
     def admission(self) -> str | None:
-        """The admission mode in which the lot was founded; None: its founding has not arrived."""
+        """The admission mode in which the lot was founded; None if its founding has not arrived."""
         metadata = self._shared.replica.state.metadata
         return None if metadata.founding() is None else metadata.admission
 
     @property
     def size(self) -> tuple[int, int] | None:
-        """Spaces and gates of the lot; None: its founding has not arrived."""
+        """Spaces and gates of the lot; None if its founding has not arrived."""
         metadata = self._shared.replica.state.metadata
         return None if metadata.founding() is None else (metadata.spaces, metadata.gates)
 

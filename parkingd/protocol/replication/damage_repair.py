@@ -158,7 +158,8 @@ class DamageRepair:
             self._incomplete.add(sender.name)
 
     def on_snapshot_ended(self, member: Member | None) -> None:
-        """A snapshot from this member was joined; None: it was aborted."""
+        """Handle the end of a snapshot transfer from this member. The member is None if the
+        transfer was aborted."""
         repair, self._repair = self._repair, None
         founding = self._shared.replica.state.metadata.founding_dot()
         if member is None or repair is None or repair.header is None or founding is None:

@@ -120,8 +120,8 @@ class ExitMarks:
         return dropped
 
     def _note_absences(self, now: Now) -> int:
-        """Save who is away, and return when the latest absence began; 0: there is none. An absence
-        ends only when the member's events have arrived."""
+        """Save who is away, and return when the latest absence began; 0 if there is none. An
+        absence ends only when the member's events have arrived."""
         shared, replica = self._shared, self._shared.replica
         known = absences(replica.saved_values)
         names = set(shared.absent_nodes().values()) - shared.heard_by_others

@@ -187,7 +187,8 @@ def _next_visit(state: LotState, record: Record, latest: HybridTime) -> HybridTi
 def _event_of(
     state: LotState, record: Record, latest: HybridTime
 ) -> tuple[Body | None, HybridTime]:
-    """The event that recreates this record, and its time. None: the record is not missing."""
+    """The event that recreates this record, and its time. The event is None if the local state
+    already accounts for the record."""
     if len(record) == STAY_FIELDS:
         body = _entry(state, record, latest)
         # An entry in place of a correction must outrank the misread entry, which may still arrive.

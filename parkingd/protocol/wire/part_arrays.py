@@ -42,7 +42,7 @@ GAPS_MAX: Final = ARRAY_LENGTH_MAX // 3
 
 
 def port(value: object) -> int:
-    """A TCP port; 0: none."""
+    """A TCP port, or 0 if there is none."""
     return checks.integer(value, 0, PORT_MAX, "port")
 
 

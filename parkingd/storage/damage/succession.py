@@ -30,8 +30,8 @@ from parkingd.storage.state.wal_file import hides_commits
 def open_latest(
     data_dir: DataDir, *, wall_ms: int, damage: str | None = None
 ) -> tuple[Database, StoredState]:
-    """Load what is stored, choose the replica id and commit a new incarnation. A database that is
-    damaged, or of which the caller knows ``damage``, is rebuilt first.
+    """Load what is stored, choose the replica id and commit a new incarnation. A damaged database
+    is rebuilt first. If the caller has found damage already, ``damage`` describes it.
 
     Raises StorageError when the disk cannot be used, ConfigError when the database is of a newer
     format or belongs to another node.

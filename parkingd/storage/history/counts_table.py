@@ -331,7 +331,7 @@ def first_kept(lines_before_ms: int) -> int:
 
 
 def counted_seq(connection: sqlite3.Connection) -> int:
-    """The number of this node's last journal line that was counted; 0: none was."""
+    """The number of this node's last journal line that was counted; 0 if none was."""
     return _progress(connection)[0]
 
 

@@ -37,7 +37,7 @@ class NodeHealth(Protocol):
 
     @property
     def lacks_quorum_of_others(self) -> bool:
-        """Whether this node has lost the etcd quorum, while a member still reaches it."""
+        """Whether this node cannot reach the etcd quorum, although another member can."""
 
     def is_ready(self) -> bool:
         """Whether the node has its lot and has caught up."""

@@ -21,8 +21,8 @@ class Throttle:
         """Name -> the number of failures and the time of the last one; the oldest first."""
 
     def attempt(self, name: str, now_s: float) -> float:
-        """The seconds that this name must still wait. 0: the attempt may proceed, and counts as a
-        failure until `forgive`, so that concurrent attempts gain nothing."""
+        """The seconds that this name must still wait. If that is 0, the attempt may proceed, and
+        counts as a failure until `forgive`, so that concurrent attempts gain nothing."""
         key = _key(name)
         count, last_s = self._failures.get(key, (0, now_s))
         wait_s = 0 if count < FREE_ATTEMPTS else min(1 << count - FREE_ATTEMPTS, WAIT_S_MAX)

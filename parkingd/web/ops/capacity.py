@@ -31,7 +31,7 @@ class Router:
         self._pages = Route(Share("readers", READERS_MAX, PAGES_PER_S), answer)
 
     def route(self, request: Request) -> Route | Response:
-        """The route for a request of which the head has been read, or an immediate response."""
+        """Choose the route for a request from its head, or return an immediate response."""
         if request.method == "OPTIONS":
             return options(READ_METHODS)
         if request.method not in READ_METHODS:

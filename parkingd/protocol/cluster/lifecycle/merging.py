@@ -209,8 +209,8 @@ class PreMergeState:
         return self.context.upto(replica) > 1
 
     def proposal_of(self, current: RegisterState, behind: Weight) -> Proposal:
-        """These register values as a candidate for the merged setting. ``behind`` is the weight
-        (size of the history) of the lot that wrote them."""
+        """Make a candidate for the merged setting from the values in ``current``. ``behind`` is the
+        weight (size of the history) of the lot that wrote them."""
         by = self._name
         if current.dot is not None:
             origin = current.dot[DOT_ORIGIN]

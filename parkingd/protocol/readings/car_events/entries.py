@@ -115,7 +115,7 @@ class NewCars:
         self, text: str, gate: int, request: bytes, at: HybridTime | None = None
     ) -> str | None:
         """The key of this plate if its car is outside, its request is new, and the gate exists.
-        ``at``: when the car came; None: now."""
+        ``at`` is when the car came, and None means now."""
         time = self._now if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (

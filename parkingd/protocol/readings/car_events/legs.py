@@ -256,8 +256,8 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
 
 
 def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:
-    """Record an ended stay again. Like an imported stay, it shows its original time of entry, which
-    is earlier than the time of the new event."""
+    """Put a car inside again, because the event that ended its stay is taken back. The new stay
+    shows the original time of entry, and not the time of the new event."""
     if ended is not None:
         cause = derived_id(ended.request, "restored")
         flags = FLAG_IMPORTED | FLAG_REREAD
