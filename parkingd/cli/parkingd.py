@@ -44,7 +44,7 @@ from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.disk.data_dir import CRASH_FILE
 from parkingd.system.own_command_line import hide_values
 from parkingd.system.rundir import SYSTEM_DIR
-from parkingd.system.service import FLAGS_AND_DATA, SERVICE_CONFIG, for_service, has_service
+from parkingd.system.service import SERVICE_CONFIG, has_service, with_advice_on_flags
 
 EXIT_DONE: Final = 0
 EXIT_USAGE: Final = 2
@@ -103,7 +103,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         output.enter_context(queued_output())
         return _run(config)
     except LocalError as error:
-        error.hint = for_service(error.hint, FLAGS_AND_DATA) if is_service else error.hint
+        if is_service:
+            error.hint = with_advice_on_flags(error.hint)
         return _report_error(error)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED

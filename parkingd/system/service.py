@@ -18,7 +18,7 @@ SERVICE_CONFIG: Final = Path("/etc/parkingd/parkingd.toml")
 
 RESTART: Final = "run `sudo systemctl restart parkingd`"
 FLAGS: Final = "give flags to `parkingd install`"
-FLAGS_AND_DATA: Final = f"{FLAGS}; its --data-dir is always /var/lib/parkingd, of the user parkingd"
+_DATA_DIR: Final = "its --data-dir is always /var/lib/parkingd, of the user parkingd"
 
 _PYTHON: Final = Path(os.path.realpath(sys.executable))
 
@@ -34,6 +34,18 @@ def for_service(hint: str, advice: str) -> str:
         return hint
     form = "{} For the service, {}." if hint.endswith(".") else "{}; for the service, {}"
     return form.format(hint, advice)
+
+
+def with_advice_on_flags(hint: str) -> str:
+    """The hint, followed by the way to give the service a flag if the hint names one.
+
+    Any other hint stays as it is, because it may end in a command that the reader copies.
+    """
+    if "--data-dir" in hint:
+        return for_service(hint, f"{FLAGS}; {_DATA_DIR}")
+    if re.search(r"(^| )--[a-z]", hint):
+        return for_service(hint, FLAGS)
+    return hint
 
 
 def replaced_python() -> Path | None:

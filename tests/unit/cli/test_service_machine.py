@@ -11,7 +11,7 @@ import parkingd
 from parkingd.cli.install import program
 from parkingd.cli.text.confirmation import declines
 from parkingd.system import service
-from parkingd.system.service import for_service, replaced_python
+from parkingd.system.service import for_service, replaced_python, with_advice_on_flags
 
 
 @pytest.fixture(autouse=True)
@@ -29,6 +29,13 @@ def test_a_hint_gets_its_advice_only_on_a_machine_with_the_service(current: Path
     assert for_service("Start it.", advice) == f"Start it. For the service, {advice}."
     current.unlink()
     assert for_service("start it", advice) == "start it"
+
+
+def test_only_a_hint_that_names_a_flag_gets_the_advice_on_flags() -> None:
+    command = "give it to the daemon's user: sudo chown 997 /var/lib/parkingd/parkingd.db"
+    assert with_advice_on_flags(command) == command
+    assert with_advice_on_flags("choose another --port").endswith("`parkingd install`")
+    assert "always /var/lib/parkingd" in with_advice_on_flags("give --data-dir a directory")
 
 
 @pytest.mark.parametrize(
