@@ -58,7 +58,7 @@ def test_the_table_shows_ages_and_explains_refusals() -> None:
 
 def test_an_empty_table_says_how_to_add_a_camera() -> None:
     (line,) = as_table(listed(), colour=False)
-    assert "[cameras.NAME]" in line
+    assert "devices apply" in line
 
 
 def test_the_details_show_the_message_without_control_characters() -> None:

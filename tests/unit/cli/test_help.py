@@ -20,6 +20,7 @@ from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S,
 from parkingd.protocol.api.arguments import Choice, Number
 from parkingd.protocol.api.commands import VERBS
 from tests import ROOT
+from tests.support.flags import omitted_flags
 from tests.support.markdown import text_of
 from tools.docs import reference
 from tools.docs.shell import typed
@@ -165,11 +166,6 @@ def test_the_table_of_set_has_the_values_that_the_daemon_accepts() -> None:
 @pytest.mark.parametrize("name", PAGES)
 def test_a_help_calls_the_car_park_by_one_name(name: str) -> None:
     assert not re.findall(r"\b(?:the|a|its|other)\s+(?:lot|cluster)s?\b", as_text(PAGES[name]))
-
-
-def omitted_flags(parser: FlagParser) -> set[str]:
-    omitted = (action for action in parser._actions if action.help == argparse.SUPPRESS)
-    return {flag for action in omitted for flag in action.option_strings}
 
 
 @pytest.mark.parametrize("name", [name for name in PARSERS if omitted_flags(PARSERS[name])])

@@ -12,6 +12,7 @@ from parkingd.cli.grammar.commands import COMMANDS, parser_of
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.service import PATHS
+from tests.support.flags import omitted_flags
 
 NONE = "-"
 
@@ -84,6 +85,7 @@ def commands_and_options() -> list[str]:
     for command in COMMANDS:
         own = [it for it in parser_of(command).page().sections if it.title != GLOBAL_FLAGS]
         options = re.findall(r"--[a-z-]+", " ".join(e.flags for it in own for e in it.entries))
+        options += sorted(omitted_flags(parser_of(command)))
         if command not in TERMINAL:
             ignored = (*PART_OF_PLATE, *FILES_AND_OUTPUT, *HOOKS)
             found += [command, *(f"{command} {it}" for it in options if it not in ignored)]

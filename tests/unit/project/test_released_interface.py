@@ -21,11 +21,13 @@ import pytest
 
 from parkingd.cli.grammar import parsing
 from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
-from parkingd.cli.parkingd import help_page, main
+from parkingd.cli.grammar.daemon_flags import daemon_parser
+from parkingd.cli.parkingd import main
 from parkingd.cli.session.ctl_session import exit_status
-from parkingd.cli.text.flag_parser import HelpPage
+from parkingd.cli.text.flag_parser import FlagParser
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from tests import ROOT
+from tests.support.flags import omitted_flags
 
 GOLDEN: Final = ROOT / "tests/support/golden/0.1.0/interface.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
@@ -55,14 +57,15 @@ def test_a_configuration_of_the_release_keeps_its_meaning(
     assert SETTINGS["printed"][layer].items() <= printed.items()
 
 
-def flags_of(page: HelpPage) -> set[str]:
-    entries = (entry for section in page.sections for entry in section.entries)
-    return {flag for entry in entries for flag in FLAG.findall(entry.flags)}
+def flags_of(parser: FlagParser) -> set[str]:
+    entries = (entry for section in parser.page().sections for entry in section.entries)
+    listed = {flag for entry in entries for flag in FLAG.findall(entry.flags)}
+    return listed | omitted_flags(parser)
 
 
 def test_every_flag_of_the_release_still_exists() -> None:
-    today = {f"parkingd-ctl {name}": flags_of(parser_of(name).page()) for name in COMMANDS}
-    today["parkingd"] = flags_of(help_page())
+    today = {f"parkingd-ctl {name}": flags_of(parser_of(name)) for name in COMMANDS}
+    today["parkingd"] = flags_of(daemon_parser())
     missing = {
         command: set(flags) - today.get(command, set())
         for command, flags in RELEASED["flags"].items()

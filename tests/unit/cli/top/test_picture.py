@@ -26,7 +26,7 @@ def test_the_picture_in_the_manual_is_current(tmp_path: Path) -> None:
         "parkingd-ctl top --demo --svg docs/images/top.svg"
     )
     assert "](../images/top.svg)" in PAGE
-    assert "`parkingd-ctl top --demo`" in PAGE
+    assert "The picture shows example data" in PAGE
 
 
 def test_the_picture_is_the_same_on_every_machine(
