@@ -16,6 +16,7 @@ import pytest
 
 from parkingd.core.lot.devices import Devices, Recipient
 from parkingd.devices.notifications import service
+from parkingd.devices.notifications.result import Result
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified
 from parkingd.protocol.api.notify_commands import AddRecipient
@@ -59,12 +60,12 @@ class Servers:
     def ntfy(self, topics: str, *lines: str) -> Notified:
         return deliver(f"ntfy://{self.web}/{topics}?mode=private", *lines)
 
-    def chat(self, url: str, title: str, body: str) -> list:
+    def chat(self, url: str, title: str, body: str) -> Result:
         message = {"title": title, "body": body, "tone": "info"}
         job = {"url": url, "is_heartbeat": False, "message": message, "timeout_s": 100}
         words = [sys.executable, "-c", WITH_LOCAL_CHATS, f"http://{self.web}/"]
         output = subprocess.check_output(words, input=json.dumps(job), text=True)
-        return json.loads(output.splitlines()[-1])
+        return Result(*json.loads(output.splitlines()[-1]))
 
     def mailboxes(self) -> list[str]:
         mails = received(self.file, "mail")
@@ -116,8 +117,8 @@ def test_a_topic_is_retried_alone_while_that_may_help(
 
 
 def test_an_unknown_chat_of_telegram_is_a_partial_failure(servers: Servers) -> None:
-    *_, is_partial = servers.chat("tgram://123456789:token/@always400/@desk", "a title", "a text")
-    assert is_partial
+    result = servers.chat("tgram://123456789:token/@always400/@desk", "a title", "a text")
+    assert result.is_partial
     assert sorted(servers.posted("chat_id")) == ["@always400", "@desk"]
 
 
