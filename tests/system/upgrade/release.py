@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import fcntl
-import io
 import subprocess
-import tarfile
 import venv
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -61,5 +59,6 @@ def unpack(version: str, source: Path) -> None:
             f"commit {commit}, which is version {version}, is not in this clone; a shallow clone "
             f"gets it with: git fetch --unshallow ({archive.stderr.decode().strip()})"
         )
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
-        files.extractall(source, filter="data")
+    # Not `tarfile`: newer Pythons want an extraction filter, which Debian 12's Python lacks.
+    source.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "-x", "-f", "-", "-C", str(source)], input=archive.stdout, check=True)
