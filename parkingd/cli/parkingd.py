@@ -103,8 +103,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         output.enter_context(queued_output())
         return _run(config)
     except LocalError as error:
-        if is_service:
-            error.hint = with_advice_on_flags(error.hint)
+        error.hint = with_advice_on_flags(error.hint) if is_service else error.hint
         return _report_error(error)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
