@@ -26,6 +26,7 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
     ("site", 238, "power-cut"): "an erasure under a slow clock left two verdicts for one line",
     ("site", 44): "the policy forgiving admits a car that is inside and like a listed plate",
     ("exact", 881015): "the first car of a permit comes again while the second is inside",
+    ("exact", 563438031): "the ticket of the permit's other car, which is inside, has not begun",
     ("storm", 15): "one plate is inside both with and without its region",
 }
 """Seed -> the rare state that it reached."""

@@ -71,6 +71,11 @@ def _span(entry: Listing) -> tuple[int, float]:
     return entry.terms.from_ms or 0, float("inf") if entry.until is None else entry.until
 
 
+def _is_running(entry: Listing, at_ms: int) -> bool:
+    start, end = _span(entry)
+    return start <= at_ms < end
+
+
 def _survives(old: Listing, new: Listing, written_ms: int) -> bool:
     """Whether two entries are separate periods."""
     (old_start, old_end), (start, end) = _span(old), _span(new)
@@ -91,7 +96,7 @@ def _period_at(periods: list[Listing], at_ms: int) -> Listing:
 
 def _applies(entry: Listing, at_ms: int) -> bool:
     terms = entry.terms
-    if _is_over(entry, at_ms) or at_ms < (terms.from_ms or 0):
+    if not _is_running(entry, at_ms):
         return False
     if not terms.hours:
         return True
@@ -277,7 +282,7 @@ class _Model:
             for other, it in entries.items()
             if it.terms.permit.upper() == entry.terms.permit.upper() != ""
             and it.access != ACCESS_DENIED
-            and not _is_over(it, at_ms)
+            and _is_running(it, at_ms)
             and other != plate
             and self._is_inside(other)
         ]
