@@ -554,6 +554,9 @@ def test_uninstall_keeps_the_cars_until_they_are_purged(site: Site) -> None:
     assert "until cameras have a token" in one.type(f"parkingd install --name a --address {SHARED}")
     one.type("sudo parkingd-ctl token add camera lane; sudo parkingd-ctl track ABC123 1")
     until(holds_address(one), "the node holds the address", START_S)
+    process = one.machine.shown("MainPID")
+    one.type("test ! -e /usr/bin/kill && sudo systemctl reload parkingd")
+    assert (plates(one), one.machine.shown("MainPID")) == ({"ABC123"}, process)
     one.type("/usr/local/bin/parkingd uninstall")
     assert not holds_address(one)()
     assert one.machine.shown("LoadState") == "not-found"
