@@ -21,6 +21,7 @@ from parkingd.core.events.records import (
     GATE,
     PLATE,
     SINCE,
+    Mark,
     Stay,
     dot_of,
     is_of_removal,
@@ -69,7 +70,7 @@ BATCH_GAP_MS: Final = 10_000
 """Batches that are further apart than this belong to different imports."""
 
 READINGS_MAX: Final = 10_000
-"""How many cars' skipped entries are remembered during an import."""
+"""How many skipped entries, and how many unreadable exits, an import remembers."""
 
 _NEVER_MS: Final = 1 << 62
 
@@ -86,10 +87,15 @@ _TOO_OLD: Final = _Skipped("older than the exits that are still known")
 
 
 class _Reading(NamedTuple):
-    """When and where a car entered. A later reading compares greater."""
+    """When and where a car entered or left. A later reading compares greater."""
 
     at_ms: int
     gate: int
+
+
+_ExitRows = dict[_Reading, dict[bytes, int]]
+"""Time and gate -> request id -> rank, for the unreadable exits without an entry time in one
+import. The first row of a time and gate has the rank 0."""
 
 
 class _Result:
@@ -128,18 +134,28 @@ class _Result:
         )
 
 
+def _reading_of(mark: Mark) -> _Reading:
+    return _Reading(hybrid.physical_ms(time_of(mark)), mark[GATE])
+
+
 class _UnreadableCars:
     """Matches the unreadable exits of one batch to the unreadable cars that are inside."""
 
-    def __init__(self, stays: Stays) -> None:
+    def __init__(self, stays: Stays, exit_rows: _ExitRows) -> None:
         self._stays = stays
-        self._entered: list[str] = []
+        self._exit_rows = exit_rows
+        self._stale_stays: list[str] = []
+        """The keys whose stays `_inside` has to read again."""
+        self._stale_marks: list[str] = []
+        """The keys whose marks `_exits` has to read again."""
 
     @cached_property
-    def _exits(self) -> set[tuple[int, int]]:
-        return {
-            (hybrid.physical_ms(time_of(it)), it[GATE]) for it in self._stays.unreadable_marks()
-        }
+    def _exits(self) -> dict[_Reading, set[str]]:
+        """Time and gate -> the keys of the unreadable cars that have such an exit."""
+        exits: dict[_Reading, set[str]] = defaultdict(set)
+        for mark in self._stays.unreadable_marks():
+            exits[_reading_of(mark)].add(mark[PLATE])
+        return exits
 
     @cached_property
     def _inside(self) -> dict[str, Stay]:
@@ -151,7 +167,7 @@ class _UnreadableCars:
 
     def note_entry(self, key: str) -> None:
         """Note that the batch has recorded this car."""
-        self._entered.append(key)
+        self._stale_stays.append(key)
 
     def key_of_exit(self, row: ImportRow) -> str | None:
         """The key of the car that leaves in this row; None if the exit is already known.
@@ -160,23 +176,39 @@ class _UnreadableCars:
         time is a stay of its own, unless a car entered at that time.
         """
         assert row.left_ms is not None
+        if row.since_ms is None and self._has_mark(_Reading(row.left_ms, row.gate), row.request):
+            return None  # The request id is kept for a day only.
         effect = self._stays.request_effect(row.request)
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
             return None
-        if (row.left_ms, row.gate) in self._exits and row.since_ms is None:
-            return None  # The request id is kept for a day only.
         inside = self._inside
-        while self._entered:
-            inside.update((it[PLATE], it) for it in self._stays.visible(self._entered.pop()))
+        while self._stale_stays:
+            inside.update((it[PLATE], it) for it in self._stays.visible(self._stale_stays.pop()))
         earlier = [
             (since_ms, key)
             for key, stay in inside.items()
             if (since_ms := stay_since_ms(stay)) <= row.left_ms and row.since_ms in (None, since_ms)
         ]
-        if not earlier:
-            return unreadable_key(row.request)
-        _, oldest_key = min(earlier)
-        return inside.pop(oldest_key)[PLATE]
+        if earlier:
+            _, key = min(earlier)
+            del inside[key]
+            self._stale_stays.append(key)  # If this row fails, the car is still inside.
+        else:
+            key = unreadable_key(row.request)
+        self._stale_marks.append(key)
+        return key
+
+    def _has_mark(self, reading: _Reading, request: bytes) -> bool:
+        """Whether the exit of this row is recorded. Several cars may share a time and a gate, so
+        the second such row of an import needs a second exit mark."""
+        while self._stale_marks:
+            for mark in self._stays.marks_of(self._stale_marks.pop()):
+                self._exits[_reading_of(mark)].add(mark[PLATE])
+        if reading not in self._exit_rows and len(self._exit_rows) >= READINGS_MAX:
+            self._exit_rows.clear()
+        ranks = self._exit_rows.setdefault(reading, {})
+        rank = ranks.setdefault(request, len(ranks))
+        return rank < len(self._exits[reading])
 
 
 def _add_to_batch(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
@@ -208,12 +240,12 @@ class Importer:
         self._readings: dict[str, _Reading] = {}
         """Plate -> time and gate of its latest entry in this import, if no stay shows that entry:
         it was a second reading, or an operator has removed or corrected its stay."""
+        self._exit_rows: _ExitRows = {}
 
     def record(self, command: ImportRows, now: Now) -> ImportResult:
         """Record the rows that are not known yet."""
         result = _Result()
         stays = self._shared.replica.state.stays
-        unreadable = _UnreadableCars(stays)
         known_since_ms = exits_known_since_ms(self._shared, now)
         physical_ms = self._shared.event_time_ms(now)
         self._slow_until = latest_slow_time(self._shared, now)
@@ -224,6 +256,7 @@ class Importer:
         new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         legacy = self._legacy_imports(now)
+        unreadable = _UnreadableCars(stays, self._exit_rows)
         for row in command.rows:
             if legacy.is_known(row):
                 result.add(row, _KNOWN)
@@ -253,6 +286,7 @@ class Importer:
         if self._legacy is None or now.mono_ms - self._last_batch_ms > BATCH_GAP_MS:
             self._legacy = LegacyImports(self._shared.replica.state.stays)
             self._readings = {}
+            self._exit_rows = {}
         self._last_batch_ms = now.mono_ms
         return self._legacy
 

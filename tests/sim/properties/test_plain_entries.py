@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgpack
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from parkingd.core.events.erased import erased_key
@@ -207,6 +207,8 @@ def journal_of(box: Box) -> tuple[list[tuple[object, ...]], int]:
 
 @settings(max_examples=30, deadline=None)
 @given(rows)
+@example([("unknown", 3, None, 0, -5_000), ("unknown", 3, None, 1, -5_000)])
+@example([("unknown", 3, -9_000, 0, -5_000), ("unknown", 3, None, 1, -5_000)])
 def test_importing_a_batch_equals_importing_row_by_row(
     drawn: list[tuple[str, int, int | None, int, int | None]],
 ) -> None:

@@ -135,6 +135,30 @@ def test_an_unreadable_exit_ends_one_stay_even_after_its_request_id_has_expired(
     assert (log.run(text).accepted, log.seconds()) == (0, [60])
 
 
+@pytest.mark.parametrize("batches", [["-unknown@90 -noplate@90"], ["-unknown@90", "-noplate@90"]])
+def test_two_unreadable_exits_at_one_time_and_gate_count_in_any_batches(
+    stage: Stage, log: Log, batches: list[str]
+) -> None:
+    log.run("+unknown@0 +unknown@30 +unknown@60")
+    assert sum(log.run(batch).accepted for batch in batches) == 2
+    stage.pass_ms(BATCH_GAP_MS + 1_000)
+    log.box.node.state.stays.requests.clear()
+    assert sum(log.run(batch).accepted for batch in batches) == 0
+    assert log.seconds() == [60]
+
+
+def test_an_unreadable_exit_that_fails_leaves_its_car_to_the_next_row(log: Log) -> None:
+    log.run("+unknown@0")
+    left_ms = log.start_ms + 60_000
+    rows = (
+        ImportRow(1, "KA1", 1, None, b"1" * 16, left_ms),
+        ImportRow(2, "unknown", 1, None, b"1" * 16, left_ms),
+        ImportRow(3, "unknown", 2, None, b"2" * 16, left_ms),
+    )
+    result = log.box.ask(ImportRows(rows), ImportResult)
+    assert ([row.line for row in result.failed], log.seconds()) == ([2], [])
+
+
 def test_an_exit_before_its_entry_fails_and_a_future_exit_causes_a_warning(log: Log) -> None:
     early = ImportRow(1, "KA1", 1, log.start_ms, b"1" * 16, log.start_ms - 1)
     late = ImportRow(2, "KB2", 1, log.start_ms, b"2" * 16, 2 * log.start_ms)
