@@ -33,6 +33,7 @@ from parkingd.core.events.records import (
     PLATE,
     SEQ,
     TIME,
+    Mark,
     Record,
     RequestEffect,
     is_of_removal,
@@ -77,6 +78,7 @@ class Site:
         self.state = LotState()
         self.seq = 0
         self.log: dict[Dot, Event] = {}
+        self.collected: list[Mark] = []
 
     # --- minting -------------------------------------------------------------------------
 
@@ -176,6 +178,7 @@ class Site:
         ]
         for mark in gone:
             state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
+        self.collected += gone
         return len(gone)
 
     # --- snapshots -----------------------------------------------------------------------

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from parkingd.core.cars.stay_hashes import StaySums
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal
-from parkingd.core.events.records import ORIGIN, PLATE, SEQ
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Dot, ReplicaId, dot_cause
 from tests.support.sites import Site, dot, sites
@@ -125,6 +125,16 @@ acts = st.lists(
 skews = st.lists(st.integers(-3, 3), min_size=4, max_size=4)
 
 
+def may_correct(members: list[Site], site: Site, old: str, new: str) -> bool:
+    """Whether the reference defines the result of this correction. The reference remembers every
+    exit, but a mark that was collected cannot hide a stay that gets its plate afterwards."""
+    visible = site.state.stays.visible(old)
+    if len(visible) != 1:
+        return False
+    collected = (mark for member in members for mark in member.collected)
+    return not any(mark[PLATE] == new and mark[TIME] >= visible[0][TIME] for mark in collected)
+
+
 def play(
     script: list[Act],
     skew: list[int],
@@ -146,7 +156,7 @@ def play(
             site.exit(plate)
         elif what == "remove" and site.state.stays.stays_of(plate):
             site.remove(plate)
-        elif what == "correct" and len(site.state.stays.visible(plate)) == 1:
+        elif what == "correct" and may_correct(members, site, plate, PLATES[number % 3]):
             site.correct(plate, PLATES[number % 3])
         elif what == "give":
             site.take(events[number % len(events)])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, RecordExit, Track
+from parkingd.protocol.api.commands import Correct, ForgetMember, RecordExit, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replication import exit_marks
@@ -99,6 +99,36 @@ def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
     for box in (a, b):
         assert not box.shown("KA1")
         assert not box.node.state.stays.marks_of("KA1"), "nothing is waited for any more"
+
+
+@pytest.mark.parametrize("late", ["a", "b"])
+@pytest.mark.parametrize("corrector", ["a", "b"])
+@pytest.mark.parametrize("delay_ms", [0, 60_000])
+def test_replicas_converge_if_a_correction_meets_a_mark_that_only_one_has_dropped(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch, late: str, corrector: str, delay_ms: int
+) -> None:
+    """The corrected stay keeps its time, so only the node that still has the mark hides it."""
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    a, b = stage.found("a", "b")
+    boxes = {"a": a, "b": b}
+    a.track("KA7")
+    stage.pass_ms(1_000)
+    a.exit("KA1")
+    tick = exit_marks.ExitMarks.tick
+
+    def tick_unless_late(self, now):
+        return 0 if self._shared.replica_id == boxes[late].replica else tick(self, now)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(exit_marks.ExitMarks, "tick", tick_unless_late)
+        stage.pass_ms(20_000)
+        assert [it for it in boxes if boxes[it].node.state.stays.marks_of("KA1")] == [late]
+        boxes[corrector].ask(Correct("KA7", "KA1", None), Change)
+        stage.pass_ms(delay_ms)
+    stage.pass_ms(30_000)
+    assert a.shown("KA1") == b.shown("KA1")
+    assert a.node.state.root() == b.node.state.root()
+    assert not a.shown("KA7")
 
 
 def restart_with_a_new_id(stage: Stage, box: Box) -> None:
