@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import CARS, IGNORE, Choices, Vocabulary
+from parkingd.formats.lists.choices import CARS, DATE_ORDERS, IGNORE, Choices, Vocabulary
 
 
 def add_import(parser: argparse.ArgumentParser) -> None:
@@ -45,7 +45,7 @@ def add_file_format_flags(parser: argparse.ArgumentParser, known: Vocabulary) ->
     parser.add_argument(
         "--dates",
         metavar="ORDER",
-        choices=("day-first", "month-first"),
+        choices=DATE_ORDERS,
         help="how to read dates such as 01/08/2026: day-first or month-first; default: detected"
         " from the other dates in the file",
     )

@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import IGNORE, Choices, column_flag, unclear_column
+from parkingd.formats.lists.choices import DAY_FIRST, IGNORE, Choices, column_flag, unclear_column
 from parkingd.formats.lists.column_names import Name, name_of, names_of, words_of
 from parkingd.formats.lists.column_values import ColumnValues, is_moment
 from parkingd.formats.lists.directions import Column, DirectionFinder
-from parkingd.formats.lists.moments import DAY_FIRST, MINUTE_MS, is_placeholder, wall_ms
+from parkingd.formats.lists.moments import MINUTE_MS, is_placeholder, wall_ms
 from parkingd.formats.lists.plate_cells import looks_like_plate
 
 _GATE_NAMES: Final = (Name.GATE, Name.DEVICE, Name.GATE_OR_TIME)

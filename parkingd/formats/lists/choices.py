@@ -1,4 +1,4 @@
-"""The flags ``--column`` and ``--word``, and the refusals that ask for them.
+"""The flags ``--column``, ``--word`` and ``--dates``, and the refusals that ask for them.
 
 A reader that cannot tell what a decisive column or word means does not guess. It refuses the whole
 list, and its hint has the flags that settle the question, quoted for a shell.
@@ -12,6 +12,11 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.errors import UsageError
+
+DAY_FIRST: Final = "day-first"
+MONTH_FIRST: Final = "month-first"
+DATE_ORDERS: Final = (DAY_FIRST, MONTH_FIRST)
+"""The values of --dates."""
 
 IGNORE: Final = "ignore"
 """The value with which ``--column`` skips a column, and ``--word`` skips the rows that have a

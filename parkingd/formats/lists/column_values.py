@@ -8,8 +8,9 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
 from typing import Final
 
+from parkingd.formats.lists.choices import DAY_FIRST
 from parkingd.formats.lists.column_names import plain
-from parkingd.formats.lists.moments import DAY_FIRST, has_clock, is_clock, is_placeholder, wall_ms
+from parkingd.formats.lists.moments import has_clock, is_clock, is_placeholder, wall_ms
 from parkingd.formats.lists.plate_cells import NO_VALUES
 from parkingd.formats.lists.records import Table
 

@@ -16,6 +16,7 @@ from parkingd.core.remarks import Coded
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS
 from parkingd.formats.lists.access_words import NO, YES, Access, access_of, codes_of, denial_in
 from parkingd.formats.lists.choices import (
+    DAY_FIRST,
     IGNORE,
     JOINED,
     Choices,
@@ -34,7 +35,7 @@ from parkingd.formats.lists.known_names import (
     split_name,
     suggested_field,
 )
-from parkingd.formats.lists.moments import DAY_FIRST, wall_ms
+from parkingd.formats.lists.moments import wall_ms
 from parkingd.formats.lists.plate_cells import looks_like_plate
 
 _COLOURS: Final = names_of("color colour Farbe couleur colore kleur kolor barva färg цвет 色")

@@ -31,9 +31,11 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import unescape_formula
 from parkingd.formats.lists.access_words import Access, denial_in
 from parkingd.formats.lists.choices import (
+    DAY_FIRST,
     IGNORE,
     JOINED,
     KNOWN_PLATES,
+    MONTH_FIRST,
     NO_CHOICES,
     Answer,
     Choices,
@@ -55,14 +57,7 @@ from parkingd.formats.lists.known_cells import (
 )
 from parkingd.formats.lists.known_columns import Column, Layout, plate_example
 from parkingd.formats.lists.known_names import names_tags
-from parkingd.formats.lists.moments import (
-    DAY_FIRST,
-    MONTH_FIRST,
-    DateOrders,
-    end_ms,
-    is_placeholder,
-    wall_ms,
-)
+from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened

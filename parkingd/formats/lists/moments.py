@@ -12,9 +12,7 @@ from datetime import UTC, datetime, time, timedelta, timezone
 from typing import Final
 
 from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
-
-DAY_FIRST: Final = "day-first"
-MONTH_FIRST: Final = "month-first"
+from parkingd.formats.lists.choices import DAY_FIRST, MONTH_FIRST
 
 BEFORE_1970: Final = "is before 1970"
 MINUTE_MS: Final = 60_000

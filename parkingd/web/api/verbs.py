@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.formats.documents.traffic import HOUR, PERIODS
-from parkingd.formats.lists.moments import DAY_FIRST, MONTH_FIRST
+from parkingd.formats.lists.choices import DATE_ORDERS
 from parkingd.protocol.api import arguments as types
 from parkingd.protocol.api import commands
 from parkingd.protocol.api.arguments import Argument, Choice, Number, required
@@ -65,7 +65,7 @@ PATH_VERBS: Final = VERBS | {verb.name: verb for verb in (
           required("file", types.nonempty_text(FILE_LENGTH_MAX), "Its content, in base64"),
           Argument("name", types.nonempty_text(255), "The name of the file", default="-"),
           Argument("group", types.GROUP, "The group of rows that have none"),
-          Argument("dates", Choice((DAY_FIRST, MONTH_FIRST)), "The order in dates"),
+          Argument("dates", Choice(DATE_ORDERS), "The order in dates"),
           Argument("columns", types.nonempty_text(4_096), "`FIELD=COLUMN`, one on each line"),
           Argument("words", types.nonempty_text(4_096), "`WORD=MEANING`, one on each line"),
           Argument("replace", types.FLAG, "Make the group equal to the file", default=False),

@@ -30,6 +30,7 @@ export const TWO_WAY_FORMATS = {
 export const GATE_MODES = /** @type {const} */ (["open", "closed", "auto"]);
 export const GATE_DIRECTIONS = /** @type {const} */ (["in", "out", "both"]);
 export const HTTP_METHODS = /** @type {const} */ (["GET", "POST", "PUT", "PATCH"]);
+export const DATE_ORDERS = /** @type {const} */ (["day-first", "month-first"]);
 export const TOKEN_ROLES = /** @type {const} */ (["read", "lane", "attendant", "operator"]);
 export const ACCOUNT_ROLES = /** @type {const} */ (["read", "attendant", "operator"]);
 export const PASSWORD_LENGTH_MIN = 15;

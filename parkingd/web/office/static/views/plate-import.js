@@ -1,5 +1,6 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
+import { DATE_ORDERS } from "../api/choices.js";
 import { change, post, RequestError } from "../api/client.js";
 import { run, showError, showRemarks } from "../app/actions.js";
 import { h } from "../app/dom.js";
@@ -48,8 +49,7 @@ export function openImportDialog() {
       choice(t("import.replace"), { name: "replace" }, t("import.replace.hint")),
       select(t("import.dates"), "dates", [
         ["", t("import.dates.detect")],
-        ["day-first", t("import.dates.dmy")],
-        ["month-first", t("import.dates.mdy")],
+        ...DATE_ORDERS.map((it) => /** @type {[string, string]} */ ([it, t(`import.dates.${it}`)])),
       ]),
       choice(t("import.deny"), { name: "deny" }),
     ],

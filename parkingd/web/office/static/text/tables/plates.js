@@ -88,8 +88,8 @@ export const PLATES = {
   },
   "import.dates": { en: "Dates in the file", de: "Datumsangaben in der Datei" },
   "import.dates.detect": { en: "Detect the order", de: "Reihenfolge erkennen" },
-  "import.dates.dmy": { en: "Day first: 31/12/2027", de: "Tag zuerst: 31.12.2027" },
-  "import.dates.mdy": { en: "Month first: 12/31/2027", de: "Monat zuerst: 12/31/2027" },
+  "import.dates.day-first": { en: "Day first: 31/12/2027", de: "Tag zuerst: 31.12.2027" },
+  "import.dates.month-first": { en: "Month first: 12/31/2027", de: "Monat zuerst: 12/31/2027" },
   "import.deny": { en: "Block every plate in the file", de: "Alle Kennzeichen der Datei sperren" },
   "import.question": {
     en: "The file can be read in more than one way. Which is right?",
