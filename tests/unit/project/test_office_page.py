@@ -55,7 +55,7 @@ def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:
             continue
         calls = [it for it in ast.walk(ast.parse(source)) if isinstance(it, ast.Call)]
         later = [word for it in calls if ast.unparse(it.func) == "reworded" for word in it.keywords]
-        later += [ast.keyword("plates")] if "naming(" in source else []
+        later += [ast.keyword("plates", ast.Constant(None))] if "naming(" in source else []
         for call in (it for it in calls if ast.unparse(it.func) == "Coded"):
             for code in re.findall(r"'(\w+)'(?!])", ast.unparse(call.args[1])):
                 yield code, {it.arg for it in (*call.keywords, *later)}
