@@ -144,6 +144,11 @@ def test_a_flapping_link_loses_no_car_and_settles_when_it_stops(trio: NetLab) ->
 def test_with_fair_shares_a_partition_overbooks_by_one_car_an_owner_at_most(lab):
     lab.boot_all(*TRIO, flags=("--gates", GATES, "--spaces", 100))
     gary, diane, joe = lab.all()
+    # A member gets a larger share until its disk is known to have the joins of all nodes.
+    until(
+        lambda: not any(it.read("replicas")["log"]["waits_for"] for it in lab.all()),
+        "each node knows that every disk has all events",
+    )
     gary.read("set", "apart", "share")
     shared_out(lab.all(), GATES)
     agree(lab.all())
