@@ -16,12 +16,23 @@ import contextlib
 import logging
 import signal
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, ClassVar
 
 from parkingd.system.hangup import is_in_terminal
 
 _log = logging.getLogger("parkingd")
+
+
+def run_loop(daemon: Coroutine[Any, Any, int]) -> int:
+    """Run the daemon in a new event loop, and return its exit status."""
+    with asyncio.Runner() as runner:
+        try:
+            return runner.run(daemon)
+        finally:
+            # asyncio closes its wakeup socket before it removes the signal handlers. A signal in
+            # between would print a traceback.
+            signal.set_wakeup_fd(-1)
 
 
 class Shutdown:

@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import os
 import signal
+import sys
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
 from parkingd.__main__ import main
-from parkingd.daemon.ending import Shutdown
+from parkingd.daemon.ending import Shutdown, run_loop
 
 NUMBERS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 
@@ -139,3 +140,23 @@ def test_a_cancelled_task_is_not_a_failure() -> None:
         await asyncio.sleep(0)
 
     assert ended_by(cancelled) == (False, 0)
+
+
+def test_a_signal_while_the_loop_closes_prints_no_traceback(monkeypatch) -> None:
+    unraisable = []
+    monkeypatch.setattr(sys, "unraisablehook", lambda it: unraisable.append(it.exc_value))
+
+    async def daemon() -> int:
+        loop = asyncio.get_running_loop()
+        Shutdown(loop, lambda: None, lambda: None)
+        remove = loop.remove_signal_handler
+
+        def signal_and_remove(number: int) -> bool:
+            signal.raise_signal(number)
+            return remove(number)
+
+        loop.remove_signal_handler = signal_and_remove
+        return 3
+
+    assert run_loop(daemon()) == 3
+    assert unraisable == []
