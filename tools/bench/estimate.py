@@ -80,6 +80,7 @@ def _stalls(site: Site, quick: bool) -> Iterator[tuple[str, float]]:
     site.stop("ann", is_power_cut=False)
     site.start("ann")
     yield "longest wait after a start", longest_wait_s("lot", then="lot")  # No gate is served yet.
+    site.ask("ann", "enter", plate=next(rows)[1], gate=1)  # This waits until the gate is served.
     yield "longest wait after count listed", longest_wait_s("set_count", count="listed")
     site.ask("ann", "set_group_spaces", group="staff", spaces=0)
     site.ask("ann", "devices_apply", file=BOTH_WAYS)  # With a loop, both counts read the history.
