@@ -30,7 +30,8 @@ requests. The next request resumes the scan."""
 
 ReadLines = Callable[[ReadJournal], Awaitable[Document]]
 CountsSince = Callable[[ReadCounts], Awaitable[Document | None]]
-"""A function that reads the shared counts. It returns None if the node has no counts."""
+"""A function that reads the shared counts. It returns None if the node has no counts, and raises
+TimeoutError if the node is still counting, as during a large import."""
 
 
 class Day:
@@ -41,15 +42,23 @@ class Day:
         self._read_lines = read_lines
         self._reading = asyncio.Lock()
         self._cars = LastDay(QUARTER_MS)
+        self._arrived = 0
+        """The number of requests so far."""
+        self._served = 0
+        """The requests up to this number share the outcome of the last query of the counts, so
+        that slow queries do not add up."""
+        self._is_complete = False
+        """Whether that query has finished in time."""
 
     async def follow(self, now_ms: int) -> bool:
         """Count new events; False if more remain. Propagates exceptions from ``read_lines``."""
         until_s = time.monotonic() + READ_S
+        self._arrived += 1
+        number = self._arrived
         async with self._reading:
+            if number <= self._served or await self._take_counts(now_ms):
+                return self._is_complete
             cars = self._cars
-            if counts := await self._read_counts(ReadCounts(cars.since_ms(now_ms))):
-                cars.take_counts(counts, now_ms)
-                return True
             wanted = LineFilter(since_ms=cars.since_ms(now_ms), types=COUNTED)
             if not cars.has_begun:
                 cars.begin(await self._read_lines(ReadJournal(0, 1, 0, LineFilter())), now_ms)
@@ -60,6 +69,20 @@ class Day:
                 if time.monotonic() >= until_s:
                     return False
                 await asyncio.sleep(PAUSE_S)
+
+    async def _take_counts(self, now_ms: int) -> bool:
+        """Query the shared counts for all waiting requests. Returns False if the node has none."""
+        arrived_before = self._arrived
+        try:
+            counts = await self._read_counts(ReadCounts(self._cars.since_ms(now_ms)))
+        except TimeoutError:
+            self._served, self._is_complete = self._arrived, False
+            return True
+        if not counts:
+            return False
+        self._cars.take_counts(counts, now_ms)
+        self._served, self._is_complete = arrived_before, True
+        return True
 
     def document(self, inside: int, now_ms: int) -> Document:
         """The slots, oldest first. ``inside``: the current occupancy."""

@@ -84,7 +84,7 @@ class Backend(Protocol):
         """Read one page of the journal. Raises Unanswered."""
 
     async def read_counts(self, asked: ReadCounts) -> Document | None:
-        """Read the counts; None if the node has none."""
+        """Read the counts; None if the node has none. Raises TimeoutError."""
 
     async def scrape(self) -> MetricsInput:
         """Collect the input for the metrics. Raises Unanswered."""

@@ -26,6 +26,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.outcomes import (
     CameraList,
     CandidateList,
+    ErrorCode,
     Failure,
     GateList,
     MemberList,
@@ -97,8 +98,10 @@ class OpsService:
         return found
 
     async def read_counts(self, asked: ReadCounts) -> Document | None:
-        """Read the counts; None if the node has none."""
+        """Read the counts; None if the node has none. Raises TimeoutError."""
         found = await self._ask(asked, LINES_S)
+        if isinstance(found, Failure) and found.code == ErrorCode.TIMED_OUT:
+            raise TimeoutError
         return found if isinstance(found, dict) else None
 
     async def _ask(

@@ -164,3 +164,41 @@ def test_the_wait_for_other_requests_counts_against_the_time_of_a_request(monkey
 
     assert not any(asyncio.run(together()))
     assert lines.query < 2 * day_module.READ_S
+
+
+def test_requests_that_wait_together_share_one_later_query_of_the_counts() -> None:
+    queries = []
+
+    async def read_counts(query: ReadCounts) -> Document:
+        queries.append(query)
+        await asyncio.sleep(0)
+        return {"known_ms": NOW_MS, "gates": [], "lot": []}
+
+    async def requests() -> None:
+        day = Day(Lines().read, read_counts)
+        assert all(await asyncio.gather(*(day.follow(NOW_MS) for _ in range(20))))
+        assert len(queries) == 2, "the first query began before the other requests arrived"
+        await day.follow(NOW_MS)
+        assert len(queries) == 3
+
+    asyncio.run(requests())
+
+
+def test_a_timeout_of_the_counts_ends_all_waiting_requests_with_the_last_figures() -> None:
+    counts = {"known_ms": NOW_MS, "gates": [[NOW_MS // QUARTER_MS, 1, 3, 0, 0, 0, 0]], "lot": []}
+    answers = [counts, None, counts]
+
+    async def read_counts(_: ReadCounts) -> Document:
+        await asyncio.sleep(0)
+        if (answer := answers.pop(0)) is None:
+            raise TimeoutError
+        return answer
+
+    async def requests() -> None:
+        day = Day(Lines().read, read_counts)
+        assert await day.follow(NOW_MS)
+        assert not any(await asyncio.gather(*(day.follow(NOW_MS) for _ in range(20))))
+        assert column(day.document(3, NOW_MS), "entries", 1) == [3]
+        assert await day.follow(NOW_MS)
+
+    asyncio.run(requests())
