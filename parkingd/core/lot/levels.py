@@ -19,18 +19,17 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
-LEVEL: Final = 5
-"""The level of this version. A feature compares with its own constant, never with this one."""
-PREVIOUS_RELEASE: Final = "0.4.0"
+LEVEL: Final = 6
+"""The level of this version. A feature compares with its own constant, never with this one.
+Each release has its own level, by which it recognises its data directories."""
+PREVIOUS_RELEASE: Final = "0.5.0"
 """The oldest version that runs beside this one."""
-LEVEL_MIN: Final = 4
+LEVEL_MIN: Final = 5
 """The level of `PREVIOUS_RELEASE`."""
 FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, which neither sends nor records one."""
 LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
 """The first level whose checksums hash the canonical encoding: see `core.state.checksums`."""
-LEVEL_OF_HORIZON: Final = 5
-"""The first level whose nodes advance the horizon of the count: see `horizon`."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 4_096

@@ -4,10 +4,12 @@ The *root* covers the visible stays and the lot metadata. The list of known plat
 its own, because it cannot be compared while an erasure is under way. Exit marks and remembered
 requests are in neither: each node discards them at its own time.
 
-Both hash the canonical encoding (`core.events.canonical`). While a member has feature level 4, all
-nodes compute the checksums of that level instead. The checksums of level 4 hash Python's `repr`,
-whose escapes differ between Python versions. They also omit holders, joins and some fields of stays
-and settings.
+Both hash the canonical encoding (`core.events.canonical`). While the roster has a member below
+level 5, all nodes compute the checksums of level 4 instead. Such a member cannot run beside this
+version, but version 0.5.0 counts it even while it is absent, and the nodes must agree.
+
+The checksums of level 4 hash Python's `repr`, whose escapes differ between Python versions. They
+also omit holders, joins and some fields of stays and settings.
 """
 
 from __future__ import annotations
@@ -86,15 +88,19 @@ class Checksums:
     def root(self) -> bytes:
         """The checksum of the visible stays and the lot metadata, in the form for the lot's feature
         level."""
-        root = self.snapshot_root(self._summary.level)
-        return _hash([root, self._summary.joins]) if self._is_explicit else root
+        if not self._is_explicit:
+            return self.level_4_root()
+        return _hash([self.snapshot_root(), self._summary.joins])
 
-    def snapshot_root(self, level: int) -> bytes:
-        """The state checksum with which a node of this feature level verifies a snapshot. It omits
-        the members' join events, because the sender may lack the join event of the receiver."""
+    def level_4_root(self) -> bytes:
+        """`root` as nodes of level 4 compute it."""
         identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
-        if level < LEVEL_OF_EXPLICIT_CHECKSUMS:
-            return _hash([identities, self._summary.of_level_4])
+        return _hash([identities, self._summary.of_level_4])
+
+    def snapshot_root(self) -> bytes:
+        """The state checksum with which a node verifies a snapshot. It omits the members' join
+        events, because the sender may lack the join event of the receiver."""
+        identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
         details = self._stays.sums.details.to_bytes(ROOT_BYTES, "big")
         return _hash([identities, details, self._summary.without_joins])
 

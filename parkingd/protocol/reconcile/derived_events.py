@@ -18,7 +18,6 @@ from typing import Final
 
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.lot.hand_count import ESTIMATING
-from parkingd.core.lot.levels import LEVEL_OF_HORIZON, level_of
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
@@ -81,10 +80,10 @@ class DerivedEvents:
 
     def _changes(self, now: Now) -> list[Setting | Removal]:
         shared, metadata = self._shared, self._shared.replica.state.metadata
-        lower = [it.replica for it in shared.peers_in_lot() if it.replica <= shared.replica_id]
-        changes = [] if lower else self._occupancy_changes(now)
-        leads_horizon = all(level_of(metadata, it) < LEVEL_OF_HORIZON for it in lower)
-        if metadata.is_likely and leads_horizon and self._has_heard_members(now):
+        if any(it.replica <= shared.replica_id for it in shared.peers_in_lot()):
+            return []
+        changes = self._occupancy_changes(now)
+        if metadata.is_likely and self._has_heard_members(now):
             changes += self._horizon.next_step(now)
         return changes
 

@@ -17,7 +17,6 @@ from typing import Final, TypeVar
 
 from parkingd.core.cars.packed_stays import Cut
 from parkingd.core.events.records import ORIGIN, SEQ, RequestEffect
-from parkingd.core.lot.levels import LEVEL_MIN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext, to_wire
 from parkingd.protocol.values.limits import (
@@ -157,8 +156,7 @@ class SnapshotServer:
             chunks = list(_packed(header.metadata, pack_metadata_chunk))
             header = replace(header, metadata=(), metadata_chunks=len(chunks))
             payloads = chain(chunks, payloads)
-        member = shared.members.get(receiver.name)
-        root = state.checksums.snapshot_root(LEVEL_MIN if member is None else member.level)
+        root = state.checksums.snapshot_root()
         return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, root)
 
     def _begin(self, serving: Serving) -> None:

@@ -18,7 +18,6 @@ from typing import Final, Protocol
 
 from parkingd.core.events.kinds import Claim, Event, Setting
 from parkingd.core.events.records import ORIGIN, SEQ, Record, dot_of
-from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.errors import WireError
@@ -327,7 +326,8 @@ class Snapshots:
                 and context.contains(event.origin, event.seq)
                 and (event.origin, event.seq, event.time) not in theirs
             ]
-        roots = map(state.checksums.snapshot_root, (LEVEL, LEVEL_MIN))
+        # Version 0.5.0 sends the root of level 4 if the receiver is no longer among its members.
+        roots = state.checksums.snapshot_root(), state.checksums.level_4_root()
         if receiving.streams and trailer.root not in roots:
             raise WireError("malformed", "the snapshot does not match its root")
         self._shared.replica.raise_floors(context)

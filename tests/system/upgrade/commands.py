@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -152,6 +153,17 @@ ADDED_IN_040: Final = (
     "notify remove hook",
     "notify remove hook",
 )
+ADDED_IN_050: Final = (
+    "list move TICKET1 TICKET2",
+    "list add TICKET2 --replace --until 2091-12-31",
+    "list add TICKET2 --merge --from 2092-01-01 --until 2092-12-31",
+    "list",
+    "report --by month",
+    "gate dismiss 1",
+    "wait --for synced",
+    "replicas",
+    "isolate off",
+)
 LAST: Final = (
     "track LOGGED1 1",
     "correct LOGGED1 LOGGED2",
@@ -170,12 +182,14 @@ ASKED_OF: Final = {
     "0.2.0": (*ASKED, *ADDED_IN_020, *LAST),
     "0.3.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *LAST),
     "0.4.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *ADDED_IN_040, *LAST),
+    "0.5.0": (*ASKED, *ADDED_IN_020, *ADDED_IN_030, *ADDED_IN_040, *ADDED_IN_050, *LAST),
 }
 COMMAND_TABLES: Final = {
     "0.1.0": "parkingd.cli.ctl_options",
     "0.2.0": "parkingd.cli.grammar.commands",
     "0.3.0": "parkingd.cli.grammar.commands",
     "0.4.0": "parkingd.cli.grammar.commands",
+    "0.5.0": "parkingd.cli.grammar.commands",
 }
 """Version -> the module that has its ``COMMANDS``."""
 
@@ -183,6 +197,8 @@ DRAWN: Final = ("top --once", "doctor")
 """Commands whose output is for people, or varies: only the exit status is compared."""
 TABLES: Final = ("conflicts", "discover", "gates", "members", "settings", "unmatched", "vehicles")
 """Commands that also run with -o tsv, which scripts split into columns."""
+BY_NODE: Final = re.compile(r"\.(vector|missing|waits_for)\.")
+"""The members of the objects of `replicas` whose keys are nodes. They vary with the moment."""
 
 
 def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Form]:
@@ -213,6 +229,8 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
     for words, form in forms.items():
         if " invite " in words:  # Its warnings depend on the addresses of this machine.
             form.pop(".warnings[]", None)
+        if words.endswith(" replicas"):
+            forms[words] = {path: it for path, it in form.items() if not BY_NODE.search(path)}
     return forms
 
 

@@ -7,18 +7,26 @@ import zlib
 
 import pytest
 
-from tests.system.upgrade.release import COMMITS, CommitMissingError, Release, installed
+from tests.system.upgrade.release import COMMITS, PREVIOUS, CommitMissingError, Release, installed
 
 
 @pytest.fixture(scope="session", params=COMMITS)
 def release(request: pytest.FixtureRequest) -> Release:
-    """A released version. It is installed once for each interpreter, in the cache of pytest."""
-    cache = request.config.cache
-    assert cache is not None
+    """A released version."""
+    return _cached(request.param, request.config)
+
+
+@pytest.fixture(scope="session")
+def previous(pytestconfig: pytest.Config) -> Release:
+    """The previous release, for a test that also needs an older one."""
+    return _cached(PREVIOUS, pytestconfig)
+
+
+def _cached(version: str, config: pytest.Config) -> Release:
+    """A version is installed once for each interpreter, in the cache of pytest."""
+    assert config.cache is not None
     python = zlib.crc32(f"{sys.prefix} {sys.version}".encode())
     try:
-        return installed(
-            request.param, cache.mkdir(f"parkingd-{COMMITS[request.param]}-py{python}")
-        )
+        return installed(version, config.cache.mkdir(f"parkingd-{COMMITS[version]}-py{python}"))
     except CommitMissingError as error:
         pytest.fail(str(error), pytrace=False)

@@ -12,7 +12,13 @@ import zmq
 
 from tests import ROOT
 
-COMMITS: Final = {"0.1.0": "3fe3d6c", "0.2.0": "b027367", "0.3.0": "8e191f6f", "0.4.0": "72692552"}
+COMMITS: Final = {
+    "0.1.0": "3fe3d6c",
+    "0.2.0": "b027367",
+    "0.3.0": "8e191f6f",
+    "0.4.0": "72692552",
+    "0.5.0": "1124d61d",
+}
 """Version -> its commit. The programs of 0.2.0 report their version as 0.2.0.dev0."""
 *OUTDATED, PREVIOUS = COMMITS
 """Only the previous release runs beside this version."""

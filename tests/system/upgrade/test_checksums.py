@@ -1,4 +1,4 @@
-"""Checksums beside the previous release, and after the last node is upgraded."""
+"""Checksums beside the previous release."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def holders(node):
 
 
 @pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
-def test_a_blank_node_of_the_release_joins_a_lot_that_had_the_new_checksums(cluster, release):
+def test_a_blank_node_of_the_release_joins_a_lot_of_this_version(cluster, release):
     new = cluster.start("new")
     new.read("list", "add", "KA1", "--holder", "Müller's", "--days", "mon-fri", "--reason", "bäy 1")
     new.read("set", "title", "Märkt")

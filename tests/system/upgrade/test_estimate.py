@@ -1,4 +1,4 @@
-"""The estimate learns from what the previous release has stored, and runs beside that release."""
+"""The estimate learns from what version 0.4.0 has stored, and runs beside the previous release."""
 
 from __future__ import annotations
 
@@ -6,11 +6,10 @@ import pytest
 
 from tests.support.counted_lot import unlike_plates
 from tests.support.polling import until
-from tests.system.upgrade.release import PREVIOUS
 
 
-@pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
-def test_an_upgraded_hotel_counts_its_guests_without_any_setting(cluster, release):
+@pytest.mark.parametrize("release", ["0.4.0"], indirect=True)
+def test_an_upgraded_hotel_counts_its_guests_without_any_setting(cluster, release, previous):
     ann, bob = (cluster.start(name, command=release.daemon) for name in ("ann", "bob"))
     bob.wait_for("members=2", "synced")
     ann.read("set", "count", "likely")
@@ -22,8 +21,9 @@ def test_an_upgraded_hotel_counts_its_guests_without_any_setting(cluster, releas
     assert ann.read("lot")["inside"] == 0
     bob.wait_for("synced")
 
+    ann.stop()
     bob.stop()
-    bob = cluster.start("bob")
+    bob, ann = cluster.start("bob"), cluster.start("ann", command=previous.daemon)
     bob.wait_for("members=2", "synced", "inside=1")
     gone = [it["plate"] for it in bob.read("vehicles")["items"] if it.get("probably_gone")]
     assert gone == ["MISSED1"]

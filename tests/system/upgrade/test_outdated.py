@@ -7,7 +7,7 @@ import pytest
 from tests.support.harness import agree
 from tests.support.polling import until
 from tests.system.net.lab import served_once
-from tests.system.upgrade.release import OUTDATED
+from tests.system.upgrade.release import OUTDATED, PREVIOUS
 
 pytestmark = pytest.mark.parametrize("release", OUTDATED, indirect=True)
 
@@ -37,7 +37,11 @@ def test_a_start_beside_an_old_member_is_refused_and_changes_nothing(cluster, re
         cluster.fail_to_start("blank", "--peer", f"127.0.0.1:{gary.port}", apart=True),
     ):
         assert ended.status == 2
-        for words in (f"runs version {release.version}", "to 0.4.0 first", "stop all older nodes"):
+        for words in (
+            f"runs version {release.version}",
+            f"to {PREVIOUS} first",
+            "stop all older nodes",
+        ):
             assert words in ended.err
     assert files(cluster, "diane") == before
     assert not cluster.data_dir("blank").exists()
@@ -59,7 +63,7 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
     joe.read("track", "OLD1", 1)
     diane.wait_for("members=2", "synced")
     diane.stop()
-    if release.version != "0.3.0":  # It has the same format as 0.4.0, which must open the file.
+    if release.version in ("0.1.0", "0.2.0"):  # The later releases know this format.
         assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
     diane = cluster.start("diane")
     served_once([gary, diane], GATES)

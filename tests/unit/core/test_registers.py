@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.events import kinds as ev
-from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import KNOWN_KEYS, LotMetadata
 from parkingd.core.lot.registers import GATES_MAX, HELD_KEYS, SPACES_MAX, Band, Thresholds, gate_of
+from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
 from tests.sim.properties.strategies import setting_values
@@ -66,16 +66,16 @@ def test_a_state_holds_from_its_threshold_until_the_count_falls_below_clear() ->
     assert [band.holds(inside, True) for inside in (87, 88, 89, 90)] == [False] + [True] * 3
 
 
-def root_of(lot: LotMetadata, level: int = LEVEL) -> bytes:
+def checksums_of(lot: LotMetadata) -> Checksums:
     state = LotState()
     state.join_metadata(lot.events.values())
-    return state.checksums.snapshot_root(level)
+    return state.checksums
 
 
 def test_the_hysteresis_state_is_replicated_and_part_of_the_root() -> None:
     lot, other = record(), record((HELD_KEYS[0], 1))
     assert (lot.state_word(89), other.state_word(89)) == ("open", "almost_full")
-    assert root_of(lot) != root_of(other)
+    assert checksums_of(lot).snapshot_root() != checksums_of(other).snapshot_root()
     assert (other.state_word(87), lot.state_word(90)) == ("open", "almost_full")
 
 
@@ -103,8 +103,8 @@ def test_only_the_root_of_level_4_ignores_the_reason_of_a_setting() -> None:
     for lot, more in ((plain, ()), (full, ("fair week", 100))):
         lot.absorb(FOUND)
         lot.absorb(ev.Event(1, 3, from_ms(11), ev.Setting("spaces", 120, None, *more)))
-    assert root_of(plain, 4) == root_of(full, 4)
-    assert root_of(plain) != root_of(full)
+    assert checksums_of(plain).level_4_root() == checksums_of(full).level_4_root()
+    assert checksums_of(plain).snapshot_root() != checksums_of(full).snapshot_root()
 
 
 @pytest.mark.parametrize(

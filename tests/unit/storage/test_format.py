@@ -14,7 +14,7 @@ from tests.support.samples import GOLDEN
 
 
 @pytest.mark.parametrize(
-    "sample", [None, "0.1.0/gary", "0.2.0/local/gary", "0.3.0/local/gary", "0.4.0/local/gary"]
+    "sample", [None, "0.1.0/gary", *(f"0.{minor}.0/local/gary" for minor in (2, 3, 4, 5))]
 )
 def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str | None) -> None:
     path = tmp_path / "parkingd.db"

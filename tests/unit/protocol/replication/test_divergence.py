@@ -7,7 +7,7 @@ import pytest
 from parkingd.core.cars.plate_list import terms_of, without_holder
 from parkingd.core.events.kinds import Join, Setting
 from parkingd.core.events.records import PLATE
-from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
+from parkingd.core.lot.levels import LEVEL
 from parkingd.core.state.checksums import Checksums
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import ReadDigest, SetSpaces
@@ -101,7 +101,7 @@ def test_every_node_gets_the_fields_of_settings_and_joins_that_any_node_has(olde
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [LEVEL_MIN, LEVEL])
+@pytest.mark.parametrize("level", [4, LEVEL])
 def test_a_difference_that_no_repair_ends_causes_few_snapshots_and_one_warning(level, monkeypatch):
     """Each node hashes the same data in its own way, as two versions of Python do at level 4."""
     monkeypatch.setattr(own_level, "LEVEL", level)

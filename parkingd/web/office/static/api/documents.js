@@ -69,7 +69,7 @@
  *   counted_by_hand: number | null, counted_at: string | null,
  *   loop_errors_add_up: boolean}} CountParts
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
- *   parts?: CountParts, groups: Group[], time_zone?: string | null}} Lot
+ *   parts: CountParts, groups: Group[], time_zone?: string | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
  *   time: string | null} & Reason} Device
  * @typedef {{code: string, text: string, remedy: string, severity: string, device: string | null,

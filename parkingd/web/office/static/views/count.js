@@ -17,7 +17,7 @@ import { banner } from "../widgets/panels.js";
 export function countCard(lot) {
   const { inside, spaces, parts } = lot;
   const free = lot.free_for_all ?? lot.free;
-  const reserved = parts?.reserved ?? lot.free - free;
+  const { reserved } = parts;
   const share = (/** @type {number} */ cars) => `${Math.min(100, (100 * cars) / spaces)}%`;
   return h(
     "section.card.stack.count",
@@ -33,14 +33,14 @@ export function countCard(lot) {
       "div",
       {},
       h("a", { href: href("inside") }, t("count.inside", { count: inside, spaces })),
-      parts && sum(parts),
+      sum(parts),
       reserved > 0 && h("p.soft", {}, t("count.reserved", { count: reserved })),
     ),
     button(t("count.set"), () => openCountDialog(lot)),
   );
 }
 
-/** @param {import("../api/documents.js").CountParts} parts A node of 0.4.0 sends none. */
+/** @param {import("../api/documents.js").CountParts} parts */
 function sum({ recorded, probably_gone, without_plate, counted_by_hand, counted_at }) {
   if (!probably_gone && !without_plate && !counted_at) return null;
   const byHand =
@@ -71,7 +71,7 @@ function openCountDialog(lot) {
           : t("count.hint"),
       ),
       lot.groups.length > 0 && h("p.soft", {}, t("count.groups")),
-      lot.parts?.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
+      lot.parts.loop_errors_add_up && h("p.soft", {}, t("remark.loop_errors_add_up")),
       Number(inside) > lot.spaces && banner("warn", t("count.too_many", { spaces: lot.spaces })),
       reasonField(),
     ],

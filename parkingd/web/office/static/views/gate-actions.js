@@ -7,7 +7,6 @@ import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
-import { secondsSince } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { actionButton, choice, reasonField, withFirst } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
@@ -19,13 +18,9 @@ import { banner } from "../widgets/panels.js";
 
 const MODES = withFirst(GATE_MODES, ["auto"]);
 
-/** How long a denied driver waits at a node of version 0.4.0, which sends no `is_waiting`. */
-const WAITING_S_MAX = 600;
-
 /** @param {JournalEvent | undefined} last A car's last passage. */
 export function isWaiting(last) {
-  if (last?.type !== "denied") return false;
-  return last.is_waiting ?? (!last.has_passed && secondsSince(last.time) < WAITING_S_MAX);
+  return last?.is_waiting ?? false;
 }
 
 /**
