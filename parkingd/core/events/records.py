@@ -96,7 +96,6 @@ EFFECT_ORIGIN: Final = 3
 EFFECT_SEQ: Final = 4
 EFFECT_GATE: Final = 5
 EFFECT_MATCHED: Final = 6
-EFFECT_SINCE: Final = 7
 
 STAY_FIELDS: Final = 7
 MARK_FIELDS: Final = 9

@@ -114,7 +114,6 @@ from parkingd.protocol.wire.messages import (
     DeviceReport,
     EnterAnswer,
     EnterAsk,
-    FreezeReport,
     Goodbye,
     Handover,
     HandoverAck,
@@ -340,11 +339,6 @@ class Node:
         data."""
         return self.is_ready() and not self._damage_repair.may_lack_cars
 
-    @property
-    def has_whole_past(self) -> bool:
-        """Whether this node has the journal lines and the counts of the other nodes."""
-        return self._past.copying.state().complete
-
     def past_since_ms(self, now: Now) -> int:
         """The wall time at which the combined journal of all nodes begins. It is the same on all
         nodes."""
@@ -443,8 +437,6 @@ class Node:
             case RootAnswer():
                 self._roots.receive_answer(sender, message)
                 self._replica_queries.receive_answer(member, message, now)
-            case FreezeReport():
-                pass  # Version 0.1.0 sends it, and seals only when every member has reported.
             case EnterAsk():
                 self._entering.receive_ask(sender, message, now)
             case EnterAnswer():

@@ -73,7 +73,6 @@ WARNINGS: Final = array(lambda item: checks.text(item, "warning"), WARNINGS_MAX,
 GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
 PASSAGE: Final = optional(checked(parts.passage))
 RUNS: Final = array(parts.run, REPLICAS_MAX)
-REPLICAS: Final = array(checks.replica_id, REPLICAS_MAX)
 NAME: Final = checked(checks.name)
 SLOT: Final = integer(0, DEVICE_REPORTS_MAX - 1)
 MONO_MS: Final = integer(-(2**50), 2**50)
@@ -163,10 +162,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     16: layout(
         messages.RootAnswer, 3, nonce=NONCE, root=ROOT, context=CONTEXT, list_checksum=CHECKSUM,
     ),
-    17: layout(
-        messages.FreezeReport, 3,
-        held=checked(parts.part, parts.part_fields), waited=REPLICAS, gone=REPLICAS,
-    ),
+    # Only version 0.1.0 sent the kind 17. Do not reuse it.
     18: layout(
         messages.EnterAsk, 8,
         nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=checked(parts.gate), request=REQUEST,

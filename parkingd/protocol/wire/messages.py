@@ -421,18 +421,6 @@ class RootAnswer:
     """The checksum of the list of known plates; None if it cannot be compared now."""
 
 
-class FreezeReport(NamedTuple):
-    """Obsolete and ignored. Only version 0.1.0 creates it. The sender has received the `Freeze`
-    of a replica, and reports which events of that replica it holds."""
-
-    held: Part
-    waited: tuple[ReplicaId, ...]
-    """Every replica that the sender knows, except those that were forgotten. They must report
-    too."""
-    gone: tuple[ReplicaId, ...]
-    """Every replica whose freeze or seal the sender has. It accepts no more events from them."""
-
-
 class Earlier(NamedTuple):
     """The result of the earlier readings of a car at its gate: a recorded plate, or a denial."""
 
@@ -810,7 +798,6 @@ Message: TypeAlias = (
     | SnapshotAbort
     | RootQuery
     | RootAnswer
-    | FreezeReport
     | EnterAsk
     | EnterAnswer
     | DelegatedRequest

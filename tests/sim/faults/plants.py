@@ -17,7 +17,6 @@ from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
 from parkingd.core.events.terms import Phase
 from parkingd.core.lot import access, gates, texts
-from parkingd.core.lot.gates import Barrier
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
@@ -54,6 +53,7 @@ from parkingd.protocol.routing import delegation
 from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage.history import shared_lines
 from tests.sim.engine.disk import FakeDisk
+from tests.support.fenced_barrier import Barrier
 
 Plant: TypeAlias = Callable[[], Iterator[None]]
 

@@ -75,7 +75,6 @@ owners = names | st.just("")
 levels = upwards(LEVEL_MAX)
 setting_values = st.integers(-(2**63) + 1, 2**63 - 1) | texts
 replicas = upwards(REPLICA_MAX)
-several_replicas = st.lists(replicas, max_size=4).map(tuple)
 seqs = upwards(SEQ_MAX)
 numbers = below(SEQ_MAX)
 times = below(TIME_MAX)
@@ -559,7 +558,6 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.SnapshotAbort: every_field(msg.SnapshotAbort, nonces, texts),
     msg.RootQuery: every_field(msg.RootQuery, nonces),
     msg.RootAnswer: every_field(msg.RootAnswer, nonces, roots, contexts, checksums),
-    msg.FreezeReport: every_field(msg.FreezeReport, parts(), several_replicas, several_replicas),
 }
 any_message = st.one_of(*messages.values())
 

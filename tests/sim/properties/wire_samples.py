@@ -74,7 +74,6 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.RootQuery(14),
     msg.Unreachable("10.0.0.2", (7744, 7745), True),
     msg.RootAnswer(14, ROOT, CONTEXT),
-    msg.FreezeReport(CONTEXT[0], (REPLICA, OTHER), (REPLICA + 1,)),
     msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
     msg.EnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
     msg.DelegatedRequest(

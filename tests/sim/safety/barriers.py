@@ -1,6 +1,6 @@
 """The barriers at the gates, with the fencing checker (P6).
 
-Each barrier is the product's model (`core.lot.gates.Barrier`), which real hardware must follow. Its
+Each barrier is the model of `tests.support.fenced_barrier`, which real hardware must follow. Its
 actions are checked independently: the fencing tokens at a gate never decrease, each token was
 claimed by a node, and no token belongs to two incarnations.
 """
@@ -9,8 +9,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from parkingd.core.lot.gates import Barrier, FencingToken
+from parkingd.core.lot.gates import FencingToken
 from tests.sim.safety.history import Violation
+from tests.support.fenced_barrier import Barrier
 
 if TYPE_CHECKING:
     from tests.sim.engine.cluster import Cluster

@@ -324,8 +324,6 @@ class Checkers:
                 self._must_be_durable(machine, message.join_seq, what)
             case messages.Goodbye():
                 self._must_be_durable(machine, message.final_seq, what)
-            case messages.FreezeReport():
-                self._check_context(machine, (message.held,), what)
             case _:
                 pass
 

@@ -19,7 +19,6 @@ from parkingd.core.events.kinds import Claim, Event
 from parkingd.core.lot.gates import (
     PHASE_OWNED,
     PHASE_RELEASED,
-    Barrier,
     FencingToken,
     assign_orphans,
     balance,
@@ -27,6 +26,7 @@ from parkingd.core.lot.gates import (
     plan,
 )
 from parkingd.core.lot.metadata import LotMetadata
+from tests.support.fenced_barrier import Barrier
 
 Owners = Mapping[int, str | None]
 

@@ -6,7 +6,7 @@ sources reveal that a greater claim exists:
     a heartbeat  names (gate, epoch) of each gate that its sender serves; those claims are on the
                  sender's disk. A greater claim takes effect at once, and is tracked until it
                  arrives, its owner is gone, or the owner stops naming the gate
-    a barrier    remembers the greatest fencing token that it was opened with (`gates.Barrier`),
+    a barrier    remembers the greatest fencing token that it was opened with,
                  even if that token's claim was lost with a disk
 """
 

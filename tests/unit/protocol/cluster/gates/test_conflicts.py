@@ -6,11 +6,12 @@ from collections.abc import Callable
 
 import pytest
 
-from parkingd.core.lot.gates import Barrier, fence_of
+from parkingd.core.lot.gates import fence_of
 from parkingd.protocol.api.commands import AskToEnter, Leave, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.values.limits import DISPUTES_MAX
 from parkingd.protocol.wire.messages import Delta, EnterAsk, Heartbeat, PullReply
+from tests.support.fenced_barrier import Barrier
 from tests.support.scripted import Box, Stage
 from tests.support.watching import (
     ask_in,
