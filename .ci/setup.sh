@@ -6,7 +6,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 scratch=$(mktemp -d)
 clean_up() {
-    jobs -pr | xargs -r kill 2>/dev/null || true
+    local job
+    for job in $(jobs -pr); do kill -- "-$job" 2>/dev/null || true; done
     rm -rf "$scratch"
 }
 trap clean_up EXIT
@@ -14,6 +15,23 @@ export HOME="$scratch/home" XDG_RUNTIME_DIR="$scratch/run" PATH="$scratch/bin:$P
 mkdir -m 0700 "$HOME" "$XDG_RUNTIME_DIR" "$scratch/bin"
 
 step() { printf '\n== %s (%d s since the start)\n' "$1" "$SECONDS"; }
+
+timed() { # NAME COMMAND...: a step that `print_times` lists
+    local began=$SECONDS
+    step "$1"
+    "${@:2}"
+    printf '%6d s  %s\n' "$((SECONDS - began))" "$1" >>"$scratch/times"
+}
+
+print_times() { cat "$scratch/times"; }
+
+require_part() { # NAME: the script defines `usage`, and a function for each part
+    if ! declare -F "part_$1" >/dev/null; then
+        echo "unknown part '$1'" >&2
+        usage >&2
+        exit 2
+    fi
+}
 
 # For whatever comes from a network.
 retry() { "$@" || "$@" || "$@"; }

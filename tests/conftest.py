@@ -22,7 +22,7 @@ from hypothesis import HealthCheck, settings
 from tests.support.harness import Cluster, Daemon
 from tests.support.scripted import Stage
 
-pytest_plugins = ["tests.support.suites"]
+pytest_plugins = ["tests.support.durations", "tests.support.suites"]
 
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.

@@ -37,6 +37,14 @@ def code_of(script: Path) -> str:
     return re.sub(r"(?m)^\s*#.*\n", "", script.read_text()).replace("\\\n", "")
 
 
+def parts_of(script: Path) -> list[str]:
+    return re.findall(r"^part_(\w+)\(\)", code_of(script), re.MULTILINE)
+
+
+def function_of_the_gate(name: str) -> str:
+    return code_of(GATE).split(f"\n{name}() {{")[1].split("\n}")[0]
+
+
 def named_paths(text: str) -> list[str]:
     """The paths under tests/ in a piece of a script, with ``{a,b}`` expanded."""
     paths = []
@@ -111,7 +119,13 @@ def test_the_gate_chooses_tests_only_by_marker_and_folder() -> None:
 
 def test_the_readme_runs_bare_pytest_and_the_gate_begins_with_that() -> None:
     assert re.findall(r"pip install.*pytest(.*)", README.read_text()) == [""]
-    assert code_of(GATE).index("README.md") < code_of(GATE).index("run_tests")
+    assert "README.md" in function_of_the_gate("part_quick")
+    assert re.findall(r"part_\w+", function_of_the_gate("run_all_parts"))[0] == "part_quick"
+
+
+def test_the_whole_gate_runs_each_part_once() -> None:
+    called = re.findall(r"part_(\w+)", function_of_the_gate("run_all_parts"))
+    assert sorted(called) == sorted(parts_of(GATE))
 
 
 def test_every_program_among_the_tests_is_run_by_a_script() -> None:
@@ -130,15 +144,20 @@ def test_every_path_that_a_script_names_exists(script: Path) -> None:
     assert [path for path in named_paths(code_of(script)) if not (ROOT / path).exists()] == []
 
 
-def test_the_search_lists_exactly_its_parts_and_refuses_others() -> None:
+@pytest.mark.parametrize(
+    ("script", "for_usage", "wrong"),
+    [(GATE, ["--help"], ["sedes"]), (SEARCH, [], ["seeds", "sedes"])],
+    ids=["run", "search"],
+)
+def test_a_script_lists_exactly_its_parts_and_refuses_others(script, for_usage, wrong) -> None:
     program_or_skip("bash")
-    listed = subprocess.run([SEARCH], capture_output=True, text=True, check=True).stdout
+    listed = subprocess.run([script, *for_usage], capture_output=True, text=True, check=True).stdout
     parts = re.findall(r"^  (\w+) ", listed, re.MULTILINE)
-    assert parts == re.findall(r"^part_(\w+)\(\)", code_of(SEARCH), re.MULTILINE)
-    named = " ".join(re.findall(r"\.ci/search ([a-z ]+)", MANUAL.read_text())).split()
+    assert parts == parts_of(script)
+    named = " ".join(re.findall(rf"\.ci/{script.name} ([a-z ]+)", MANUAL.read_text())).split()
     assert named
     assert set(named) <= set(parts)
-    refused = subprocess.run([SEARCH, "seeds", "sedes"], capture_output=True, text=True)
+    refused = subprocess.run([script, *wrong], capture_output=True, text=True)
     assert (refused.returncode, refused.stdout) == (2, "")
     assert "unknown part 'sedes'" in refused.stderr
 
