@@ -706,7 +706,8 @@ class Requests:
 
     def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         given = {key: value for key, value in args.items() if value is not None}
-        return answer_of(kind, self._send(verb, given, self._timeout_s))
+        timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S.get(verb, 0))
+        return answer_of(kind, self._send(verb, given, timeout_s))
 
     def _import(self, verb: str, batches: Iterable[list[SentRow]]) -> ImportResult:
         found = [self._ask(ImportResult, verb, rows=batch) for batch in batches]

@@ -21,6 +21,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "count": 2,
     "date": "2027-03-01 12:00 UTC",
     "days": 300,
+    "effect": "no car gets through",
     "events": "events",
     "file": "/var/lib/parkingd/parkingd.db.corrupt-1",
     "folder": "/var/backups/parkingd",

@@ -22,7 +22,7 @@ from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.discovery.addresses import holds
 from parkingd.protocol.api.document_shapes import Finding
-from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.node_warnings import LOCAL, WarningKind
 from parkingd.system.clock import wall_ms
 
 _VERBS: Final = (
@@ -155,8 +155,11 @@ def _lot(readings: Readings) -> Results:
 def _members(readings: Readings) -> Results:
     members = readings["members"]["items"]
     is_isolated = readings["status"].get("isolated_s") is not None
+    hosts = {it["name"]: (it.get("address") or "").rpartition(":")[0] for it in members}
+    local_hosts = {hosts.get(readings["status"]["node"]), "127.0.0.1"} - {""}
     for name, state in sorted((it["name"], it["state"]) for it in members):
-        missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name))
+        cause = LOCAL if hosts[name] in local_hosts else ""
+        missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name, cause=cause))
         if state == "left":
             remedy = (
                 f"Start parkingd on {name}. If it will not return, see docs/operate/machines.md."

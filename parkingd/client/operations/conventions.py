@@ -27,12 +27,13 @@ LONGER_TIMEOUTS_S: Final[Mapping[str, float]] = {
     "wait": 30.0,
     "leave": 15.0,
     **dict.fromkeys(("notify", "notify_add", "notify_test"), 30.0),
+    **dict.fromkeys(("devices", "device_check"), 15.0),
     "backup": 60.0,
     "report": 30.0,
 }
 """The default timeouts of the slow commands. A leaving node waits up to 8 s for its peers, and a
 backup depends on the disk. After an upgrade or a large import, the first report waits until the
-cars are counted."""
+cars are counted. A relay may take 5 s to answer its check."""
 
 REQUEST_ID_DIGITS: Final = 32
 _REQUEST_ID: Final = re.compile(rf"[0-9a-fA-F]{{{REQUEST_ID_DIGITS}}}")

@@ -25,10 +25,15 @@ LOOP: Final = "loop"
 """The format of an induction loop or a light beam. It has a camera table, and reads no plates."""
 TAG_READER: Final = "tag"
 """The format of a reader of radio tags."""
+PLATE_READER: Final = ""
+"""Stands for every other format, all of which read plates."""
 
 PULSE_MS: Final = 1_000
 """The default length of a pulse."""
 
+RESPONSE_MS: Final = 5_000
+"""The time that a relay or a sign gets for its whole response. A relay on a weak link switches at
+once, and may respond seconds later."""
 HANDSHAKE_MS: Final = 3_000
 """The additional time for a request over TLS. A small chip needs about 1 s for a handshake, and may
 first have to finish those of two other nodes."""
@@ -199,16 +204,20 @@ class CameraPlace(NamedTuple):
     admits: bool = False
     lets_out: bool = False
     uses_broker: bool = False
+    reader: str = PLATE_READER
+    """`PLATE_READER`, `TAG_READER` or `LOOP`."""
 
     @classmethod
     def of(cls, table: Mapping[str, object]) -> CameraPlace:
         """The place of the camera with this table."""
         gate, direction = table.get("gate"), table.get("direction")
+        format_ = str(table.get("format"))
         return cls(
             gate=gate if isinstance(gate, int) else 0,
             admits=direction != OUT and bool(table.get("ask")),
             lets_out=direction != IN,
             uses_broker=bool(table.get("topic")),
+            reader=format_ if format_ in (TAG_READER, LOOP) else PLATE_READER,
         )
 
 

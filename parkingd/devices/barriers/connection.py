@@ -23,7 +23,7 @@ import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.lot.devices import STILL_SEALED, Endpoint
+from parkingd.core.lot.devices import RESPONSE_MS, STILL_SEALED, Endpoint
 from parkingd.devices.barriers.failure import DeviceError, check_deadline
 from parkingd.devices.barriers.tls import fingerprint_of, secured
 from parkingd.protocol.api.device_refusals import BarrierFault
@@ -38,9 +38,6 @@ DELIVERY_MS: Final = 1_000
 CONNECT_MS: Final = 500
 """The time for the TCP connection if a TLS handshake follows. After this time, a new attempt is
 faster than the kernel's retransmission."""
-
-RESPONSE_MS: Final = 1_500
-"""The time for the whole response. A server may take 1 s to reject a password."""
 
 LOOKUP_INTERVAL_MS: Final = 10_000
 """How old a resolved address may be before the next request starts a new lookup."""

@@ -1,7 +1,7 @@
 """Executes the node's orders for barriers and signs, and reports each result as a fact.
 
-Each device has one thread for its commands, so a device that hangs delays no other one. Its reads
-have a second thread, so that a pulse never waits for a read. Every order is tried once; only the
+Each device has its own threads for commands, so a device that hangs delays no other one. Its reads
+have a further thread, so that a pulse never waits for a read. Every order is tried once; only the
 node repeats.
 """
 
@@ -34,6 +34,10 @@ READ_START_MS: Final = 500
 """The time in which a read must be sent. A pulse has the same time, so a read shows whether that is
 enough for the device."""
 
+PULSES_MAX: Final = 4
+"""How many pulses may await the responses of one slow relay. A sign has one write at a time, so
+that its writes stay in order."""
+
 HEAD_START_S: Final = 0.002
 """The event loop waits this long for a write while no other order is pending. Otherwise the thread
 of the device would wait for the interpreter after each system call."""
@@ -46,9 +50,9 @@ Result: TypeAlias = Callable[[BarrierFault | None, str], Fact]
 class _Worker:
     """The driver of one device, and its threads. They start with their first request."""
 
-    def __init__(self, driver: Driver) -> None:
+    def __init__(self, driver: Driver, writes_max: int) -> None:
         self._driver = driver
-        self._writer = ThreadPoolExecutor(1, "device-write")
+        self._writer = ThreadPoolExecutor(writes_max, "device-write")
         self._reader = ThreadPoolExecutor(1, "device-read")
 
     def start(self, value: int | None, not_after_ms: int) -> Future[str | None]:
@@ -127,7 +131,8 @@ class BarrierService:
 
     def _start(self, device: Device, value: int | None, not_after_ms: int, result: Result) -> None:
         if device not in self._workers:
-            self._workers[device] = _Worker(self._driver_of(device))
+            writes_max = 1 if device in self._devices.signs.values() else PULSES_MAX
+            self._workers[device] = _Worker(self._driver_of(device), writes_max)
         started = self._workers[device].start(value, not_after_ms)
         if value is not None and not self._pending:
             wait([started], HEAD_START_S)

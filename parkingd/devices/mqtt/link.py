@@ -38,7 +38,6 @@ from paho.mqtt.reasoncodes import ReasonCode
 from parkingd.core.lot.devices import Broker
 from parkingd.devices.barriers.connection import (
     DELIVERY_MS,
-    RESPONSE_MS,
     discard_on_close,
     limit_delivery,
 )
@@ -54,6 +53,8 @@ ANSWER_S: Final = 5.0
 PROBE_MS: Final = 1_000
 LIVE_MS: Final = 2_500
 """A message counts as live if a probe that is at most this old has been confirmed."""
+RESPONSE_MS: Final = 1_500
+"""The time in which the broker must return a relay's command to its sender."""
 POLL_S: Final = 0.2
 
 _PROBE_TOPIC: Final = "parkingd-probe"

@@ -37,10 +37,15 @@ class WarningKind(Enum):
 
     # fmt: off
     LANE_DOWN = (_CRITICAL, "barriers",
-        "no car gets through {lane}: {reason}",
+        "{effect} {lane}: {reason}",
         "{hint}",
         "Every part of the lane works.",
         "{lane} works again")
+    OPENINGS_FAILED = (_WARNING, "barriers",
+        "the relay of {lane} has missed several openings, so drivers may have waited",
+        "The relay works between the failures, so check its Wi-Fi signal, its plugs and its power "
+        "supply. The journal has each failure as `barrier_failed`. No all-clear follows.",
+        "No opening has failed for an hour, or the table of the gate changes.")
     MEMBER_MISSING = (_WARNING, "members",
         "{name} is down or cut off",
         "Check the power, the network cable and the firewall of {name}, and that parkingd runs "
@@ -55,7 +60,7 @@ class WarningKind(Enum):
     BARRIER_FAILED = (_WARNING, "barriers",
         "the barrier of gate {gate} fails at {nodes}, because {reason}",
         "For the relay of gate {gate}, {hint}. `parkingd-ctl devices test {gate}` tries it again.",
-        "The relay confirms a pulse, or the check that each node makes every 30 s.",
+        "The relay confirms a pulse, or the periodic check of each node.",
         "the relay of gate {gate} answers again")
     DEVICE_FAILED = (_WARNING, "barriers",
         "{name} fails at {nodes}, because {reason}",
@@ -511,8 +516,23 @@ BACKUP_WARNINGS: Final = (WarningKind.BACKUP_FAILED, WarningKind.BACKUP_OVERDUE)
 NOBODY: Final = ("",)
 """The witnesses of a warning whose end no node can verify."""
 
+NEW_VERSION: Final = "version 0.6"
+"""A witness that every node of this version is. Version 0.5.0 takes it for a forgotten member, and
+so sends no all-clear. A warning needs this witness if 0.5.0 cannot see its fault."""
+
+LOCAL: Final = "local"
+"""The value ``cause`` of a warning about a member that runs on this node's machine."""
+
+_LOCAL_REMEDIES: Final = {
+    WarningKind.MEMBER_MISSING: "{name} is a node of this machine. Start it again, or wait for the "
+    "end of its `isolate`.",
+    WarningKind.MEMBER_FLAPPING: "{name} is a node of this machine, so it was stopped, paused or "
+    "isolated. Its log shows which.",
+    WarningKind.ONE_WAY_LINK: "{name} is a node of this machine. Check its log and the firewall.",
+}
+
 _IDENTIFIERS: Final = ("gate", "name", "key", "path")
-"""The values that tell the warnings of one kind apart. Version 0.4.0 hashes the same ones."""
+"""The values that tell the warnings of one kind apart. The stored keys of the ledger hash them."""
 
 _OTHER_IDENTIFIERS: Final = {
     WarningKind.CAMERA_REFUSED: ("camera",),
@@ -540,6 +560,9 @@ class NodeWarning(NamedTuple):
     notifications."""
     age_ms: int = 0
     """How long the fault has lasted, if that is known."""
+    may_be_restart: bool = False
+    """The fault may be only the restart of a device, and no driver is known to wait. Its
+    notification is delayed."""
 
     @property
     def identity(self) -> tuple[Value | None, ...]:
@@ -563,7 +586,9 @@ class NodeWarning(NamedTuple):
     @property
     def remedy(self) -> str:
         """What an operator should do, as plain text."""
-        text = re.sub(_LINK, r"\1 (docs/\2)", self.kind.remedy).format_map(self.values)
+        is_local = self.values.get("cause") == LOCAL
+        template = _LOCAL_REMEDIES[self.kind] if is_local else self.kind.remedy
+        text = re.sub(_LINK, r"\1 (docs/\2)", template).format_map(self.values)
         return text[:1].upper() + text[1:]
 
 

@@ -14,7 +14,7 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
-from parkingd.protocol.api.node_warnings import NOBODY, NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import NEW_VERSION, NOBODY, NodeWarning, WarningKind
 from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
@@ -89,7 +89,8 @@ class CameraWarnings:
         elif latest is not None:
             self._faults.close_if_older(subject, latest.accepted_ms, now)
         if self._faults.get(subject):
-            yield WarningKind.CAMERA_OFFLINE.of(name=name)
+            warning = WarningKind.CAMERA_OFFLINE.of(name=name)
+            yield warning._replace(witnesses=(NEW_VERSION,), may_be_restart=True)
 
     def _refused_everywhere(
         self, name: str, reports: list[Report[CameraState]], now: Now
@@ -123,7 +124,8 @@ class CameraWarnings:
         else:
             self._faults.close_if_older(subject, _accepted_ms(reports), now)
         if self._faults.get(subject):
-            yield WarningKind.CAMERA_SILENT.of(name=name)._replace(age_ms=quiet_ms)
+            warning = WarningKind.CAMERA_SILENT.of(name=name)
+            yield warning._replace(age_ms=quiet_ms, may_be_restart=True)
 
     def _would_hear(self, reports: list[Report[CameraState]], now: Now) -> bool:
         """Whether this node would learn of a heartbeat if the camera sent one. It would not if the

@@ -14,6 +14,7 @@ from itertools import count
 from typing import Final
 
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, offered_certificate
@@ -93,8 +94,7 @@ class Endpoints:
             self._exchange.put(slot, state._replace(pulsed_ms=time_ms), now)
 
     def _pulse_subject(self, gate: int) -> str:
-        table = self._shared.replica.state.metadata.texts.whole().get(f"gates.{gate}", "")
-        return f"pulse {gate} {table}"
+        return gate_subject("pulse", gate, self._shared.replica.state.metadata)
 
     def keep_only(self, attached: Collection[str], now: Now) -> None:
         """Withdraw the reports about endpoints that are neither in the settings nor attached."""
@@ -133,6 +133,12 @@ class Endpoints:
         states = [self._exchange.own(it, EndpointState) for it in self._slots.values()]
         return bool(states) and all(it.fault for it in states)
 
+    def works_elsewhere(self, name: str) -> bool:
+        """Whether the last contact of another running node with this endpoint has succeeded."""
+        reports = self._exchange.reports(EndpointState, only_running=True)
+        others = (it.state for it in reports if it.node != self._shared.settings.name)
+        return any(it.name == name and not it.fault for it in others)
+
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use."""
         return (warning for _, warning, _ in self._failures(now))
@@ -162,7 +168,8 @@ class Endpoints:
                 fault = BARRIER_FAULTS[first.fault]
                 hint = _broker_hint(first.detail) if name == MQTT else fault.hint
                 witnesses = () if is_total and not first.is_attached else tuple(failed)
-                warning = _failure(name, failed, fault, hint)._replace(witnesses=witnesses)
+                warning = _failure(name, failed, fault, hint)
+                warning = warning._replace(witnesses=witnesses, may_be_restart=True)
                 only_stops_publishing = name == MQTT and fault is BarrierFault.REJECTED
                 yield name, warning, is_total and not only_stops_publishing
 
@@ -188,6 +195,11 @@ def is_login_refused(fault: BarrierFault | None, detail: str) -> bool:
     """Whether the device itself has refused the login. No timer may repeat such a request, because
     cameras lock out an address after a few."""
     return fault is BarrierFault.UNAUTHORIZED and detail != STILL_SEALED
+
+
+def gate_subject(what: str, gate: int, metadata: LotMetadata) -> str:
+    """The subject of an open fault that ends when the table of this gate changes."""
+    return f"{what} {gate} {metadata.texts.whole().get(f'gates.{gate}', '')}"
 
 
 def barrier_name(gate: int) -> str:

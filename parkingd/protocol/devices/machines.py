@@ -82,8 +82,7 @@ class Machine(NamedTuple):
 
     @classmethod
     def from_wire(cls, state: DeviceState) -> Machine | None:
-        """The inverse of `to_wire`; None for a report of another kind. Version 0.4.0 reports no
-        port and no probes."""
+        """The inverse of `to_wire`; None for a report of another kind."""
         if state.kind != MACHINE:
             return None
         api = ApiPort(state.interval_ms, state.is_direct)
@@ -173,6 +172,16 @@ class Machines:
         reports = self._exchange.reports(Machine, only_running=only_running)
         machines = {it.node: it.state for it in reports if it.state.address == address}
         return {node: machines[node] for node in sorted(machines)}
+
+    def is_local(self, node: str) -> bool:
+        """Whether that other node runs on this machine, or last did."""
+        if self.checked is None:
+            return False
+        for report in self._exchange.reports(Machine):
+            if report.node == node:
+                return report.state.hosts == self._exchange.own(MACHINE_SLOT, Machine).hosts
+        last = self._shared.whereabouts.get(node)
+        return last is not None and last.address.host in (*self.checked.hosts, "127.0.0.1", "::1")
 
     def camera_ports(self) -> dict[str, ApiPort]:
         """Where cameras reach each node, or would after a failover. Absent nodes are included."""

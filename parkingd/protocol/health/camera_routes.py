@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
@@ -81,7 +82,7 @@ class CameraRoutes:
         return next((it for it in nodes if self._faults.seen_ms(port_subject(it)) > last_ms), None)
 
     def camera_risks(
-        self, running: Mapping[str, Machine], *, are_all_ready: bool
+        self, running: Mapping[str, Machine], now: Now, *, are_all_ready: bool
     ) -> Iterator[Risk]:
         """The cameras that depend on one machine, or that reach no running one."""
         reports = by_device(self._exchange.reports(CameraState))
@@ -90,7 +91,7 @@ class CameraRoutes:
             by_node = {n: it for n, it in reports.get(name, {}).items() if it.state.is_configured}
             current = {node: by_node[node] for node in running if node in by_node}
             if current:
-                yield from self._risks_of(name, current, running, are_all_ready)
+                yield from self._risks_of(name, current, running, are_all_ready, now)
             elif by_node:
                 # Only those nodes know of a camera in their own file.
                 yield from self._unreachable(name, sorted(by_node), is_local=name not in replicated)
@@ -110,6 +111,7 @@ class CameraRoutes:
         by_node: Mapping[str, Report[CameraState]],
         running: Mapping[str, Machine],
         are_all_ready: bool,
+        now: Now,
     ) -> Iterator[Risk]:
         """The reasons why this camera, which a running node serves, might not survive the loss of a
         machine. A node that restarts forgets which cameras have posted to it. So only a message
@@ -146,8 +148,8 @@ class CameraRoutes:
                 faults.open(subject, node, last.accepted_ms - GRACE_MS)
             else:
                 yield Risk(UNKNOWN, f"camera {name} has not posted since the last node joined")
-        if last.accepted_ms >= faults.seen_ms(subject) and sole_receiver != faults.get(subject):
-            faults.close(subject)
+        if sole_receiver != faults.get(subject):
+            faults.close_if_older(subject, last.accepted_ms, now)
         if receiver := faults.get(subject):
             yield from self._depends_on(name, receiver, running)
 

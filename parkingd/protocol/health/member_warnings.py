@@ -2,7 +2,8 @@
 
 A loose cable causes outages that are each too short for a notification, so they are counted over an
 hour. To the machine with that cable, all others seem to fail. If it can tell that it was the one
-cut off, it counts the outage against itself.
+cut off, it counts the outage against itself. Between the nodes of one machine there is no cable, so
+their outages are not counted.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from typing import Final
 from parkingd.core.lot.devices import NO_DEVICES
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, decommission_key
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import LOCAL, NodeWarning, WarningKind
 from parkingd.protocol.cluster.membership.attendance import Attendance
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
@@ -56,14 +57,21 @@ class MemberWarnings:
         as repaired only when that member runs again."""
         self._count_outages(now)
         for warning in (*self._missing(now), *self._flapping(now)):
-            yield warning._replace(witnesses=(str(warning.values["name"]),))
+            yield self._located(warning)._replace(witnesses=(str(warning.values["name"]),))
         for name in self._detector.unconfirmed_suspects(now):
-            yield WarningKind.ONE_WAY_LINK.of(name=name)
+            yield self._located(WarningKind.ONE_WAY_LINK.of(name=name))
         for member in self._shared.members.alive():
             if member.is_disk_failing:
                 yield WarningKind.MEMBER_DISK_FAILING.of(name=member.name)
         if self._is_last_machine(now):
             yield WarningKind.LAST_MACHINE.of(name=self._shared.settings.name)
+
+    def _located(self, warning: NodeWarning) -> NodeWarning:
+        """The warning, with the cause `LOCAL` if its member runs on this machine."""
+        name = str(warning.values["name"])
+        if name != self._shared.settings.name and self._machines.is_local(name):
+            return warning._replace(values=warning.values | {"cause": LOCAL})
+        return warning
 
     def _missing(self, now: Now) -> Iterator[NodeWarning]:
         """The warnings about missing members. A stopped member that is missing is stored as an open
@@ -106,7 +114,8 @@ class MemberWarnings:
                 else:
                     name = self._shared.settings.name if self._was_cut_off else member.name
                     length_ms_min = OUTAGE_MS_MIN
-                if now.mono_ms - heard_ms >= length_ms_min:
+                is_long = now.mono_ms - heard_ms >= length_ms_min
+                if is_long and not self._machines.is_local(member.name):
                     self._note_outage(name, heard_ms, now)
         alive_ms = [now.mono_ms - it.alive_since_ms for it in members.alive()]
         if self._dead and not alive_ms:

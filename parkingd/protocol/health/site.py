@@ -17,6 +17,7 @@ from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.health.camera_routes import CameraRoutes
 from parkingd.protocol.health.failover import failover_verdict, machine_risks
 from parkingd.protocol.health.lanes import LaneCheck
+from parkingd.protocol.health.openings import Openings
 from parkingd.protocol.health.risks import NO, UNKNOWN, Risk
 from parkingd.protocol.health.shared_address import address_risks
 from parkingd.protocol.members import ALIVE
@@ -45,10 +46,11 @@ class SiteHealth:
         attendance: Attendance,
         devices: Overview,
         machines: Machines,
+        openings: Openings,
         faults: OpenFaults,
     ) -> None:
         self._shared, self._attendance = shared, attendance
-        self._devices, self._machines = devices, machines
+        self._devices, self._machines, self._openings = devices, machines, openings
         self._routes = CameraRoutes(shared, devices.exchange, machines, faults)
         self._since_ms: dict[object, int] = {}
 
@@ -69,15 +71,19 @@ class SiteHealth:
         settled = self._settled(mistakes, now)
         exchange = self._devices.exchange
         outages = self._devices.outages(now)
-        lanes = LaneCheck(self._shared, exchange, self._routes, running, outages)
+        lanes = LaneCheck(
+            self._shared, exchange, self._routes, self._openings, running, outages, now
+        )
         down = list(lanes.down([*warnings, *settled]))
+        unreliable = list(lanes.unreliable())
+        risks += [Risk(UNKNOWN, it.text) for it in unreliable]
         is_checking = lanes.is_incomplete
         if len(settled) < len(mistakes):
             is_checking |= len(list(lanes.down([*warnings, *mistakes]))) > len(down)
         stopped = [*down, *(it for it in warnings if it.kind is WarningKind.GATES_UNOWNED)]
         failover = failover_verdict([Risk(NO, stopped[0].text)] if stopped else risks)
         causes = lanes.demote_consequences([*warnings, *settled])
-        return Assessment([*down, *causes], is_checking, failover)
+        return Assessment([*down, *unreliable, *causes], is_checking, failover)
 
     def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
         """The warnings about a wrong failover setup that have lasted for `SETTLE_MS`. A blocked
@@ -106,5 +112,5 @@ class SiteHealth:
             are_all_ready = not (starting or attendance.silent(now) or attendance.stopped(now))
             risks += address_risks(self._machines, running, are_all_ready=are_all_ready)
             risks += self._routes.port_risks(running, shared.clock.cluster_time_ms(now))
-            risks += self._routes.camera_risks(running, are_all_ready=are_all_ready)
+            risks += self._routes.camera_risks(running, now, are_all_ready=are_all_ready)
         return risks

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from parkingd.core.lot.devices import HANDSHAKE_MS
+from parkingd.core.lot.devices import HANDSHAKE_MS, RESPONSE_MS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import EndpointList, EndpointRow, no_barrier
 from parkingd.protocol.context.node_context import NodeContext
@@ -12,9 +12,9 @@ from parkingd.protocol.devices.endpoints import UNKNOWN, Endpoints, barrier_name
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.wire.messages import BarrierQuery
 
-WAIT_MS: Final = 4_000 + HANDSHAKE_MS
-"""How long a request waits for the reports. A device has 2 s and the time for TLS. Its node sends
-the report within another second."""
+WAIT_MS: Final = RESPONSE_MS + HANDSHAKE_MS + 2_500
+"""How long a request waits for the reports. Beyond the device's time, each node needs half a second
+to connect, and a second to send its report."""
 
 
 class _Waiting(NamedTuple):

@@ -9,6 +9,7 @@ from parkingd.protocol.api.facts import BarrierAnswered, LocalBarriers
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.quality import ReadingQuality
+from parkingd.protocol.health.openings import Openings
 from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.checks import Checks
 from parkingd.protocol.lanes.pulses import Pulses
@@ -25,10 +26,11 @@ class Lanes:
         shared: NodeContext,
         endpoints: Endpoints,
         quality: ReadingQuality,
+        openings: Openings,
         is_ready: Callable[[], bool],
     ) -> None:
         self.relays = Relays(shared, endpoints)
-        self.pulses = Pulses(shared, self.relays, is_ready)
+        self.pulses = Pulses(shared, self.relays, openings, is_ready)
         self.cameras = CameraLanes(shared, quality)
         self.requests = LaneRequests(shared, self.relays, self.pulses, self.cameras)
         self.checks = Checks(shared, self.relays, endpoints)

@@ -6,9 +6,13 @@ Each node then waits one *turn* (`TURN_MS`) for every node that precedes it in `
 pulses unless it has heard that the relay has confirmed. So an owner that is dead, frozen or of an
 older version, or that lacks the route or the password, needs no rule of its own.
 
-A node repeats a failed pulse once in each turn, until `LAST_TRY_MS` after the reading. It has one
-pulse in flight for each gate, which serves all openings that were due when it began. After a pause
-of its process, it first waits one turn, because a confirmation may be unread in its sockets.
+A node repeats a failed pulse once in each turn, until `LAST_TRY_MS` after the reading. A pulse
+serves all openings that were due when it began. After a pause of its process, a node first waits
+one turn, because a confirmation may be unread in its sockets.
+
+A slow relay switches at once, and responds seconds later. So a node does not repeat a pulse that
+awaits its response: the next node's turn is the retry. Only a node without such a backup sends a
+second pulse. The pulse for the next car waits at most `SLOW_MS`.
 
 The retry of an old request must not open the barrier again:
 
@@ -28,7 +32,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.events.erased import is_erased
 from parkingd.core.events.records import (
@@ -47,6 +51,7 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import BarrierAnswered
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import is_login_refused
+from parkingd.protocol.health.openings import Openings
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.values.limits import OPENED_REQUESTS_MAX
 from parkingd.protocol.wire.messages import Opened, Opening, Sender
@@ -58,6 +63,9 @@ owner."""
 HANDSHAKE_TURN_MS: Final = 1_500
 """The length of a turn if a command begins with a handshake. With a shorter one, several nodes
 would compete for a small chip. With a longer one, the third node would come too late."""
+SLOW_MS: Final = 1_500
+"""How long a pulse without a response delays the next one, unless a handshake needs longer. A
+server may take 1 s to reject a password, which must not be sent twice."""
 
 LIVE_MS: Final = 5_000
 """No command is written later than this after the reading."""
@@ -104,16 +112,23 @@ class Duty:
     result: str | None = None
 
 
+class _SentPulse(NamedTuple):
+    """A pulse that awaits its response."""
+
+    duties: list[Duty]
+    sent_ms: int
+    is_holding: bool
+    """The pulse holds the gate open, with the length `HOLD_MS`."""
+
+
 @dataclass(slots=True)
 class _Barrier:
     """What this node knows of the pulses at one gate."""
 
     duties: list[Duty] = field(default_factory=list)
     """The openings without a result."""
-    serving: list[Duty] | None = None
-    """The openings that the pulse in flight serves; None: there is no such pulse."""
-    is_holding: bool = False
-    """Whether the pulse in flight holds the gate open, with the length `HOLD_MS`."""
+    in_flight: dict[int, _SentPulse] = field(default_factory=dict)
+    """This node's pulses that await their responses, by number."""
     confirmed_ms: int | None = None
     renew_ms: int | None = None
     """When the standing opening is due; None: the gate is not held open."""
@@ -125,9 +140,12 @@ class Pulses:
     """Tracks the requests for which a barrier must open, and pulses the relay when it is this
     node's turn."""
 
-    def __init__(self, shared: NodeContext, relays: Relays, is_ready: Callable[[], bool]) -> None:
+    def __init__(
+        self, shared: NodeContext, relays: Relays, openings: Openings, is_ready: Callable[[], bool]
+    ) -> None:
         self._shared = shared
         self._relays = relays
+        self._openings = openings
         self._is_ready = is_ready
         self._barriers: dict[int, _Barrier] = {}
         self._duties: dict[tuple[int, bytes], Duty] = {}
@@ -182,6 +200,8 @@ class Pulses:
             return duty
         duty = self._remember(Duty(gate, request, read_ms, now.mono_ms, is_again))
         barrier = self._barriers.setdefault(gate, _Barrier())
+        if not is_again:
+            self._openings.note_car(gate, now)
         last_ms = barrier.confirmed_ms
         if is_again and last_ms is not None and now.mono_ms - last_ms < LIVE_MS:
             duty.result = OPENED
@@ -282,13 +302,11 @@ class Pulses:
                     barrier.retry_ms = 0  # The login has been corrected.
             return
         barrier = self._barriers[pulse.gate]
-        served = barrier.serving or []
-        barrier.serving = None
+        served, _, is_holding = barrier.in_flight.pop(pulse.number)
         barrier.fault = answer.fault
         self.due_ms = now.mono_ms
         if answer.fault is None:
             barrier.retry_ms = 0
-            is_holding = barrier.is_holding
             # The confirmation may have waited for a paused node.
             age_ms = max(0, now.mono_ms - pulse.not_after_ms)
             is_again = bool(served) and all(duty.is_again for duty in served)
@@ -320,6 +338,8 @@ class Pulses:
             barrier.renew_ms = max(barrier.renew_ms, at_ms + RENEW_MS)
         again = [it for it in barrier.duties if it.is_again and it.known_ms - at_ms < LIVE_MS]
         for duty in served + again:
+            if duty.result == FAILED:
+                self._openings.note_late_confirmation(gate, duty.request)
             duty.result = OPENED
         barrier.duties = [duty for duty in barrier.duties if duty.result is None]
 
@@ -364,7 +384,7 @@ class Pulses:
         due_ms = [
             at_ms
             for gate, barrier in self._barriers.items()
-            if barrier.duties or barrier.renew_ms is not None or barrier.serving is not None
+            if barrier.duties or barrier.renew_ms is not None or barrier.in_flight
             for at_ms in (*self._pulse(gate, barrier, now), *self._follow_up(barrier, now))
         ]
         self.due_ms = min(due_ms, default=None)
@@ -381,27 +401,43 @@ class Pulses:
         again."""
         now_ms = now.mono_ms
         handshake_ms = self._relays.handshake_ms(gate)
-        live = [duty for duty in barrier.duties if now_ms - duty.read_ms < LAST_TRY_MS]
+        live = self._unserved(gate, barrier, now)
         starts_ms = [duty.known_ms for duty in live]
-        if barrier.renew_ms is not None and not self._relays.is_refused(gate):
+        is_renewing = any(it.is_holding for it in barrier.in_flight.values())
+        if barrier.renew_ms is not None and not (is_renewing or self._relays.is_refused(gate)):
             starts_ms.append(barrier.renew_ms)
-        if barrier.serving is None and starts_ms and self._relays.is_own(gate):
+        is_program_running = barrier.in_flight and self._relays.is_attached(gate)
+        if starts_ms and self._relays.is_own(gate) and not is_program_running:
             turn_length_ms = HANDSHAKE_TURN_MS if handshake_ms else TURN_MS
             wait_ms = min(self._relays.rank(gate) * turn_length_ms, LAST_TURN_MS)
             if not wait_ms and self._relays.is_any_peer_unsynced():
                 wait_ms = TURN_MS // 2
-            turn_ms = max(min(starts_ms) + wait_ms, barrier.retry_ms, self._awake_ms)
+            slow_ms = max(SLOW_MS, handshake_ms)
+            busy_ms = [it.sent_ms + slow_ms for it in barrier.in_flight.values()]
+            turn_ms = max(min(starts_ms) + wait_ms, barrier.retry_ms, self._awake_ms, *busy_ms)
             if now_ms < turn_ms:
                 return [min(turn_ms, now_ms + TURN_MS)]  # The nodes before this one may die.
-            barrier.serving = [duty for duty in live if duty.known_ms + wait_ms <= now_ms]
-            barrier.is_holding = barrier.renew_ms is not None
+            served = [duty for duty in live if duty.known_ms + wait_ms <= now_ms]
+            is_holding = barrier.renew_ms is not None
             barrier.retry_ms = now_ms + (TURN_MS if live else RENEW_MS)
-            length_ms = HOLD_MS if barrier.is_holding else None
-            ends_ms = [duty.read_ms + LIVE_MS for duty in barrier.serving]
-            self._relays.pulse(
-                gate, length_ms, min([now_ms + TURN_MS + handshake_ms, *ends_ms]), now
-            )
+            ends_ms = [duty.read_ms + LIVE_MS for duty in served]
+            not_after_ms = min([now_ms + TURN_MS + handshake_ms, *ends_ms])
+            number = self._relays.pulse(gate, HOLD_MS if is_holding else None, not_after_ms, now)
+            barrier.in_flight[number] = _SentPulse(served, now_ms, is_holding)
         return [now_ms + TURN_MS]
+
+    def _unserved(self, gate: int, barrier: _Barrier, now: Now) -> list[Duty]:
+        """The live openings for which this node may send a pulse, beside those in flight."""
+        live = [duty for duty in barrier.duties if now.mono_ms - duty.read_ms < LAST_TRY_MS]
+        if not barrier.in_flight:
+            return live
+        pulses_max = 1 if self._relays.has_backup(gate) else 2
+        sent = barrier.in_flight.values()
+        return [
+            duty
+            for duty in live
+            if sum(duty.is_again or duty in it.duties for it in sent) < pulses_max
+        ]
 
     def _follow_up(self, barrier: _Barrier, now: Now) -> list[int]:
         """Tell the members for which requests this barrier must open, and fail the requests that
@@ -436,6 +472,7 @@ class Pulses:
         shared, gate = self._shared, duty.gate
         duty.result = FAILED
         self.failures[gate] += 1
+        self._openings.note_failure(gate, duty.request, now, is_again=duty.is_again)
         reason = (fault or BarrierFault.NO_ANSWER).code
         shared.journal.note("barrier_failed", now, gate=gate, reason=reason, request=duty.request)
         shared.outbox.notice(Level.ERROR, "barrier_failed", str(gate), gate=gate, cause=reason)

@@ -11,7 +11,15 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from parkingd.core.lot.devices import HANDSHAKE_MS, MQTT, NO_DEVICES, PULSE_MS, Devices, Relay
+from parkingd.core.lot.devices import (
+    HANDSHAKE_MS,
+    MQTT,
+    NO_DEVICES,
+    PULSE_MS,
+    RESPONSE_MS,
+    Devices,
+    Relay,
+)
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, CheckBarrier, Level, Pulse
@@ -27,14 +35,16 @@ from parkingd.protocol.wire.messages import Message
 
 CHECK_MS: Final = 30_000
 """The interval at which a node reads each relay. If halved, small devices get more load. If
-doubled, a repaired barrier keeps its warning for a minute."""
+doubled, a dead relay is noticed a minute late."""
+RECHECK_MS: Final = 5_000
+"""The interval while a relay does not answer, so that its warning ends soon after the fault."""
 
 STAGGER_MS: Final = 2_000
 """The time between the periodic reads of two nodes over TLS, so that a pulse finds at most one
 handshake in progress."""
 
-ANSWER_MS: Final = 2_500
-"""The time after which an order without an answer has failed. The adapter answers within 2 s. The
+ANSWER_MS: Final = RESPONSE_MS + 1_000
+"""The time after which an order without an answer has failed. The adapter answers before that. The
 time for a TLS handshake is added, also for every read, which may have to fetch a fingerprint."""
 
 
@@ -93,6 +103,14 @@ class Relays:
     def is_own(self, gate: int) -> bool:
         """Whether this node is set up to switch the barrier of the gate."""
         return gate in self._attached or self._settings.barrier(gate) is not None
+
+    def is_attached(self, gate: int) -> bool:
+        """Whether a program on this machine switches the barrier of the gate."""
+        return gate in self._attached
+
+    def has_backup(self, gate: int) -> bool:
+        """Whether another running node reaches the relay of the gate."""
+        return self._endpoints.works_elsewhere(barrier_name(gate))
 
     @property
     def own_gates(self) -> list[int]:
@@ -179,6 +197,9 @@ class Relays:
             self._refused.pop(gate, None)
             if is_login_refused(fault, answer.detail):
                 self._refused[gate] = sent.relay
+            elif fault in (BarrierFault.UNREACHABLE, BarrierFault.NO_ANSWER):
+                recheck_ms = now.mono_ms + RECHECK_MS + self.rank(gate) * self.handshake_ms(gate)
+                self._check_ms[gate] = min(self._check_ms.get(gate, 0), recheck_ms)
             self._endpoints.note(
                 barrier_name(gate), fault, answer.detail, now, is_attached=gate in self._attached
             )

@@ -225,6 +225,8 @@ class Node:
         self._replica_queries = parts.replica_queries
         self.machines = parts.machines
         self._open_faults = parts.open_faults
+        self.deferred_warnings = parts.notifier.deferred
+        """Selects the warnings that should not page by themselves, for the metrics."""
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
         self._late_requests = LateRequests()

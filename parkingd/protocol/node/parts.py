@@ -27,6 +27,7 @@ from parkingd.protocol.devices.exchange import ReportExchange
 from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.devices.signs import Signs
+from parkingd.protocol.health.openings import Openings
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
@@ -97,6 +98,7 @@ class Parts:
     device_overview: Overview
     open_faults: OpenFaults
     machines: Machines
+    openings: Openings
     endpoints: Endpoints
     lanes: Lanes
     signs: Signs

@@ -35,6 +35,7 @@ from parkingd.protocol.devices.machines import Machines
 from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.devices.signs import Signs
 from parkingd.protocol.health.member_warnings import MemberWarnings
+from parkingd.protocol.health.openings import Openings
 from parkingd.protocol.health.site import SiteHealth
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
@@ -168,7 +169,10 @@ def _wire_devices(parts: Parts, readiness: Readiness) -> None:
     parts.machines = Machines(shared, parts.device_exchange, parts.open_faults)
     parts.endpoints = Endpoints(shared, parts.device_exchange, parts.open_faults)
     parts.device_contacts = Contacts(shared, parts.device_exchange)
-    parts.lanes = Lanes(shared, parts.endpoints, parts.device_contacts.quality, readiness.is_ready)
+    parts.openings = Openings(shared, parts.open_faults)
+    parts.lanes = Lanes(
+        shared, parts.endpoints, parts.device_contacts.quality, parts.openings, readiness.is_ready
+    )
 
 
 def _wire_admission(parts: Parts, readiness: Readiness) -> None:
@@ -201,7 +205,7 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.reports = Reports(
         shared,
         members,
-        SiteHealth(shared, attendance, parts.device_overview, machines, faults),
+        SiteHealth(shared, attendance, parts.device_overview, machines, parts.openings, faults),
         attendance,
         parts.gate_rows,
         parts.fair_shares,

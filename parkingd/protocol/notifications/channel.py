@@ -40,6 +40,11 @@ class Delivery(NamedTuple):
     """The node has run long enough to have checked its machine and its devices."""
     is_impaired: bool = False
     """The node is not ready, or has a critical warning."""
+    is_dropped: bool = False
+    """The last attempt has failed, and its news has become obsolete since."""
+    was_interrupted: bool = False
+    """The node has started without a clean stop, and the recipient may have to be told: see
+    `power_cut`."""
 
     @property
     def attempted_ms(self) -> int:
@@ -60,6 +65,8 @@ class Delivery(NamedTuple):
             car_ms=self.arrivals_ms,
             is_open=self.is_settled,
             needs_action=self.is_impaired,
+            has_token=self.is_dropped,
+            is_direct=self.was_interrupted,
         )
 
     @classmethod
@@ -77,6 +84,8 @@ class Delivery(NamedTuple):
             arrivals_ms=state.car_ms,
             is_settled=state.is_open,
             is_impaired=state.needs_action,
+            is_dropped=state.has_token,
+            was_interrupted=state.is_direct,
         )
 
 
@@ -94,6 +103,8 @@ class Channel:
     """When a warning or its end last waited to be sent."""
     gathered_ms: int = 0
     in_flight: int = 0
+    may_drop: bool = False
+    """This node's last attempt was a message about warnings, and its failure may be temporary."""
     refused: set[str] = field(default_factory=set)
     """The keys of the news that the service has refused for good. The node tries again only when it
     has other news."""
@@ -135,6 +146,11 @@ class Channel:
     def latest(self) -> tuple[str, Delivery]:
         """The live node that has made the latest attempt, and its report."""
         return max(self.reports.items(), key=lambda it: it[1].attempted_ms)
+
+    def retry_now(self, now_ms: int) -> None:
+        """End the backoff, because the cause of the failures may be gone."""
+        self.next_ms = min(self.next_ms, now_ms)
+        self.retry_ms = RETRY_MS
 
     def back_off(self, now_ms: int) -> None:
         """Plan the next attempt after a failure."""

@@ -4,7 +4,8 @@ Every node does this, so that it can take over from the sender without waiting a
 
 A warning that disappears is not always repaired. Its *witnesses* are the nodes that can verify the
 repair. Recipients are told of the repair only if the witnesses run and have finished their checks.
-If a witness is no longer a member, the warning ends without a message.
+If a witness is no longer a member, the warning ends without a message. So does a warning of a later
+version, whose fault this node cannot see.
 """
 
 from __future__ import annotations
@@ -15,19 +16,20 @@ from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
-from parkingd.protocol.api.node_warnings import RANKS, NodeWarning, WarningKind, worst_first
+from parkingd.protocol.api.node_warnings import (
+    KINDS,
+    NEW_VERSION,
+    RANKS,
+    NodeWarning,
+    WarningKind,
+    worst_first,
+)
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.notifications.board import Board
 from parkingd.protocol.notifications.ledger import LedgerEntry
+from parkingd.protocol.notifications.timing import LASTED_MS, QUIET_MS, RESTART_MS, Incident
 from parkingd.protocol.notifications.warning_reports import WarningReport, witness_tag
 
-LASTED_MS: Final = 60_000
-QUIET_MS: Final = 20_000
-"""A warning that returns within this time has not ended."""
-FLAPS: Final = 3
-FLAPPING_MS: Final = 3_600_000
-"""How long a flapping warning must be absent before it counts as ended. A warning is flapping if it
-has occurred `FLAPS` times with shorter gaps than this."""
 REMINDER_MS: Final = DAY_MS
 """A critical warning is repeated after this time."""
 
@@ -72,54 +74,52 @@ class News:
         return dict.fromkeys(self.repaired) | {it.report.key: it.entry for it in self.alarms}
 
 
-@dataclass(slots=True)
-class _Incident:
-    """The times of one warning, in monotonic milliseconds."""
-
-    since_ms: int
-    seen_ms: int
-    """When the warning was last reported, or its end could not be verified."""
-    began_ms: int
-    """When its fault began, which may be long before the warning."""
-    began_alone: bool = False
-    has_lasted: bool = False
-    episodes: int = 0
-
-
 class Incidents:
     """The warnings of the last day, by key."""
 
     def __init__(self, shared: NodeContext, board: Board[WarningReport]) -> None:
         self._shared = shared
         self._board = board
-        self._known: dict[str, _Incident] = {}
+        self._known: dict[str, Incident] = {}
         self._quiet: set[str] = set()
         """The keys of this node's warnings that are only displayed, and are not sent."""
         self.active: dict[str, WarningReport] = {}
         """The warnings that notify and that a running node reports, the worst first."""
 
-    def update(self, warnings: Sequence[NodeWarning], now: Now) -> None:
-        """Publish this node's warnings, and read those of all nodes."""
-        ages_ms = self._publish(warnings, now)
-        reports = [it.state for it in self._board.read()]
+    def update(self, warnings: Sequence[NodeWarning], now: Now, *, is_starting: bool) -> None:
+        """Publish this node's warnings, and read those of all nodes. ``is_starting``: the power has
+        just returned, so any part may still be starting."""
+        own = self._own_reports(warnings)
+        reports = [report for report, _ in own.values()]
+        if self._shared.replica.state.metadata.devices.recipients:
+            self._board.replace(reports, now)
+            reports = [it.state for it in self._board.read()]
         self.active = {}
         for report in sorted(reports, key=lambda it: RANKS.get(it.code, len(RANKS))):
-            if report.sentence and (report.code or report.key not in self._quiet):
+            if report.sentence:
                 self.active.setdefault(report.key, report)
-        for key, incident in list(self._known.items()):
-            if now.mono_ms - incident.seen_ms >= FLAPPING_MS:
-                incident.episodes = 0
-            if now.mono_ms - incident.seen_ms > DAY_MS:
-                del self._known[key]
-        for key in self.active:
-            self._time(key, ages_ms.get(key, 0), now.mono_ms)
+        now_ms = now.mono_ms
+        self._known = {key: it for key, it in self._known.items() if now_ms - it.seen_ms <= DAY_MS}
+        for key, report in self.active.items():
+            is_alone = not self._shared.peers_in_lot()
+            incident = self._known.setdefault(key, Incident(now_ms, now_ms, now_ms, is_alone))
+            age_ms = 0
+            if key in own:  # All nodes derive the warnings about devices.
+                _, warning = own[key]
+                age_ms = warning.age_ms
+                incident.delay_ms = RESTART_MS if warning.may_be_restart else LASTED_MS
+            if report.code == WarningKind.OPENINGS_FAILED.code:
+                incident.delay_ms = 0  # The drivers have already waited.
+            elif is_starting and not report.is_critical:
+                incident.delay_ms = RESTART_MS
+            incident.note_active(age_ms, now_ms, is_alone=is_alone)
 
-    def _publish(self, warnings: Sequence[NodeWarning], now: Now) -> dict[str, int]:
-        """Share those of this node's warnings that notify. Returns their `NodeWarning.age_ms`, by
-        key."""
+    def _own_reports(
+        self, warnings: Sequence[NodeWarning]
+    ) -> dict[str, tuple[WarningReport, NodeWarning]]:
+        """Those of this node's warnings that notify, by key."""
         shared = self._shared
-        reports = []
-        ages_ms = {}
+        own: dict[str, tuple[WarningReport, NodeWarning]] = {}
         self._quiet.clear()
         # A warning that is not derived from the shared state is about this machine alone.
         own_kinds = {*shared.warnings, *_DERIVED_FOR_ONE_NODE} - {WarningKind.NOTIFICATION_FAILED}
@@ -128,57 +128,61 @@ class Incidents:
             report = WarningReport.of(warning, machine)
             if warning.is_minor or not warning.kind.notifies:
                 self._quiet.add(report.key)
-            elif report.key not in ages_ms:
-                reports.append(report)
-                ages_ms[report.key] = warning.age_ms
-        self._board.replace(reports, now)
-        return ages_ms
+            else:
+                own.setdefault(report.key, (report, warning))
+        return own
 
-    def _time(self, key: str, age_ms: int, now_ms: int) -> None:
-        """Update the times of an active warning. To a node that is cut off, every device seems
-        dead. So if a warning began while this node was alone, the wait before its notification
-        restarts when a member is back."""
-        is_alone = not self._shared.peers_in_lot()
-        incident = self._known.get(key)
-        if incident is None or now_ms - incident.seen_ms >= QUIET_MS:
-            episodes = incident.episodes if incident else 0
-            incident = _Incident(now_ms, now_ms, now_ms, is_alone, episodes=episodes)
-            self._known[key] = incident
-        if incident.began_alone and not is_alone:
-            incident.since_ms, incident.began_alone = now_ms, False
-        if not incident.has_lasted and now_ms - incident.since_ms >= LASTED_MS:
-            incident.has_lasted = True
-            incident.episodes += 1
-        incident.seen_ms = now_ms
-        incident.began_ms = min(incident.began_ms, now_ms - age_ms)
+    def has_lasted(self, key: str) -> bool:
+        """Whether this warning is active, and at least `LASTED_MS` old."""
+        return key in self.active and self._known[key].lasted_ms >= LASTED_MS
 
-    def has_lasted(self, key: str, now: Now) -> bool:
+    def is_due(self, key: str) -> bool:
         """Whether this warning is active, and old enough for a message."""
-        return key in self.active and now.mono_ms - self._known[key].since_ms >= LASTED_MS
+        return key in self.active and self._known[key].is_due
+
+    def deferred(self, warnings: Sequence[NodeWarning]) -> tuple[NodeWarning, ...]:
+        """Those of these warnings that should call nobody by themselves now: a device may still be
+        restarting, or a lane that is down reports the same fault."""
+        lanes = [it for it in warnings if it.kind is WarningKind.LANE_DOWN]
+        remedies = {it.remedy for it in lanes}
+        return tuple(
+            it
+            for it in warnings
+            if (it.may_be_restart and not self.is_due(WarningReport.of(it).key))
+            or (it.remedy in remedies and it not in lanes)
+        )
 
     def news(
-        self, ledger: Mapping[str, LedgerEntry], omitted: str, settled: Collection[str], now: Now
+        self,
+        ledger: Mapping[str, LedgerEntry],
+        omitted: Collection[str],
+        settled: Collection[str],
+        now: Now,
     ) -> News:
         """Compare the active warnings with what a recipient has been told (``ledger``), and return
-        what must be sent. ``omitted``: the key of a warning that this recipient does not get.
+        what must be sent. ``omitted``: the keys of the warnings that this recipient does not get.
         ``settled``: the nodes that have finished their checks."""
         news = News()
         time_ms = self._shared.clock.cluster_time_ms(now)
         is_any_due = False
+        # A younger critical warning joins the message, which would mislead without it. So does its
+        # cause, which has the same remedy.
+        critical_remedies = {
+            it.remedy
+            for key, it in self.active.items()
+            if it.is_critical and self._known[key].lasted_ms >= QUIET_MS
+        }
         for key, report in self.active.items():
             incident = self._known[key]
             before = ledger.get(key)
             began_ms = max(0, time_ms - (now.mono_ms - incident.began_ms))
             entry = LedgerEntry(report.code, report.witnesses, began_ms, time_ms, report.all_clear)
-            lasted_ms = now.mono_ms - incident.since_ms
-            keeps_returning = incident.episodes >= FLAPS
             if before is None:
-                is_due = self.has_lasted(key, now) and key != omitted
-                is_any_due |= is_due
-                # A younger critical warning joins the message, which would mislead without it.
-                if is_due or (report.is_critical and lasted_ms >= QUIET_MS):
-                    news.alarms.append(Alarm(report, entry, False, keeps_returning))
-            elif report.code and not before.code:
+                joins = self.has_lasted(key) or report.remedy in critical_remedies
+                if key not in omitted and (incident.is_due or joins):
+                    is_any_due |= incident.is_due
+                    news.alarms.append(Alarm(report, entry, False, incident.is_flapping))
+            elif not before.code:
                 news.corrections[key] = entry
             elif report.is_critical and abs(time_ms - before.sent_ms) >= REMINDER_MS:
                 is_any_due = True
@@ -198,9 +202,10 @@ class Incidents:
         own = shared.settings.name
         running = {own, *shared.heard_by_others, *(it.name for it in shared.peers_in_lot())}
         members = {witness_tag(it): it for it in (*running, *shared.absent_nodes().values())}
+        known_tags = {*members, witness_tag(NEW_VERSION)}
         codes = {it.code for it in self.active.values()}
         for key, entry in sorted(gone.items(), key=lambda it: RANKS.get(it[1].code, len(RANKS))):
-            incident = self._known.setdefault(key, _Incident(now_ms, now_ms, now_ms))
+            incident = self._known.setdefault(key, Incident(now_ms, now_ms, now_ms, is_due=True))
             witnesses = {members[it] for it in entry.witnesses if it in members}
             able = running if entry.code == WarningKind.MEMBER_MISSING.code else settled
             is_hidden = (
@@ -210,10 +215,9 @@ class Incidents:
             )
             if is_hidden or own not in settled or not witnesses.issubset(able):
                 incident.seen_ms = now_ms
-            quiet_ms = FLAPPING_MS if incident.episodes >= FLAPS else QUIET_MS
-            if now_ms - incident.seen_ms < quiet_ms:
+            if not incident.has_ended(now_ms):
                 continue
-            if entry.code and members.keys() >= set(entry.witnesses):
+            if entry.code in KINDS and known_tags >= set(entry.witnesses):
                 news.repaired[key] = entry
             else:
                 news.corrections[key] = None

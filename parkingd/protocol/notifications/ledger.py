@@ -12,14 +12,13 @@ from parkingd.core.lot.devices import Recipient
 from parkingd.protocol.context.alarm_registers import AlarmRegisters, tag
 
 _ENTRY: Final = re.compile(r"([A-Z2-7,]*);(\w*);([0-9]{1,11});([0-9]{1,11}) (.*)")
-"""Version 0.4.0 reads the witnesses from the first word, and the text from the rest."""
 
 
 class LedgerEntry(NamedTuple):
     """What a recipient was told of one warning. Times are cluster time."""
 
     code: str
-    """Empty if a node of version 0.4.0 has raised or sent the warning."""
+    """Empty in an entry that version 0.4.0 has stored."""
     witnesses: tuple[str, ...] = ()
     """The nodes that can verify the end of the warning, each as a `warning_reports.witness_tag`."""
     began_ms: int = 0

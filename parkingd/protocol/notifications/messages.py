@@ -31,6 +31,7 @@ REACHED_AGAIN: Final = Message(
 
 _MONTHS: Final = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
 _LANES_WORK: Final = "Cars still get through, as far as parkingd can see."
+_LANES_WORK_AGAIN: Final = "Cars get through again, as far as parkingd can see."
 _KEEPS_RETURNING: Final = "This keeps returning, so its end is reported after a quiet hour."
 
 
@@ -62,6 +63,21 @@ def about_warnings(
     worst = news.alarms[0]
     headline = f"reminder: {worst.report.sentence}" if worst.is_reminder else worst.report.sentence
     return Message("warning", _title(headline, len(groups)), tuple(paragraphs))
+
+
+def about_power_cut(
+    nodes: Sequence[str], started_ms: int, zone: str, news: Message | None, *, lanes_work: bool
+) -> Message:
+    """The message about a power cut. ``started_ms``: the cluster time of the start. ``news``: the
+    message about the warnings, which becomes a part of this one."""
+    cut = (
+        f"parkingd has started again on {', '.join(nodes)} at {_local_time(started_ms, zone)}.",
+        "It had stopped without a shutdown, so this was probably a power cut.",
+    )
+    if news is not None:
+        return Message(news.tone, f"{news.title} (after a power cut)", (cut, *news.paragraphs))
+    paragraphs = (cut, (_LANES_WORK_AGAIN,)) if lanes_work else (cut,)
+    return Message("info", "started again after a power cut", paragraphs)
 
 
 def _may_stop_cars(alarm: Alarm) -> bool:

@@ -37,9 +37,11 @@ from parkingd.protocol.notifications.board import (
     Board,
 )
 from parkingd.protocol.notifications.channel import INTERVAL_MS, Channel, Delivery
-from parkingd.protocol.notifications.incidents import QUIET_MS, Incidents, News
+from parkingd.protocol.notifications.incidents import Incidents, News
 from parkingd.protocol.notifications.ledger import Ledger, LedgerEntry
 from parkingd.protocol.notifications.messages import Message
+from parkingd.protocol.notifications.power_cut import PowerCut
+from parkingd.protocol.notifications.timing import LASTED_MS, QUIET_MS, RESTART_MS
 from parkingd.protocol.notifications.warning_reports import WarningReport
 from parkingd.protocol.wire.layout import shortened
 
@@ -57,6 +59,7 @@ ARRIVAL_MS_MAX: Final = 3_600_000
 _PERMANENT, _TEMPORARY, _PARTIAL = "permanent", "temporary", "partial"
 """The open faults of a channel."""
 _KINDS: Final = (WarningKind.NOTIFICATION_FAILED, WarningKind.NOTIFICATION_PARTIAL)
+_LANE_FAULTS: Final = (WarningKind.LANE_DOWN.code, WarningKind.OPENINGS_FAILED.code)
 
 
 class _Order(NamedTuple):
@@ -65,6 +68,7 @@ class _Order(NamedTuple):
     entries: Mapping[str, LedgerEntry | None] = {}
     """The changes of the ledger after the delivery."""
     arrivals_ms: int = 0
+    has_power_cut: bool = False
 
 
 class Notifier:
@@ -87,6 +91,8 @@ class Notifier:
         self._deliveries = Board(exchange, Delivery, DELIVERY_SLOTS)
         self._ledger = Ledger(faults.registers)
         self._incidents = Incidents(shared, Board(exchange, WarningReport, WARNING_SLOTS))
+        self._power_cut = PowerCut(shared)
+        self.deferred = self._incidents.deferred
         self.arrivals = Arrivals(shared, Board(exchange, Arrival, ARRIVAL_SLOTS))
         self._channels: dict[Recipient, Channel] = {}
         self._orders: dict[int, _Order] = {}
@@ -102,16 +108,31 @@ class Notifier:
                 del self._tests[number]
                 shared.outbox.reply(handle, CANCELLED)
         if not (self._channels or shared.replica.state.metadata.devices.recipients):
+            self._incidents.update(site.warnings, now, is_starting=False)  # For the metrics.
             return
+        self._power_cut.mark_running()
         is_critical = any(it.kind.severity is Severity.CRITICAL for it in site.warnings)
         is_impaired = is_critical or not self._is_ready()
         is_settled = now.mono_ms - self._started_ms >= SETTLED_MS
         for it in self._channels.values():
             it.report = it.report._replace(is_settled=is_settled, is_impaired=is_impaired)
         self._exchange_reports(now)
-        self._incidents.update(site.warnings, now)
+        self._incidents.update(site.warnings, now, is_starting=self._follow_power_cut(now))
         for channel in self._channels.values():
             self._serve(channel, site, now)
+
+    def _follow_power_cut(self, now: Now) -> bool:
+        """Withdraw the reports of an interruption that needs no message. Returns whether a message
+        about a power cut is still to be sent."""
+        uptime_ms = now.mono_ms - self._started_ms
+        for channel in self._channels.values():
+            if self._power_cut.is_unreported(channel):
+                is_over = uptime_ms >= LASTED_MS and self._power_cut.is_routine(now)
+            else:
+                is_over = len(channel.reports) > 1 or uptime_ms >= RESTART_MS
+            if is_over:
+                self._power_cut.recipients.discard(channel.recipient)
+        return any(map(self._power_cut.is_unreported, self._channels.values()))
 
     def _exchange_reports(self, now: Now) -> None:
         time_ms = self._shared.clock.cluster_time_ms(now)
@@ -121,6 +142,9 @@ class Notifier:
             or Channel(it, Delivery(tag(it.secret, 13), time_ms), now.mono_ms + GRACE_MS)
             for it in self._shared.replica.state.metadata.devices.recipients
         }
+        for recipient, channel in self._channels.items():
+            was_interrupted = recipient in self._power_cut.recipients
+            channel.report = channel.report._replace(was_interrupted=was_interrupted)
         self._deliveries.replace([it.report for it in self._channels.values()], now)
         reports = self._deliveries.read()
         for channel in self._channels.values():
@@ -145,6 +169,9 @@ class Notifier:
         if latest.attempted_ms < channel.judged_ms <= time_ms:
             return
         channel.judged_ms = latest.attempted_ms
+        if latest.is_dropped:
+            self._faults.close(channel.subject)
+            return
         if latest.failed_ms:
             fault = _PERMANENT if latest.is_permanent else _TEMPORARY
             self._faults.open(channel.subject, fault, latest.failed_ms)
@@ -161,7 +188,11 @@ class Notifier:
     def _warnings(self) -> Iterator[NodeWarning]:
         for channel in self._channels.values():
             if self._is_failing(channel):
-                yield WarningKind.NOTIFICATION_FAILED.of(name=channel.recipient.name)
+                is_temporary = self._faults.get(channel.subject) == _TEMPORARY
+                yield WarningKind.NOTIFICATION_FAILED.of(name=channel.recipient.name)._replace(
+                    may_be_restart=is_temporary,
+                    is_minor=is_temporary and channel.is_heartbeat,  # The monitor reports that.
+                )
             elif self._faults.get(channel.subject):
                 yield WarningKind.NOTIFICATION_PARTIAL.of(name=channel.recipient.name)
 
@@ -169,10 +200,13 @@ class Notifier:
         shared = self._shared
         news = self._news(channel, site, now)
         has_news = not channel.refused.issuperset(news.entries)
+        has_news |= self._is_power_cut_due(channel, site, now)
         if has_news:
             if now.mono_ms - channel.news_ms > QUIET_MS:
                 channel.gathered_ms = now.mono_ms + GATHER_MS
             channel.news_ms = now.mono_ms
+        elif channel.may_drop and now.mono_ms - channel.news_ms > QUIET_MS:
+            self._drop_failure(channel, now)
         if channel.sender != shared.settings.name:
             channel.next_ms = max(channel.next_ms, now.mono_ms + 2 * REPORTED_MS)
         due_ms = max(channel.next_ms, (shared.resumed_ms or 0) + GRACE_MS)
@@ -184,15 +218,63 @@ class Notifier:
             if self._do_lanes_work(channel, site) and self._can_warn():
                 self._send(_Order(channel, messages.PING))
         elif has_news and now.mono_ms >= channel.gathered_ms:
-            critical = [it for it in self._incidents.active.values() if it.is_critical]
-            zone = shared.replica.state.metadata.time_zone
-            lanes_work = self._do_lanes_work(channel, site)
-            message = messages.about_warnings(news, critical, zone, lanes_work=lanes_work)
-            self._send(_Order(channel, message, news.entries))
+            self._send(self._news_order(channel, news, site, now))
         elif order := self._arrivals_order(channel, now):
             self._send(order)
-        elif not has_news and self._needs_retry(channel, now):
+        elif not has_news and self._needs_retry(channel):
             self._send(_Order(channel, messages.REACHED_AGAIN))
+
+    def _news_order(self, channel: Channel, news: News, site: Assessment, now: Now) -> _Order:
+        zone = self._shared.replica.state.metadata.time_zone
+        lanes_work = self._do_lanes_work(channel, site)
+        message = None
+        if news.entries:
+            critical = [it for it in self._incidents.active.values() if it.is_critical]
+            message = messages.about_warnings(news, critical, zone, lanes_work=lanes_work)
+            if not self._power_cut.is_unreported(channel):
+                return _Order(channel, message, news.entries)
+        started_ms = self._shared.clock.cluster_time_ms(now) - (now.mono_ms - self._started_ms)
+        nodes = sorted(channel.reports)
+        message = messages.about_power_cut(nodes, started_ms, zone, message, lanes_work=lanes_work)
+        return _Order(channel, message, news.entries, has_power_cut=True)
+
+    def _is_power_cut_due(self, channel: Channel, site: Assessment, now: Now) -> bool:
+        """Whether to report a power cut although no warning is due. The message waits until all
+        parts are back, or have had their time."""
+        uptime_ms = now.mono_ms - self._started_ms
+        if uptime_ms < LASTED_MS or not self._power_cut.is_unreported(channel):
+            return False
+        is_all_back = not (site.is_checking or self._has_untold_warning(channel))
+        return is_all_back or uptime_ms >= RESTART_MS + LASTED_MS
+
+    def _drop_failure(self, channel: Channel, now: Now) -> None:
+        """Forget the failed delivery of a fault that is over, unless the recipient has failed for
+        longer than a router needs to restart. A retry would wake somebody for nothing."""
+        channel.may_drop = False
+        failed_ms = self._faults.seen_ms(channel.subject)
+        if self._shared.clock.cluster_time_ms(now) - failed_ms < RESTART_MS:
+            channel.report = channel.report._replace(is_dropped=True)
+            channel.retry_now(now.mono_ms)
+            self._exchange_reports(now)
+
+    def _omitted_keys(self, channel: Channel) -> set[str]:
+        """The warnings that this recipient does not get: that it fails itself. The failure of
+        another recipient may have had the same cause, so it is reported only if it has recurred
+        since the last attempt at this one, and that attempt has succeeded."""
+        _, own = channel.latest
+        return {
+            _failure_key(it)
+            for it in self._channels.values()
+            if it is channel
+            or (
+                self._faults.get(it.subject) == _TEMPORARY
+                and (self._is_failing(channel) or it.judged_ms < own.attempted_ms)
+            )
+        }
+
+    def _has_untold_warning(self, channel: Channel) -> bool:
+        told = self._ledger.read(channel.recipient)
+        return not self._incidents.active.keys() <= {*self._omitted_keys(channel), *told}
 
     def _news(self, channel: Channel, site: Assessment, now: Now) -> News:
         if not channel.recipient.warnings:
@@ -201,27 +283,26 @@ class Notifier:
         if not site.is_checking:
             settled = [node for node, report in channel.reports.items() if report.is_settled]
         ledger = self._ledger.read(channel.recipient)
-        news = self._incidents.news(ledger, _failure_key(channel), settled, now)
+        news = self._incidents.news(ledger, self._omitted_keys(channel), settled, now)
         channel.refused.intersection_update(news.entries)
         return news
 
-    def _needs_retry(self, channel: Channel, now: Now) -> bool:
+    def _needs_retry(self, channel: Channel) -> bool:
         """Whether to send a message to a failing recipient of warnings although there is no news.
         Only a successful delivery shows that the recipient works again, and lets the heartbeat to
         the outside monitor continue. No such message is needed if a new warning will soon be
         sent."""
-        key = _failure_key(channel)
         return (
             channel.recipient.warnings
             and self._faults.get(channel.subject) == _TEMPORARY
-            and self._incidents.has_lasted(key, now)
-            and self._incidents.active.keys() <= {key, *self._ledger.read(channel.recipient)}
+            and self._incidents.has_lasted(_failure_key(channel))
+            and not (channel.may_drop or self._has_untold_warning(channel))
         )
 
     def _do_lanes_work(self, channel: Channel, site: Assessment) -> bool:
         codes = {it.code for it in self._incidents.active.values()}
         can_serve = any(not it.is_impaired for it in channel.reports.values())
-        return can_serve and not site.is_checking and WarningKind.LANE_DOWN.code not in codes
+        return can_serve and not site.is_checking and codes.isdisjoint(_LANE_FAULTS)
 
     def _can_warn(self) -> bool:
         """Whether a warning could reach somebody. Also true if no recipient has asked for
@@ -265,8 +346,11 @@ class Notifier:
         channel.in_flight -= 1
         is_delivered = result.is_partial or not result.error
         report = channel.report._replace(
-            error=shortened(result.error), is_permanent=result.is_permanent
+            error=shortened(result.error), is_permanent=result.is_permanent, is_dropped=False
         )
+        channel.may_drop = False
+        if order.has_power_cut and (is_delivered or result.is_permanent):
+            self._power_cut.recipients.discard(channel.recipient)
         if order.arrivals_ms and (is_delivered or result.is_permanent):
             report = report._replace(arrivals_ms=order.arrivals_ms)
         if is_delivered:
@@ -281,6 +365,8 @@ class Notifier:
             channel.back_off(now.mono_ms)
             if result.is_permanent:
                 channel.refused.update(order.entries)
+            else:
+                channel.may_drop = bool(order.entries)
         self._exchange_reports(now)
         self._faults.registers.record(now)
         if order.message != messages.PING:

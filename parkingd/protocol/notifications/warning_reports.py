@@ -20,12 +20,11 @@ _MARKED_KEYS: Final = (
     WarningKind.ADDRESS_NO_STANDBY,
     WarningKind.ADDRESS_CONTESTED,
 )
-"""The kinds of warnings whose keys begin with "a", as in the ledgers and reports of version
-0.4.0."""
+"""The kinds of warnings whose keys begin with "a", as in the stored ledgers."""
 
 
 class WarningReport(NamedTuple):
-    """One warning. A report of version 0.4.0 has only the first three fields."""
+    """One warning."""
 
     key: str
     sentence: str

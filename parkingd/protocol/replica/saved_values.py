@@ -60,6 +60,10 @@ META_ABANDONED_ID = "abandoned_id"
 """The last replica id that this node has given up: see `identity.own_id`."""
 META_CLEAN_STOP = "clean_stop"
 """The last dot of a process that has left with a confirmed id: see `identity.own_id`."""
+META_RUNNING = "running"
+"""Empty after a clean stop: see `notifications.power_cut`."""
+META_POWER_CUTS = "power_cuts"
+"""The daily starts after a power cut: see `notifications.power_cut`."""
 META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
 META_UNCONFIRMED = "unconfirmed"
@@ -77,6 +81,8 @@ BATCH_STARTING_KEYS = (
     META_AWAITS_SHARE,
     META_EXIT_QUEUE,
     META_CLEAN_STOP,
+    META_RUNNING,
+    META_POWER_CUTS,
 )
 OPAQUE_KEYS = (
     *BATCH_STARTING_KEYS,

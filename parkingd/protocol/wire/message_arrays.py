@@ -96,7 +96,7 @@ QUALITY: Final = layout(
     reads_well=BOOLEAN,
 )
 CAMERA_PLACE: Final = layout(
-    CameraPlace, 4, gate=SEQ, admits=BOOLEAN, lets_out=BOOLEAN, uses_broker=BOOLEAN
+    CameraPlace, 4, gate=SEQ, admits=BOOLEAN, lets_out=BOOLEAN, uses_broker=BOOLEAN, reader=CODE
 )
 DEVICE_STATE: Final = layout(
     messages.DeviceState, 3,

@@ -165,8 +165,8 @@ class Relay:
         assert machine.node is not None
         cluster, served = self._cluster, []
         if isinstance(order, Pulse):
-            duties = machine.node._lanes.pulses._barriers[order.gate].serving
-            served = [duty.request for duty in duties or ()]
+            duties = machine.node._lanes.pulses._barriers[order.gate].in_flight[order.number].duties
+            served = [duty.request for duty in duties]
             if order.length_ms == HOLD_MS and not _is_open(machine):
                 raise Violation("P12", f"{machine.name} holds a gate that is not open")
             if order.length_ms != HOLD_MS and not served:

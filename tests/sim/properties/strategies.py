@@ -382,7 +382,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             up_to(3, every_field(msg.Ignored, names, numbers, walls)),
             every_field(msg.Quality, *[numbers] * 4, names, st.booleans()),
             *(st.booleans(), texts, st.booleans(), texts, numbers, walls),
-            every_field(CameraPlace, numbers, *[st.booleans()] * 3),
+            every_field(CameraPlace, numbers, *[st.booleans()] * 3, st.sampled_from(["", "tag"])),
         ),
         *(walls, nonces),
     ),

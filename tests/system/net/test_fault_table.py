@@ -1,6 +1,6 @@
 """What a site of two real machines says about each single fault, compared with what cars meet.
 
-A row takes about ten minutes, because messages and heartbeats keep their real times. It mostly
+A row takes 10 to 15 minutes, because messages and heartbeats keep their real times. It mostly
 waits, so ``.ci/search faults`` plays all rows at once. ``-rP`` shows the statuses and the mails.
 That needs two idle cores, or deliveries exceed their time limit.
 """
@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 import pytest
 
+from parkingd.protocol.notifications.timing import RESTART_MS
 from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import NetLab, last
 from tests.system.net.two_machines import HOLDER, NAMES, STANDBY, TITLE, Site, holds_within
@@ -140,11 +141,12 @@ def check_alarm(site: Site, row: Row) -> None:
         assert "yes" not in states(site, "failover")
     if row.warning is None:
         until_healthy(site)
-        assert site.mails() == []
+        assert all("after a power cut" in it["title"] for it in site.mails())
         return
     assert row.warning in codes(site)
     assert "camera_refused" not in codes(site)
-    mails = until(site.mails, "a mail comes", pause_s_max=1)
+    assert holds_within(RESTART_MS / 1000, site.mails)
+    mails = site.mails()
     assert all(it["title"].startswith(TITLE) for it in mails)
     assert any("No car gets through" in it["title"] for it in mails) != row.opens
     assert not any("resolved" in it["message"].lower() for it in mails)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from pathlib import Path
 
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
@@ -39,6 +40,25 @@ def test_barrier_and_signs_outlive_the_owner_of_their_gate(
         assert survivor.read("exit", "AB123", 1)["barrier"] == "opened"
         until(lambda: relay.registers[7] == 1 and not relay.is_on(2), "the signs show the space")
     assert [(it.number, it.value) for it in received if it.kind == "waveshare"] == [(0, 1_000)] * 2
+
+
+def test_a_relay_that_responds_late_gets_one_command_from_each_node(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    class SlowRelay(StandInRelay):
+        def execute(self, *command) -> None:
+            super().execute(*command)
+            time.sleep(2)
+
+    received: list[Received] = []
+    gary, joe = cluster.start_all("gary", "joe")
+    with SlowRelay("127.0.0.1", 0, received.append) as relay:
+        (tmp_path / "devices.toml").write_text(DEVICES.format(port=relay.port).split("signs")[0])
+        gary.read("devices", "apply", str(tmp_path / "devices.toml"))
+        for node in (gary, joe):
+            until(lambda it=node: it.ctl("devices", "test", 1).status == 0, "the relay is known")
+        assert gary.read("exit", "AB123", 1)["barrier"] == "opened"
+        assert len(received) in (1, 2)
 
 
 def test_a_command_opens_for_a_car_that_another_node_admits(

@@ -15,7 +15,7 @@ from parkingd.protocol.cluster.gates.serving import Gates
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.past_exchange.push import Push
-from parkingd.protocol.replica.saved_values import META_CLEAN_STOP, pack_dot
+from parkingd.protocol.replica.saved_values import META_CLEAN_STOP, META_RUNNING, pack_dot
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.messages import Goodbye
@@ -103,6 +103,7 @@ class Leaving:
         shared.journal.summarize_denials(now, is_final=True)
         self._say_goodbye()
         replica = shared.replica
+        replica.saved_values[META_RUNNING] = b""
         if self._is_id_confirmed:
             replica.saved_values[META_CLEAN_STOP] = pack_dot((replica.id, replica.own_seq))
         for handle in self._handles:

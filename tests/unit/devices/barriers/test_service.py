@@ -15,7 +15,7 @@ from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import CheckBarrier, Pulse
 from parkingd.protocol.api.facts import BarrierAnswered, Fact
-from tests.support.polling import until_async
+from tests.support.polling import TIMEOUT_S, until_async
 from tests.unit.devices.barriers.scripted_device import ScriptedDevice, relay_at, soon
 
 
@@ -51,6 +51,27 @@ def test_a_pulse_waits_neither_for_a_read_nor_for_another_device(
     ):
         asyncio.run(run(lanes((hanging.port, "shelly"), (relay.port, "waveshare"))))
     assert [(it.kind, it.number, it.value) for it in pulses] == [("waveshare", 0, 700)]
+
+
+def test_a_pulse_does_not_wait_for_the_response_to_the_last_one(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    both_written = threading.Barrier(2, timeout=TIMEOUT_S)
+    facts: list[Fact] = []
+
+    def write(*_: object) -> None:
+        both_written.wait()
+
+    async def run() -> None:
+        service, devices = BarrierService((), facts.append), lanes((1, "waveshare"))
+        for number in (1, 2):
+            service.submit(Pulse(1, number, 1_000, soon()), devices)
+        await until_async(lambda: len(facts) == 2)
+        service.close()
+
+    monkeypatch.setattr("parkingd.devices.barriers.drivers._Waveshare.write", write)
+    asyncio.run(run())
+    assert set(facts) == {BarrierAnswered(1), BarrierAnswered(2)}
 
 
 def test_a_command_replaces_the_replicated_barrier_and_a_missing_one_is_reported() -> None:

@@ -7,16 +7,19 @@ The model never reads a warning, so a car meets only what is really broken.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.protocol.api import facts
 from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import SetRule
+from parkingd.protocol.api.commands import Leave, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault, Cause
 from parkingd.protocol.api.effects import Notify, Pulse
 from parkingd.protocol.api.facts import ApiPort, Content
 from parkingd.protocol.api.notify_commands import AddRecipient
 from tests.support.scripted import Box, Stage
+from tests.support.watching import status
 from tests.unit.protocol.devices.settings import apply
 
 SHARED, CAMERA_HOST = "10.0.0.100", "10.0.0.31"
@@ -39,6 +42,7 @@ class CarPark:
         self.faults: set[str] = set()
         self.holders: set[str] = set()
         self.has_heartbeats = True
+        self.is_one_machine = False
         self.mails: list[Notify] = []
         self.mail_attempts = self.pings = self.pulses = 0
         self._second = 0
@@ -71,6 +75,15 @@ class CarPark:
         """The bodies of all mails."""
         return "\n".join(line for mail in self.mails for lines in mail.paragraphs for line in lines)
 
+    @property
+    def titles(self) -> list[str]:
+        return [it.title for it in self.mails]
+
+    @property
+    def codes(self) -> set[str]:
+        """The warnings that the connected nodes show."""
+        return {code for box in self.connected for code in status(box).warning_codes}
+
     def do(self, verb: str, **args):
         box = self.connected[0]
         return box.answer(box.submit(parse_command(verb, args)))
@@ -102,11 +115,27 @@ class CarPark:
         box.observe(facts.DevicesConfigured(CAMERA, self.cameras))
 
     def restart(self, *boxes: Box) -> None:
+        """Stop these nodes cleanly, and start them. The holder is the first to return."""
+        for box in boxes:
+            box.submit(Leave())
+        while any(it.runs for it in boxes):
+            self.stage.pass_ms(100)
+        for box in boxes:
+            box.persist()
+            self.start(box)
+
+    def cut_power(self, *boxes: Box) -> None:
         """Cut the power of these machines for a moment. The holder is the first to return."""
         for box in boxes:
             box.stop()
         for box in boxes:
+            box.settings = replace(box.settings, boot=f"{box.name} {box.process}")
             self.start(box)
+
+    def leap(self, seconds: int) -> None:
+        """Skip all but the last two minutes of this time."""
+        self.stage.mono_ms += (seconds - 120) * 1_000
+        self.wait(120)
 
     def car(self, plate: str = "", gate: int = 1, verb: str = "enter") -> bool:
         """Send a car, and return whether the arm has opened for it."""
@@ -151,9 +180,10 @@ class CarPark:
         if has_address and not self._lacks("keepalived", box):
             box.observe(facts.KeepalivedAsked(SHARED, "" if box.node.can_record else "no disk"))
         holds, has_link = box.name in self.holders, has_address and box in self.connected
-        hosts, api = (box.address.host,), ApiPort(9745, has_tls=False)
+        machine = self.boxes[A] if self.is_one_machine else box
+        hosts, api = (machine.address.host,), ApiPort(9745, has_tls=False)
         box.observe(facts.MachineChecked(hosts, box.node.is_ready(), holds, has_link, api))
-        if self.route == "broker":
+        if box.node.state.metadata.devices.mqtt:
             fault = None if self._reaches(box, "broker") else BarrierFault.UNREACHABLE
             if "broker rights" in self.faults:
                 fault = BarrierFault.REJECTED
@@ -171,7 +201,7 @@ class CarPark:
 
     def _post(self, camera: str, content: Content) -> list[Box]:
         """Returns the nodes that accept the message."""
-        if "camera" in self.faults:
+        if "camera" in self.faults or f"camera {camera}" in self.faults:
             return []
         hosts = [it.address.host for it in self.boxes.values()]
         if "camera URL" in self.faults:
@@ -195,7 +225,7 @@ class CarPark:
 
     def _switch(self, box: Box, order) -> facts.BarrierAnswered:
         fault = None
-        if not self._reaches(box, "relay"):
+        if not self._reaches(box, "relay") or f"relay {order.gate}" in self.faults:
             fault = BarrierFault.UNREACHABLE
         elif "relay password" in self.faults:
             fault = BarrierFault.UNAUTHORIZED
@@ -206,7 +236,7 @@ class CarPark:
         return facts.BarrierAnswered(order.number, fault)
 
     def _send(self, box: Box, order: Notify) -> facts.Notified:
-        if box not in self.connected:
+        if not self._reaches(box, "internet"):
             return facts.Notified(order.number, "no route")
         if order.secret == "passwords.monitor":
             self.pings += 1

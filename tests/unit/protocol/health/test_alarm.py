@@ -14,27 +14,12 @@ from parkingd.protocol.api.commands import Leave, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured, StorageSlow
 from parkingd.protocol.api.notify_commands import CheckRecipient
-from tests.support.watching import status
 from tests.unit.protocol.devices.settings import apply
 from tests.unit.protocol.health.car_park import CAMERA_HOST, A, B, CarPark
 
 pytestmark = pytest.mark.slow
 
 HOUR_S = 3_600
-
-
-def codes(park: CarPark) -> set[str]:
-    return {code for box in park.connected for code in status(box).warning_codes}
-
-
-def titles(park: CarPark) -> list[str]:
-    return [it.title for it in park.mails]
-
-
-def leap(park: CarPark, seconds: int) -> None:
-    """Skip all but the last two minutes of this time."""
-    park.stage.mono_ms += (seconds - 120) * 1_000
-    park.wait(120)
 
 
 def test_a_healthy_week_sends_nothing() -> None:
@@ -51,7 +36,7 @@ def test_a_healthy_week_sends_nothing() -> None:
         park.running[0].observe(
             DeviceContact(CAMERA, "gate-1", CAMERA_HOST, None, Cause.BAD_REQUEST)
         )
-        leap(park, 4 * HOUR_S)
+        park.leap(4 * HOUR_S)
         park.running[day % 2].observe(StorageSlow(0))
         for box in park.running if day == 3 else ():  # An upgrade stops one node after the other.
             box.submit(Leave())
@@ -60,10 +45,10 @@ def test_a_healthy_week_sends_nothing() -> None:
             park.start(box)
             park.wait(20)
         assert all(park.car(read(it), 2, "exit") for it in plates)
-        leap(park, 10 * HOUR_S)
+        park.leap(10 * HOUR_S)
         park.do("set_mode", gate=1, mode="closed", reason="night")
-        leap(park, 10 * HOUR_S)
-        assert "gate_closed" in codes(park)
+        park.leap(10 * HOUR_S)
+        assert "gate_closed" in park.codes
         assert park.pings >= pings + 5
     assert park.text == ""
 
@@ -103,18 +88,18 @@ def test_only_a_critical_warning_is_repeated_each_day_also_across_a_restart() ->
     first, before = park.mails[0], len(park.mails)
     park.restart(*park.running)
     for hours, reminders in ((23, 0), (2, 1), (20, 1), (5, 2)):
-        leap(park, hours * HOUR_S)
+        park.leap(hours * HOUR_S)
         assert len(park.mails) == before + reminders
-    assert titles(park)[-1] == "reminder: No car gets through gate 1: its barrier does not open"
+    assert park.titles[-1] == "reminder: No car gets through gate 1: its barrier does not open"
     assert park.mails[-1].paragraphs[0][-2:] == first.paragraphs[0][-2:]
 
 
-def test_a_camera_that_does_not_return_from_a_power_cut_is_missed() -> None:
+def test_a_camera_that_dies_while_all_nodes_are_stopped_is_missed() -> None:
     park = CarPark()
     park.fail("camera")
     park.restart(*park.running)
-    park.wait(120)
-    assert titles(park) == ["No car gets through gate 1: no plate arrives from its camera"]
+    park.wait(320)
+    assert park.titles == ["No car gets through gate 1: no plate arrives from its camera"]
 
 
 def test_a_camera_that_goes_on_without_heartbeats_is_no_longer_missed() -> None:
@@ -126,7 +111,7 @@ def test_a_camera_that_goes_on_without_heartbeats_is_no_longer_missed() -> None:
         assert park.car()
     park.restart(*park.running)
     park.wait(120)
-    assert codes(park) == set()
+    assert park.codes == set()
 
 
 def test_neither_a_quiet_night_nor_a_restart_ends_a_refusal() -> None:
@@ -138,20 +123,20 @@ def test_neither_a_quiet_night_nor_a_restart_ends_a_refusal() -> None:
     park.fail("camera token")
     assert not park.car()
     park.wait(80)
-    leap(park, 2 * HOUR_S)
+    park.leap(2 * HOUR_S)
     park.restart(*park.running)
     park.wait(120)
-    assert (codes(park), len(park.mails)) == ({"lane_down", "camera_refused"}, 1)
+    assert (park.codes, len(park.mails)) == ({"lane_down", "camera_refused"}, 1)
     park.repair()
     assert park.car()
     park.wait(40)
-    assert titles(park)[1:] == ["resolved: gate 1 works again"]
+    assert park.titles[1:] == ["resolved: gate 1 works again"]
 
 
 def test_a_mistyped_test_from_another_computer_stops_no_lane() -> None:
     park = CarPark()
     park.boxes[B].observe(DeviceContact(CAMERA, "gate-1", "10.0.0.77", cause=Cause.WRONG_TOKEN))
-    assert codes(park) == {"camera_refused"}
+    assert park.codes == {"camera_refused"}
 
 
 def test_a_camera_in_the_file_of_one_node_is_a_part_of_its_lane() -> None:
@@ -163,10 +148,10 @@ def test_a_camera_in_the_file_of_one_node_is_a_part_of_its_lane() -> None:
     a.observe(DevicesConfigured(CAMERA, ("north",), {"north": CameraPlace(1, admits=True)}))
     a.observe(DeviceContact(CAMERA, "north", "127.0.0.1", Content.CAR))
     park.wait(30)
-    assert codes(park) == set()
+    assert park.codes == set()
     park.fail(f"power of {A}")
     park.wait(120)
-    assert {"lane_down", "camera_unreachable"} <= codes(park)
+    assert {"lane_down", "camera_unreachable"} <= park.codes
     park.restart(park.boxes[B])
     park.wait(120)
     assert "Resolved" not in park.text
@@ -176,7 +161,7 @@ def test_a_firewall_that_admits_only_the_camera_stops_no_lane() -> None:
     park = CarPark()
     park.fail("probes")
     park.wait(120)
-    assert codes(park) == {"camera_port_blocked"}
+    assert park.codes == {"camera_port_blocked"}
     assert "No car gets" not in park.text
 
 
@@ -191,10 +176,10 @@ def test_a_loose_cable_is_reported_as_one(name: str, outage_s: int) -> None:
         park.wait(30)
     park.restart(*park.running)
     park.wait(150)
-    assert titles(park) == [f"The connection to {name} keeps failing"]
+    assert park.titles == [f"The connection to {name} keeps failing"]
     assert "loose network cable" in park.text
-    leap(park, HOUR_S)
-    assert titles(park)[1:] == [f"resolved: the connection to {name} is stable again"]
+    park.leap(HOUR_S)
+    assert park.titles[1:] == [f"resolved: the connection to {name} is stable again"]
 
 
 def test_a_forgotten_machine_is_no_repair() -> None:
@@ -203,20 +188,20 @@ def test_a_forgotten_machine_is_no_repair() -> None:
     park.wait(100)
     park.do("forget_member", name=A)
     park.wait(150)
-    assert (titles(park), codes(park)) == (["lane-1 is down or cut off"], {"last_machine"})
+    assert (park.titles, park.codes) == (["lane-1 is down or cut off"], {"last_machine"})
     park.boxes[B].submit(SetRule("address", "none", None))
-    assert codes(park) == set()
+    assert park.codes == set()
 
 
 def test_a_restart_gives_a_stopped_machine_no_second_hour() -> None:
     park = CarPark()
     park.do("leave")
     park.wait(120)
-    assert codes(park) == set()
-    leap(park, HOUR_S)
+    assert park.codes == set()
+    park.leap(HOUR_S)
     park.restart(park.boxes[B])
     park.wait(120)
-    assert (titles(park), codes(park)) == (["lane-1 is down or cut off"], {"member_missing"})
+    assert (park.titles, park.codes) == (["lane-1 is down or cut off"], {"member_missing"})
 
 
 def test_a_permanent_refusal_is_tried_again_only_for_other_news_or_a_test() -> None:
@@ -243,10 +228,10 @@ def test_the_heartbeat_waits_for_a_failed_mail_server_also_across_a_restart() ->
     park.wait(5)
     park.restart(*park.running)
     park.wait(130)
-    assert (park.pings, codes(park)) == (pings, {"notification_failed"})
+    assert (park.pings, park.codes) == (pings, {"notification_failed"})
     park.repair()
     park.wait(200)
-    assert (titles(park), park.pings > pings) == (["notifications reach you again"], True)
+    assert (park.titles, park.pings > pings) == (["notifications reach you again"], True)
 
 
 def test_one_closed_mailbox_repeats_nothing_and_stays_on_the_screens() -> None:
@@ -256,14 +241,14 @@ def test_one_closed_mailbox_repeats_nothing_and_stays_on_the_screens() -> None:
     pings = park.pings
     park.wait(300)
     assert (len(park.mails), park.pings > pings) == (1, True)
-    assert "notification_partial" in codes(park)
+    assert "notification_partial" in park.codes
 
 
 def test_a_broker_that_forbids_only_publishing_stops_no_lane() -> None:
     park = CarPark("broker")
     park.fail("broker rights")
     assert park.car()
-    assert codes(park) == {"device_failed"}
+    assert park.codes == {"device_failed"}
 
 
 def test_an_undelivered_warning_is_the_first_message_after_a_restart() -> None:
@@ -273,4 +258,4 @@ def test_an_undelivered_warning_is_the_first_message_after_a_restart() -> None:
     park.faults.remove("mail server")
     park.restart(*park.running)
     park.wait(120)
-    assert titles(park) == ["lane-2 is down or cut off"]
+    assert park.titles == ["lane-2 is down or cut off"]

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
-from parkingd.protocol.notifications import channel
+from parkingd.protocol.notifications import channel, incidents
 from tests.support.checkpoint import Checkpoint
 from tests.support.watching import status
 from tests.unit.protocol.health.car_park import A, B, CarPark
@@ -91,7 +91,7 @@ def assert_fault_is_reported(park: CarPark, row: Row) -> None:
     assert {status(it).failover.state for it in park.connected} == {row.failover}
     assert row.told in park.text
     assert ("stopped sending heartbeats" in park.text) == (row.faults == "camera")
-    assert bool(park.mails) == bool(row.told)
+    assert any(it.tone != "info" for it in park.mails) == bool(row.told)
     assert "Resolved" not in park.text
     assert row.opens != (LANE_DOWN in park.text)
     assert row.opens or "Cars still get through" not in park.text
@@ -116,19 +116,24 @@ def assert_repair_is_reported(park: CarPark, row: Row) -> None:
     assert_alarm_agrees(park, opens=True)
     for shown in map(status, park.running):
         assert (shown.verdict.state, shown.failover.state) == ("ok", "yes")
-    assert {it.tone for it in park.mails[alarms:]} == ({"success"} if row.told else set())
+    tones = {it.tone for it in park.mails[alarms:] if "power cut" not in it.title}
+    assert tones == ({"success"} if row.told else set())
 
 
 @pytest.mark.parametrize("row", TABLE, ids=lambda row: f"{row.route}: {row.faults}")
 def test_the_alarm_agrees_with_the_cars(row: Row, monkeypatch) -> None:
     monkeypatch.setattr(channel, "HEARTBEAT_MS", HEARTBEAT_S * 1_000)
+    monkeypatch.setattr(incidents, "RESTART_MS", 70_000)
     park = CarPark(row.route)
     park.fail(*row.faults.split(", "))
     assert_fault_is_reported(park, row)
     assert_each_loss_is_reported(park, row)
 
     pings = park.pings
-    park.restart(*park.running)
+    if "mail" in row.faults:  # The message about a power cut would reveal this fault.
+        park.restart(*park.running)
+    else:
+        park.cut_power(*park.running)
     assert_fault_is_reported(park, row)
     assert row.opens or park.pings == pings
     assert_each_loss_is_reported(park, row)

@@ -21,7 +21,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.notify_commands import AddRecipient, CheckRecipient
 from parkingd.protocol.api.outcomes import Change, Failure
 from parkingd.protocol.context.alarm_registers import tag
-from parkingd.protocol.notifications import incidents
+from parkingd.protocol.notifications import timing
 from parkingd.protocol.notifications.channel import BURST
 from tests.support.scripted import Stage
 
@@ -163,6 +163,13 @@ def test_what_version_040_has_told_is_not_repeated_and_gets_its_all_clear() -> N
     assert site.within(40) == [DISK_REPAIRED]
 
 
+def test_what_a_later_version_has_told_gets_no_all_clear() -> None:
+    site = Site("a")
+    registers = site.boxes[0].node._open_faults.registers
+    registers.put(key := tag("passwords.phone", 6) + "LATERCODE", ";later_code;1;1 it works again")
+    assert (site.within(100), registers.get(key)) == ([], "")
+
+
 def test_a_single_node_with_a_failed_disk_says_so_once() -> None:
     site = Site("a")
     site.boxes[0].commits = False
@@ -202,7 +209,7 @@ def test_a_node_whose_cable_was_pulled_sends_nothing_afterwards() -> None:
 
 
 def test_a_flapping_fault_makes_six_messages(monkeypatch) -> None:
-    monkeypatch.setattr(incidents, "FLAPPING_MS", 200_000)
+    monkeypatch.setattr(timing, "FLAPPING_MS", 200_000)
     site = Site("a")
     for is_on in (True, False) * 6:
         warn(site.boxes[0], FULL_DISK, is_on=is_on)

@@ -485,7 +485,13 @@ def test_the_warnings_are_one_metric_and_fail_no_probe(ops: OpsOnStage) -> None:
     warnings = (
         WarningKind.GATE_CLOSED.of(gate=2, note=" for ABC123"),
         WarningKind.CAMERA_SILENT.of(name="yard")._replace(is_minor=True),
-        WarningKind.LANE_DOWN.of(gate=1, lane="gate 1", reason="no relay", hint="Plug it in."),
+        WarningKind.LANE_DOWN.of(
+            gate=1,
+            effect="no car gets through",
+            lane="gate 1",
+            reason="no relay",
+            hint="Plug it in.",
+        ),
     )
     ops.box.observe(MachineWarnings(tuple(it.kind for it in warnings), warnings))
     assert scrape(ops)["warning"] == {

@@ -57,7 +57,7 @@ function underlying(warning) {
 }
 
 /**
- * The text for the warning's cause, or else for its code.
+ * The text for the warning's scope or cause, or else for its code.
  * @param {"warning" | "cause" | "remedy"} part
  * @param {Warning} warning
  */
@@ -67,6 +67,6 @@ function worded(part, { code, values }) {
     gate: values.gate && gateName(Number(values.gate)),
     port: values.port?.toString(),
   };
-  const keys = [`${code}.${values.cause}`, `any.${values.cause}`, code];
+  const keys = [`${code}.${values.scope}`, `${code}.${values.cause}`, `any.${values.cause}`, code];
   return keys.map((key) => lookUp(`${part}.${key}`, shown)).find(Boolean);
 }

@@ -130,7 +130,8 @@ function waitingButton(denial) {
 
 /** @param {Gate} gate */
 function gateBadge({ gate, mode, owner, direction, entries_today: entries, exits_today: exits }) {
-  if (laneDown(gate)) return h("span.badge", {}, t("gate.down"));
+  const scope = laneDown(gate)?.values.scope;
+  if (scope) return h("span.badge", {}, scope === "all" ? t("gate.down") : t("gate.faulty"));
   if (mode !== "auto") return h("span.badge", {}, t(`mode.${mode}.badge`));
   // A gate that moves to another node has no owner for a moment, which is not worth a warning.
   const isReported = currentWarnings().some(({ code }) => code === "gates_unowned");

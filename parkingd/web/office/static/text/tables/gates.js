@@ -5,6 +5,7 @@ export const GATES = {
   "gate.numbered": { en: "Gate {number}", de: "Schranke {number}" },
   "gate.today": { en: "today", de: "heute" },
   "gate.down": { en: "Out of service", de: "Außer Betrieb" },
+  "gate.faulty": { en: "Fault", de: "Störung" },
   "gate.no_car": { en: "No car has come yet.", de: "Noch kein Fahrzeug." },
   "gate.no_journal": {
     en: "The last cars are not available.",

@@ -1,11 +1,35 @@
 /**
  * The texts of the node's warnings, by their codes. Everybody sees `warning` and `cause`, and only
- * an operator sees `remedy`. A third part of a key is the warning's value `cause`, and the code
- * `any` gives a cause its text in all warnings.
+ * an operator sees `remedy`. A third part of a key is the warning's value `scope` or `cause`, and
+ * the code `any` gives a cause its text in all warnings.
  */
 
 export const WARNINGS = {
   "warning.lane_down": { en: "{gate}: no car gets through.", de: "{gate}: keine Durchfahrt." },
+  "warning.lane_down.untagged": {
+    en: "{gate}: only cars with a tag get through.",
+    de: "{gate}: Durchfahrt nur mit Transponder.",
+  },
+  "warning.lane_down.tagged": {
+    en: "{gate}: tags do not open the barrier.",
+    de: "{gate}: Transponder öffnen die Schranke nicht.",
+  },
+  "cause.lane_down.tagged": {
+    en: "Nothing arrives from the tag reader.",
+    de: "Vom Lesegerät kommen keine Meldungen.",
+  },
+  "remedy.lane_down.tagged": {
+    en: "Check the reader and its MQTT broker under Set-up, Devices.",
+    de: "Prüfen Sie das Lesegerät und seinen MQTT-Broker unter Einrichtung, Geräte.",
+  },
+  "warning.lane_down.unconfirmed": {
+    en: "{gate}: cars may be waiting.",
+    de: "{gate}: Möglicherweise warten Fahrzeuge.",
+  },
+  "cause.lane_down.unconfirmed": {
+    en: "The relay does not confirm in time.",
+    de: "Das Relais bestätigt nicht rechtzeitig.",
+  },
   "cause.lane_down.barrier": {
     en: "The barrier cannot be operated.",
     de: "Die Schranke lässt sich nicht steuern.",
@@ -49,6 +73,15 @@ export const WARNINGS = {
   "remedy.lane_down": {
     en: "Start any machine that is down, and repair the other faults.",
     de: "Starten Sie ausgefallene Rechner, und beheben Sie die übrigen Störungen.",
+  },
+  "warning.openings_failed": {
+    en: "{gate}: the relay has missed several openings, so drivers may have waited.",
+    de: "{gate}: Das Relais hat mehrere Öffnungen verpasst. Möglicherweise mussten Fahrer warten.",
+  },
+  "fault.openings_failed": { en: "Misses openings", de: "Verpasst Öffnungen" },
+  "remedy.openings_failed": {
+    en: "Check its Wi-Fi signal, its plugs and its power supply.",
+    de: "Prüfen Sie WLAN-Empfang, Stecker und Netzteil des Relais.",
   },
   "warning.camera_port_blocked": {
     en: "Cameras may not reach the machine {name}.",
@@ -175,6 +208,10 @@ export const WARNINGS = {
   "remedy.member_missing": {
     en: "Check the power and the network cable of that machine.",
     de: "Prüfen Sie Strom und Netzwerkkabel dieses Rechners.",
+  },
+  "remedy.any.local": {
+    en: "That program belongs to this machine. Start it again if it has stopped.",
+    de: "Das Programm gehört zu diesem Rechner. Starten Sie es neu, falls es beendet wurde.",
   },
   "warning.member_flapping": {
     en: "The connection to the machine {name} keeps failing.",
