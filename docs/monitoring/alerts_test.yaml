@@ -445,6 +445,32 @@ tests:
             exp_annotations:
               summary: lot reports member_missing for joe
               description: "`parkingd-ctl status` on gary says what is wrong, and what to do."
+  - name: a dead relay is one fault, once it cannot be a restart
+    interval: 15s
+    input_series:
+      - series: parkingd_warning{job="lot", instance="gary", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x40
+      - series: parkingd_warning_deferred{job="lot", instance="gary", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x20 stale
+      - series: parkingd_warning{job="lot", instance="joe", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x40
+      - series: parkingd_warning_deferred{job="lot", instance="joe", code="lane_down", severity="critical", subject="gate 1", notifies="true"}
+        values: 1x40
+      - series: parkingd_warning{job="lot", instance="gary", code="barrier_failed", severity="warning", subject="gate 1", notifies="true"}
+        values: 1x40
+      - series: parkingd_warning_deferred{job="lot", instance="gary", code="barrier_failed", severity="warning", subject="gate 1", notifies="true"}
+        values: 1x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: CarParkFault
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: CarParkFault
+        exp_alerts:
+          - exp_labels: {severity: none, urgency: critical, job: lot, code: lane_down, subject: gate 1}
+            exp_annotations:
+              summary: lot reports lane_down for gate 1
+              description: "`parkingd-ctl status` on gary says what is wrong, and what to do."
   - name: a stray message raises no alert, and hides no refused camera
     interval: 15s
     input_series:

@@ -41,6 +41,7 @@ LABELS = {
     "admissions": {"gate", "decision", "reason"},
     "request_failures": {"code"},
     "warning": {"code", "severity", "subject", "notifies"},
+    "warning_deferred": {"code", "severity", "subject", "notifies"},
     "degraded": {"reason"},
     "event_loop_lag_seconds": {"le"},
     "stay_seconds": {"le"},

@@ -263,11 +263,26 @@ spec:
           annotations:
             summary: The car park is full
             description: No further car is admitted.
+        - alert: CarParkFault
+          # One alert for each fault that is worth a call. The severity keeps it out of the routes
+          # that select by severity, because the other alerts report the same faults there.
+          expr: >-
+            max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"} unless parkingd_warning_deferred)
+          for: 1m
+          labels:
+            severity: none
+            urgency: "{{ $labels.severity }}"
+          annotations:
+            summary: "{{ $labels.job }} reports {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}"
+            description: >-
+              `parkingd-ctl status` on
+              {{ with printf "parkingd_warning{namespace=%q,job=%q,code=%q,subject=%q}" $labels.namespace $labels.job $labels.code $labels.subject | query -}}
+              {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }} says what is wrong, and what to do.
         - alert: NodeWarning
           # Every warning that notifies, unless an alert above reports it. Keep this rule the last one.
           expr: >-
             max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"})
-            unless on (namespace, job, code) ALERTS{alertname!="NodeWarning"}
+            unless on (namespace, job, code) ALERTS{alertname!~"NodeWarning|CarParkFault"}
           for: 1m
           labels:
             severity: "{{ $labels.severity }}"

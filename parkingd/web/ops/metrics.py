@@ -187,11 +187,18 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
     rows = [((reason,), float(reason in holding)) for reason in DEGRADATIONS]
     yield _gauges("degraded", "1 if the reason applies; the node still serves.", ("reason",), rows)
     yield _gauge("warnings", "Warnings that the status shows.", len(status.warnings))
+    labels = ("code", "severity", "subject", "notifies")
     yield _gauges(
         "warning",
         "Current warnings of this code and subject; absent while there is none.",
-        ("code", "severity", "subject", "notifies"),
+        labels,
         Counter(map(_warning_labels, scrape.warnings)).items(),
+    )
+    yield _gauges(
+        "warning_deferred",
+        "Warnings that may be the restart of a device, or that a lane_down already reports.",
+        labels,
+        Counter(map(_warning_labels, scrape.deferred_warnings)).items(),
     )
     backups = scrape.daemon.backups
     last_backup: Rows = []

@@ -40,6 +40,7 @@ class MetricsInput:
 
     status: Status
     warnings: tuple[NodeWarning, ...]
+    deferred_warnings: tuple[NodeWarning, ...]
     members: tuple[MemberRow, ...]
     """All members, with this node first."""
     gates: tuple[GateRow, ...]

@@ -122,9 +122,11 @@ class OpsService:
         gates = await self._ask(ReadGates()) if status.lot is not None else None
         daemon = self.daemon()
         node = daemon.node
+        warnings = tuple(node.office.view(daemon.now).warnings)
         return MetricsInput(
             status=status,
-            warnings=tuple(node.office.view(daemon.now).warnings),
+            warnings=warnings,
+            deferred_warnings=node.deferred_warnings(warnings),
             members=members.items,
             gates=gates.items if isinstance(gates, GateList) else (),
             candidates=candidates.items,

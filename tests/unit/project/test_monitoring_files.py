@@ -29,7 +29,7 @@ TARGET_LABELS = {"namespace", "job", "instance"}
 
 REQUIRED = {
     *("GateUnowned", "GateDoubleOwned", "ReplicasDiverge", "LotOverbooked", "MemberFlapping"),
-    *("NoMajority", "NodeWarning"),
+    *("NoMajority", "NodeWarning", "CarParkFault"),
 }
 
 SUFFIXES = {
@@ -100,7 +100,7 @@ def test_every_alert_has_an_expression_a_severity_and_annotations() -> None:
     assert set(names) >= REQUIRED
     for word in ("expr", "severity", "summary", "description"):
         assert len(re.findall(rf"^ +{word}: ", text, re.MULTILINE)) == len(names), word
-    assert set(re.findall(r"severity: (\w+)", text)) == {"critical", "warning", "info"}
+    assert set(re.findall(r"severity: (\w+)", text)) == {"critical", "warning", "info", "none"}
     explained = re.findall(r"^\| ((?:[A-Z]\w+(?:, )?)+) \|", REFERENCE.read_text(), re.MULTILINE)
     assert {name for names in explained for name in names.split(", ")} == set(names)
 

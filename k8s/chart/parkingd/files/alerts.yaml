@@ -1,7 +1,7 @@
 # Alerting rules for Prometheus. Each pair of namespace and job is one car park, so give each car
 # park its own job. docs/reference/metrics.md describes the metrics, and links a guide for each alert.
-# The severity info is for dashboards: route it to nobody. The label `code` names the warning that an
-# alert stands for.
+# docs/operate/monitoring.md has a route that pages for CarParkFault and CarParkGone only. The severity
+# info is for dashboards. The label `code` names the warning that an alert stands for.
 groups:
   - name: parkingd
     rules:
@@ -256,11 +256,26 @@ groups:
         annotations:
           summary: The car park is full
           description: No further car is admitted.
+      - alert: CarParkFault
+        # One alert for each fault that is worth a call. The severity keeps it out of the routes
+        # that select by severity, because the other alerts report the same faults there.
+        expr: >-
+          max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"} unless parkingd_warning_deferred)
+        for: 1m
+        labels:
+          severity: none
+          urgency: "{{ $labels.severity }}"
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}"
+          description: >-
+            `parkingd-ctl status` on
+            {{ with printf "parkingd_warning{namespace=%q,job=%q,code=%q,subject=%q}" $labels.namespace $labels.job $labels.code $labels.subject | query -}}
+            {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }} says what is wrong, and what to do.
       - alert: NodeWarning
         # Every warning that notifies, unless an alert above reports it. Keep this rule the last one.
         expr: >-
           max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"})
-          unless on (namespace, job, code) ALERTS{alertname!="NodeWarning"}
+          unless on (namespace, job, code) ALERTS{alertname!~"NodeWarning|CarParkFault"}
         for: 1m
         labels:
           severity: "{{ $labels.severity }}"
