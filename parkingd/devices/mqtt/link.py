@@ -87,6 +87,17 @@ class Received(NamedTuple):
     time at which it can have reached the broker."""
 
 
+class _TlsSocket(ssl.SSLSocket):
+    """A socket that closes when its handshake fails. paho neither closes nor exposes it then."""
+
+    def do_handshake(self, block: bool = False) -> None:
+        try:
+            super().do_handshake(block)
+        except OSError:
+            self.close()
+            raise
+
+
 class Link:
     """One connection to the broker. One thread calls `open`, `poll` and `close`. Any thread may
     call the other methods."""
@@ -128,7 +139,9 @@ class Link:
             if broker.user:
                 client.username_pw_set(broker.user, broker.password or None)
             if broker.tls:
-                client.tls_set_context(ssl.create_default_context(cadata=broker.ca or None))
+                context = ssl.create_default_context(cadata=broker.ca or None)
+                context.sslsocket_class = _TlsSocket
+                client.tls_set_context(context)
             if will is not None:
                 client.will_set(*will, qos=1, retain=True)
             client.connect(broker.host, broker.port, KEEPALIVE_S)
@@ -158,13 +171,14 @@ class Link:
             self._changed.notify_all()
             for pending in list(self._pending):
                 self._finish(pending, DeviceError(Fault.NO_ANSWER, _CLOSED))
-        if (connection := self._client.socket()) is not None:
             with suppress(OSError):
-                connection.close()
+                # No public method closes the pair of sockets that wakes paho's loop.
+                self._client._reset_sockets()
 
     def publish(self, topic: str, text: str, *, retain: bool = False) -> None:
         """Queue a message. The caller bounds the queue with `flush`."""
-        self._client.publish(topic, text, qos=1, retain=retain)
+        with self._changed:  # `close` must not take the sockets away meanwhile.
+            self._client.publish(topic, text, qos=1, retain=retain)
 
     def flush(self) -> bool:
         """Wait for one round trip to the broker. Afterwards the broker has every queued message,
