@@ -160,10 +160,13 @@ class _DnsClient:
 
     def __init__(self, server: Address | None, resolv_conf: Path) -> None:
         """Raises DNSException, OSError or ValueError if there is no name server."""
+        self._resolver = dns.asyncresolver.Resolver(configure=False)
+        self._resolver.domain = dns.name.root  # The default is the domain of the host name.
         if server is None:
-            self._resolver = dns.asyncresolver.Resolver(str(resolv_conf))
+            self._resolver.read_resolv_conf(str(resolv_conf))
+            if not self._resolver.search and self._resolver.domain != dns.name.root:
+                self._resolver.search = [self._resolver.domain]
         else:
-            self._resolver = dns.asyncresolver.Resolver(configure=False)
             self._resolver.nameservers = [server.host]
             self._resolver.port = server.port
         self._resolver.timeout = ATTEMPT_S  # Overrides resolv.conf.

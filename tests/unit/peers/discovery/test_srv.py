@@ -397,6 +397,11 @@ def in_pod(
     return lambda name: look_up(name, None, file)
 
 
+def test_a_domain_line_completes_a_name_too(in_pod, stub: DnsStub, tmp_path: Path) -> None:
+    (tmp_path / "resolv.conf").write_text(f"domain parking.svc.pod.test\nnameserver {stub.host}\n")
+    assert hosts(in_pod("_gossip._tcp.lanes")) == ["pod-0.test"]
+
+
 def hosts(answer: Answer | DnsFailure) -> list[str]:
     assert isinstance(answer, Answer), answer
     return [target.host for target in answer.targets]
