@@ -105,13 +105,7 @@ def _check_cameras(devices: Devices) -> Iterator[str]:
         for what, hint in table_faults(camera):
             raise UsageError(f"{where}: {what}", hint)
         yield from (f"{where}: {doubt}" for doubt in table_doubts(camera))
-        if camera.topic and not camera.format.id:
-            keys = "id" if camera.format.is_loop else "id or time"
-            yield Coded(
-                f"{where}: without {keys}, only the owner of the gate records a message",
-                "only_owner_records",
-            )
-        elif not (camera.format.id or camera.format.is_loop):
+        if not (camera.topic or camera.format.id or camera.format.is_loop):
             yield Coded(
                 f"{where}: without id or time, copies at several nodes may count twice",
                 "copies_count_twice",

@@ -1,26 +1,25 @@
 """Records the cars in the MQTT messages of one camera, as the camera endpoint does for a POST.
 
-Every node gets every message and records it. The id of the car's passage and the request id come
-from the message, so the copies count once. A message without an id could not be recognised at
-another node, so only the node that owns its gate records it. After a start or a pause the gate has
-no owner for a moment, and the message waits for one.
+Every node gets every message and submits it. The id of the car's passage and the request id come
+from the message, so the copies count once. For a message without an id, the nodes take turns: see
+`protocol.lanes.broadcasts`.
 
 A retained message never records a car. Any other message that has waited is a late request
-(`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival.
+(`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival. So cars are
+submitted in order, but none waits for the response to the car before it.
 """
 
 from __future__ import annotations
 
+import asyncio
 import threading
-import time
 from collections.abc import Callable
 from contextlib import suppress
-from queue import SimpleQueue
 from typing import Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
-from parkingd.control.pictures import Picture, Pictures, identified
+from parkingd.control.pictures import Picture, Pictures
 from parkingd.devices.camera_contacts import contact_of
 from parkingd.devices.mqtt.link import Received
 from parkingd.devices.mqtt.topics import matches
@@ -31,7 +30,7 @@ from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Re
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, Fact
-from parkingd.protocol.context.late_requests import RECORD_MS
+from parkingd.protocol.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.system.clock import boot_ms, wall_ms
 
 SENDER: Final = "mqtt"
@@ -40,13 +39,6 @@ SENDER: Final = "mqtt"
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
 
-OWNER_POLL_S: Final = 0.2
-"""How often a waiting message checks its own gate, while another gate has no owner either."""
-
-_ALL_GATES_SERVED: Final = {"conditions": [["gates", 1, True]]}
-"""The arguments of a `wait` until all gates have an owner. A node that has deferred its replica id
-claims its gates when a request waits for them."""
-
 _AVAILABILITY: Final = {
     b"online": Content.ONLINE,
     b"offline": Content.OFFLINE,
@@ -54,12 +46,11 @@ _AVAILABILITY: Final = {
 }
 _RETAINED: Final = PassedOver("the message is retained, so it may be of any age", "retained")
 _EMPTY: Final = PassedOver("the message is empty", "no_car")
-_NOT_OWNER: Final = PassedOver("the message has no id, so the owner of the gate records it", "")
 
 
 class CameraIntake:
-    """Records the messages of one camera. It has a thread of its own, so a car that waits for its
-    decision delays no other camera."""
+    """Reads the messages of one camera on the thread of the connection, and records their cars on
+    the event loop."""
 
     def __init__(
         self,
@@ -72,88 +63,79 @@ class CameraIntake:
         self._calls = calls
         self._pictures = pictures
         self._observe = observe
-        self._waiting: SimpleQueue[tuple[Received, BodyReducer, Picture] | None] = SimpleQueue()
-        threading.Thread(target=self._run, name="mqtt-camera", daemon=True).start()
-
-    def close(self) -> None:
-        """End the thread after the waiting messages."""
-        self._waiting.put(None)
+        self._contact = DeviceContact(CAMERA, reader.camera.name, SENDER, Content.OTHER)
+        self._room = threading.Semaphore(WAITING_MAX)
+        self._tasks: set[asyncio.Task[None]] = set()
 
     def receive(self, message: Received) -> None:
-        """Queue the message if it has the camera's topic. An empty one only clears a topic."""
+        """Handle the message if it has one of the camera's topics."""
         camera = self._reader.camera
-        is_own = message.topic == camera.availability_topic or matches(camera.topic, message.topic)
-        if not is_own:
+        if message.topic == camera.availability_topic:
+            content = _AVAILABILITY.get(message.payload, Content.OTHER)
+            self._observe(self._contact._replace(content=content))
+        elif matches(camera.topic, message.topic):
+            self._receive_cars(message)
+
+    def _receive_cars(self, message: Received) -> None:
+        if message.payload and not message.is_retained:
+            self._submit(message, *self._read(message))
             return
-        contact = DeviceContact(CAMERA, camera.name, SENDER)
-        is_state = camera.format.is_loop or message.topic == camera.availability_topic
-        if not message.payload or (message.is_retained and not is_state):
-            why = _RETAINED if message.payload else _EMPTY
-            self._observe(
-                contact._replace(content=Content.OTHER, detail=why.reason, ignored=why.cause)
-            )
-        elif self._waiting.qsize() >= WAITING_MAX:
-            detail = f"{WAITING_MAX} messages are waiting"
-            self._observe(contact._replace(cause=Cause.NOT_RECORDED, detail=detail))
+        why = _RETAINED if message.payload else _EMPTY  # An empty message only clears its topic.
+        contact = self._contact._replace(detail=why.reason, ignored=why.cause)
+        if message.payload and self._reader.camera.format.is_loop:
+            _, excerpt = self._read(message)  # The reader learns whether the loop is occupied.
+            contact = contact._replace(message=excerpt)
+        self._observe(contact)
+
+    def _read(self, message: Received) -> tuple[list[Reading], str]:
+        """The readings of a message, and its start for `cameras show`."""
+        body = BodyReducer("")  # It drops the pictures.
+        body.feed(message.payload)
+        arrived_s = (wall_ms() - (boot_ms() - message.at_ms)) / 1_000
+        text = message.payload[:VALUE_BYTES_MAX].decode(errors="replace")
+        readings = self._reader.read("", body, arrived_s, {"topic": message.topic, "payload": text})
+        return readings, message_excerpt(body.shown, lambda _: False)
+
+    def _submit(self, message: Received, readings: list[Reading], excerpt: str) -> None:
+        if self._room.acquire(blocking=False):
+            loop = self._calls.server.loop
+            with suppress(RuntimeError):  # The loop has closed.
+                loop.call_soon_threadsafe(self._start, message, readings, excerpt)
         else:
-            body = BodyReducer("")  # It drops the pictures.
-            body.feed(message.payload)
-            picture = Picture(message.at_ms)
-            start = message.payload[:VALUE_BYTES_MAX]
-            self._tell_pictures(Pictures.feed, picture, message.payload)
-            self._waiting.put((message._replace(payload=start), body, picture))
+            detail = f"{WAITING_MAX} messages are waiting"
+            self._observe(self._contact._replace(cause=Cause.NOT_RECORDED, detail=detail))
+
+    # --- on the event loop ---------------------------------------------------------------
+
+    def _start(self, message: Received, readings: list[Reading], excerpt: str) -> None:
+        if self._calls.server.is_closed:
+            return
+        picture = Picture(message.at_ms)
+        self._tell_pictures(Pictures.feed, picture, message.payload)
+        task = asyncio.create_task(self._record_all(readings, message.at_ms, picture, excerpt))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        task.add_done_callback(lambda _: self._room.release())
 
     def _tell_pictures(self, method: Callable[..., None], *args: object) -> None:
         if self._pictures is not None and self._pictures.permission():
-            with suppress(RuntimeError):  # The loop has closed.
-                self._calls.server.loop.call_soon_threadsafe(method, self._pictures, *args)
+            method(self._pictures, *args)
 
-    def _run(self) -> None:
-        camera = self._reader.camera
-        for message, body, picture in iter(self._waiting.get, None):
-            if message.topic == camera.availability_topic:
-                content = _AVAILABILITY.get(message.payload, Content.OTHER)
-                self._observe(DeviceContact(CAMERA, camera.name, SENDER, content))
-                continue
-            arrived_s = (wall_ms() - (boot_ms() - message.at_ms)) / 1_000
-            fields = {"topic": message.topic, "payload": message.payload.decode(errors="replace")}
-            readings = self._reader.read("", body, arrived_s, fields)
-            cars = [each for each in readings if isinstance(each, Car | NotUnderstood)]
-            replies = []
-            for reading in cars or readings[:1]:
-                result, answer = self._record(reading, message)
-                replies.append(answer)
-                contact = contact_of(self._reader, SENDER, result, answer)
-                if result in (_RETAINED, _NOT_OWNER):  # The table has not left it out.
-                    contact = contact._replace(content=Content.OTHER)
-                shown = message_excerpt(body.shown, lambda _: False)
-                self._observe(contact._replace(message=shown))
-            self._tell_pictures(Pictures.keep, picture, "", readings, replies)
+    async def _record_all(
+        self, readings: list[Reading], at_ms: int, picture: Picture, excerpt: str
+    ) -> None:
+        reported = [it for it in readings if isinstance(it, Car | NotUnderstood)] or readings[:1]
+        replies = await asyncio.gather(*(self._record(it, at_ms) for it in reported))
+        for reading, reply in zip(reported, replies, strict=True):
+            contact = contact_of(self._reader, SENDER, reading, reply)
+            if not isinstance(reply, Trouble) and reply.get("what") == LEFT_TO_MEMBER.what:
+                contact = contact._replace(content=Content.OTHER)  # The member reports the car.
+            self._observe(contact._replace(message=excerpt))
+        self._tell_pictures(Pictures.keep, picture, "", readings, replies)
 
-    def _record(self, reading: Reading, message: Received) -> tuple[Reading, Document | Trouble]:
-        if message.is_retained:
-            return _RETAINED, {}
+    async def _record(self, reading: Reading, at_ms: int) -> Document | Trouble:
         if isinstance(reading, NotUnderstood):
-            return reading, Trouble("usage", reading.reason, reading.hint)
+            return Trouble("usage", reading.reason, reading.hint)
         if not isinstance(reading, Car):
-            return reading, {}
-        if "request" not in reading.args and not self._may_record(reading, message):
-            return _NOT_OWNER, {}
-        return reading, self._calls.call_from_thread(
-            reading.verb, identified(reading), Arrival(message.at_ms)
-        )
-
-    def _may_record(self, car: Car, message: Received) -> bool:
-        """Wait until the car's gate has an owner, and return whether that is this node."""
-        while (gate := self._gate_of(car)) is not None:
-            if gate["owner"] is not None or boot_ms() - message.at_ms >= RECORD_MS:
-                return bool(gate["owner"] == self._calls.node)
-            reply = self._calls.call_from_thread("wait", _ALL_GATES_SERVED, timeout_s=OWNER_POLL_S)
-            if isinstance(reply, Trouble):  # A refusal comes at once.
-                time.sleep(OWNER_POLL_S)
-        return True  # The response to the car will name the fault.
-
-    def _gate_of(self, car: Car) -> Document | None:
-        gates = self._calls.call_from_thread("gates", {})
-        rows = () if isinstance(gates, Trouble) else gates["items"]
-        return next((it for it in rows if it["gate"] == car.args["gate"]), None)
+            return {}
+        return await self._calls.call(reading.verb, reading.broadcast_args, Arrival(at_ms))

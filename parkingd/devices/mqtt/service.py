@@ -178,8 +178,6 @@ class _Session(threading.Thread):
         else:
             self._stay_connected()
         self._link.set_exception(DeviceError(Fault.NO_ANSWER, "the settings have changed"))
-        for intake in self._intakes:
-            intake.close()
 
     def _stay_connected(self) -> None:
         delays_s = iter(REFUSED_RETRIES_S)

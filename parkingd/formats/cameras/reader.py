@@ -6,8 +6,9 @@ the message, so a camera's retry is idempotent. Cars that share an id within one
 numbered.
 
 A camera that posts to two nodes must have the same name on both. If a camera of the replicated
-settings sends no ids, the request id is derived from the plate's text and the time of arrival. So
-the copies of one message at several nodes are one request.
+settings or with a topic sends no ids, the request id is derived from the plate's text and the time
+of arrival. So the copies of one message at several nodes are usually one request. For MQTT,
+`protocol.lanes.broadcasts` covers the other cases.
 
 The reader remembers the camera's clock (see `clock`) and its latest cars. It loses both at a
 restart, but no entry or exit is lost by that.
@@ -200,12 +201,12 @@ class CameraReader:
             seen = seen._replace(is_late=True)
             notes.why.append(f"the message is {late_s:.0f} s late, so it opens no barrier")
         args = _args(verb, gate, seen, age_s) | _view(camera, verb, seen, earlier, notes)
-        if camera.is_replicated and not camera.topic:
+        if camera.is_replicated or camera.topic:
             args.setdefault("request", self._id_of_copies(verb, gate, seen))
         self._recent.append(seen)
         if verb == "enter" and seen.is_late:  # A record would lock the car out, if it still waits.
             return PassedOver(notes.why[-1], "late")
-        return Car(verb, args, tuple(notes.why), notes.warning)
+        return Car(verb, args, tuple(notes.why), notes.warning, has_id=passage is not None)
 
     def _echo(self, message: Message) -> None:
         for name, path in self.camera.format.echo.items():
@@ -223,9 +224,10 @@ class CameraReader:
         args = {"plate": NO_READING, "gate": gate, "camera": camera.name[:NAME_LENGTH_MAX]}
         if passage := self._passage(message, numbers):
             args["request"] = passage
-        elif not camera.topic:
+        else:
             args["request"] = _hash(repr((camera.name, gate, way, int(arrived_s))))
-        return Car(entry if way == IN else "exit", args, ("the loop reports a car",))
+        verb = entry if way == IN else "exit"
+        return Car(verb, args, ("the loop reports a car",), has_id=passage is not None)
 
     def _id_of_copies(self, verb: str, gate: int, seen: _Seen) -> bytes:
         """A request id for a message without one, computed so that the copies at all nodes get the

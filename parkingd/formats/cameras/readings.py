@@ -20,6 +20,14 @@ class Car:
     """How the plate, the direction and the time were found."""
     warning: str = ""
     """Where the message does not fit the camera's table, although the car can be recorded."""
+    has_id: bool = False
+    """Whether the request id comes from the message alone, and so is equal at every node."""
+
+    @property
+    def broadcast_args(self) -> dict[str, object]:
+        """The arguments if every node gets the message."""
+        takes_turns = not self.has_id and "camera" in self.args
+        return self.args | {"is_broadcast": True} if takes_turns else self.args
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,8 +41,7 @@ class PassedOver:
 
     reason: str
     cause: str
-    """Why the message is ignored, as a key of `device_refusals.IGNORED`; empty only if another node
-    records the message."""
+    """Why the message is ignored, as a key of `device_refusals.IGNORED`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -65,6 +65,8 @@ class CameraView(NamedTuple):
     """The lane has two directions, and the message states none."""
     is_beside: bool = False
     """The message has other cars, so a similar plate is no second reading."""
+    is_broadcast: bool = False
+    """Every node gets the message, and it has no id: see `lanes.broadcasts`."""
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.

@@ -33,6 +33,7 @@ from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.lanes import approaches, uncounted_loops
+from parkingd.protocol.lanes.announcements import LEFT_TO_MEMBER, Announcements
 from parkingd.protocol.lanes.pulses import LIVE_MS, OPENED, SKIPPED
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.readings.car_events.near_matches import counted_key
@@ -78,27 +79,46 @@ class CameraLanes:
         self._shared = shared
         self._quality = quality
         self._gates: defaultdict[int, dict[str, Approach]] = defaultdict(dict)
+        self._announcements = Announcements()
         self._erasure_stamp = shared.replica.state.stays.erasure_stamp
         self.screened: dict[int, _Screened] = {}
         """The readings that await their response, by handle; read only."""
 
-    def screen(self, handle: int, command: _R, now: Now) -> _R | None:
+    def screen(
+        self, handle: int, command: _R, now: Now, arrived_ms: int | None = None
+    ) -> _R | None:
         """Compare a reading with the recent cars of its gate. Returns the request that the node
         must decide, or None if this method has answered it."""
-        shared, state = self._shared, self._shared.replica.state
-        if command.plate == NO_READING and command.view is not None:
-            command = self._screen_loop(command, command.view, now)
-            if isinstance(command, Track) and uncounted_loops.is_uncounted(shared, command):
-                shared.outbox.reply(handle, uncounted_loops.response(shared, command, now))
+        shared, view = self._shared, command.view
+        if view is None or not 1 <= command.gate <= shared.replica.state.metadata.gates:
+            return command
+        plate, new = self._read(command, view, now, arrived_ms if view.is_broadcast else None)
+        if view.is_broadcast:
+            if (request := self._id_of_copy(view.camera, new)) is None:
+                shared.outbox.reply(handle, LEFT_TO_MEMBER)
                 return None
-            return command
-        view = command.view
-        if view is None or not 1 <= command.gate <= state.metadata.gates:
-            return command
+            command, new = replace(command, request=request), new._replace(id=request)
+        if command.plate != NO_READING:
+            return self._screen_plate(handle, command, view, plate, new, now)
+        command = replace(command, request=self._id_of_loop_car(view, new, now))
+        if isinstance(command, Track) and uncounted_loops.is_uncounted(shared, command):
+            shared.outbox.reply(handle, uncounted_loops.response(shared, command, now))
+            return None
+        return command
+
+    def _id_of_copy(self, camera: str, new: Approach) -> bytes | None:
+        """The request id for this node's copy of a broadcast; None if a member has decided it."""
+        if (first := self._announcements.match(camera, new)) is not None:
+            return None if first.is_recorded or first.denial else first.id
+        return self._shared.new_request_id() if self._announcements.is_used(new.id) else new.id
+
+    def _screen_plate(
+        self, handle: int, command: _R, view: CameraView, plate: str, new: Approach, now: Now
+    ) -> _R | None:
+        shared, state = self._shared, self._shared.replica.state
         effect = command.request and state.stays.request_effect(command.request)
         if effect and shared.event_time_ms(now) - physical_ms(effect[EFFECT_TIME]) >= LIVE_MS:
             return command  # An old retry says nothing about the gate now.
-        plate, new = self._read(command, view, now)
         known = self._gates[new.gate]
         reread_ms = state.metadata.reread_ms
         before = known.get(new.text)
@@ -129,6 +149,8 @@ class CameraLanes:
         if not (car.key or (new.is_entry and is_inside)):
             car = car._replace(key=plate)  # The next reading may precede the decision.
         noted = None if effect and before else self._put(car)
+        if view.is_broadcast and noted is not None and car.id == new.id:
+            self._share(car, now, announced=view.camera)
         self.screened[handle] = _Screened(
             new=new,
             car=noted,
@@ -156,18 +178,17 @@ class CameraLanes:
             return False
         return car.began_ms == old.began_ms or cars.waiting(car.gate, now_ms) is not None
 
-    def _screen_loop(self, command: _R, view: CameraView, now: Now) -> _R:
-        """Give the report of an induction loop its request id. A report within `LOOP_MS` of the
+    def _id_of_loop_car(self, view: CameraView, new: Approach, now: Now) -> bytes:
+        """The request id for the report of an induction loop. A report within `LOOP_MS` of the
         loop's last car gets the id of that car, and so counts as a retry."""
-        if not 1 <= command.gate <= self._shared.replica.state.metadata.gates:
-            return command
-        _, new = self._read(command, view, now)
-        text = unreadable_key(f"{view.camera} {new.is_entry}".encode())  # No plate has this text.
-        old = self._gates[new.gate].get(text)
-        if old is not None and new.seen_ms < old.seen_ms + LOOP_MS:
-            return replace(command, request=old.id)
-        self._share(new._replace(text=text), now, camera=view.camera)
-        return replace(command, request=new.id)
+        old = self._gates[new.gate].get(new.text)
+        is_announced = view.is_broadcast and self._announcements.is_used(new.id)
+        if old is not None and new.seen_ms < old.seen_ms + LOOP_MS and not is_announced:
+            return old.id
+        self._share(
+            new, now, camera=view.camera, announced=view.camera if view.is_broadcast else ""
+        )
+        return new.id
 
     def is_shut(self, handle: int) -> bool:
         """Whether the barrier stays closed for this request, however the request is decided."""
@@ -186,7 +207,9 @@ class CameraLanes:
             plate, new = self._read(reading, CameraView(camera), now)
             self._share(new._replace(key=plate, is_recorded=True), now)
 
-    def _read(self, command: _Reading, view: CameraView, now: Now) -> tuple[str, Approach]:
+    def _read(
+        self, command: _Reading, view: CameraView, now: Now, arrived_ms: int | None = None
+    ) -> tuple[str, Approach]:
         """Convert a request to the key of its plate and a new `Approach`. The key is empty if the
         plate is unreadable."""
         shared = self._shared
@@ -195,7 +218,9 @@ class CameraLanes:
         if plate:
             plate = counted_key(shared, plate, None, is_entry=is_entry)
         text = plate or readable_key(shared, command.guess or "") or ""
-        at_ms = now.mono_ms if command.asked_ms is None else command.asked_ms
+        if command.plate == NO_READING:
+            text = unreadable_key(f"{view.camera} {is_entry}".encode())  # No plate has this text.
+        at_ms = next(it for it in (command.asked_ms, arrived_ms, now.mono_ms) if it is not None)
         if not isinstance(command, AskToEnter) and command.time_ms is not None:
             at_ms = now.mono_ms - max(0, shared.event_time_ms(now) - command.time_ms)
         reading = Approach(
@@ -319,9 +344,12 @@ class CameraLanes:
         camera: str = "",
         is_unreadable: bool = False,
         is_unmatched: bool = False,
+        announced: str = "",
     ) -> None:
+        if announced:
+            self._announcements.note(announced, car, is_own=True)
         message = ApproachSeen(
-            self._put(car), now.mono_ms, now.wall_ms, camera, is_unreadable, is_unmatched
+            self._put(car), now.mono_ms, now.wall_ms, camera, is_unreadable, is_unmatched, announced
         )
         self._quality.count(message, now)
         for member in self._shared.peers_in_lot():
@@ -333,6 +361,10 @@ class CameraLanes:
         self._quality.count(message, now)
         sent_ms = now.mono_ms - self._shared.transit_ms(sender, message.wall_ms, now)
         car = message.car.shifted(sent_ms - message.mono_ms)
+        if camera := message.announced or message.camera:
+            self._announcements.note(camera, car)
+        if message.announced:
+            return  # This node's own copy, or the decision, makes the gate remember the car.
         own = self._gates[car.gate].get(car.text)
         if own is not None and own.id == car.id and abs(own.began_ms - car.began_ms) < LIVE_MS:
             closes_ms = car.closes_ms if own.closes_ms is None else own.closes_ms
@@ -358,7 +390,9 @@ class CameraLanes:
         if stamp is not self._erasure_stamp:
             self._erasure_stamp = stamp
             self._gates.clear()
+            self._announcements = Announcements()
         since_ms = now.mono_ms - approaches.PARKED_MS
+        self._announcements.forget_before(since_ms)
         for known in self._gates.values():
             while known:
                 oldest = next(iter(known.values()))

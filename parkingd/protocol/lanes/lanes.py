@@ -10,6 +10,7 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.devices.endpoints import Endpoints
 from parkingd.protocol.devices.quality import ReadingQuality
 from parkingd.protocol.health.openings import Openings
+from parkingd.protocol.lanes.broadcasts import Turns
 from parkingd.protocol.lanes.camera_lanes import CameraLanes
 from parkingd.protocol.lanes.checks import Checks
 from parkingd.protocol.lanes.pulses import Pulses
@@ -28,7 +29,9 @@ class Lanes:
         quality: ReadingQuality,
         openings: Openings,
         is_ready: Callable[[], bool],
+        turns: Turns,
     ) -> None:
+        self.turns = turns
         self.relays = Relays(shared, endpoints)
         self.pulses = Pulses(shared, self.relays, openings, is_ready)
         self.cameras = CameraLanes(shared, quality)
@@ -89,4 +92,6 @@ class Lanes:
         due_ms += [each.until_ms for each in self.checks.waiting]
         if self.pulses.due_ms is not None:
             due_ms.append(self.pulses.due_ms)
+        if (turn_ms := self.turns.next_deadline(now_ms)) is not None:
+            due_ms.append(turn_ms)
         return min(due_ms, default=None)

@@ -96,6 +96,7 @@ from parkingd.protocol.context.late_requests import IsLate, LateRequests
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.context.outbox import NOTHING
 from parkingd.protocol.lanes import uncounted_loops
+from parkingd.protocol.lanes.broadcasts import is_broadcast
 from parkingd.protocol.lanes.pulses import LIVE_MS
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node.schedule import Schedule
@@ -545,6 +546,20 @@ class Node:
         the request reached this machine.
         """
         self._begin(now)
+        if is_broadcast(command):
+            self._schedule.wake()
+            self._lanes.turns.hold(handle, command, deadline_ms, arrived_ms, now)
+            self._perform_due_copies(now)
+        else:
+            self._perform(handle, command, deadline_ms, now, arrived_ms)
+
+    def _perform_due_copies(self, now: Now) -> None:
+        for copy in self._lanes.turns.take_due(now):
+            self._perform(copy.handle, copy.command, copy.deadline_ms, now, copy.arrived_ms)
+
+    def _perform(
+        self, handle: int, command: Command, deadline_ms: int, now: Now, arrived_ms: int | None
+    ) -> None:
         until_ms = self._late_requests.deadline_ms(handle, command, deadline_ms, arrived_ms, now)
         if until_ms is not None and isinstance(command, Track):
             self.submit_tracks(((handle, command, until_ms),), now)
@@ -563,7 +578,7 @@ class Node:
         if isinstance(command, LetIn):
             cameras.on_let_in(command, now)
         elif isinstance(command, AskToEnter | RecordExit) and not is_from_member:
-            if (screened := cameras.screen(handle, command, now)) is None:
+            if (screened := cameras.screen(handle, command, now, arrived_ms)) is None:
                 return
             command = screened
             if uncounted_loops.is_uncounted(self._shared, command):
@@ -793,6 +808,7 @@ class Node:
         self._fair_shares.tick(now)
         self._consensus.tick(now)
         self._drop_abandoned(now)
+        self._perform_due_copies(now)
         if self._entering.waiting:
             self._entering.retry_pending(now)
         self._delegation.tick(now)

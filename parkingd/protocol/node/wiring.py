@@ -40,6 +40,7 @@ from parkingd.protocol.health.site import SiteHealth
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.lanes.broadcasts import Turns
 from parkingd.protocol.lanes.lanes import Lanes
 from parkingd.protocol.node.parts import Parts
 from parkingd.protocol.node.reactions import Reactions
@@ -170,9 +171,9 @@ def _wire_devices(parts: Parts, readiness: Readiness) -> None:
     parts.endpoints = Endpoints(shared, parts.device_exchange, parts.open_faults)
     parts.device_contacts = Contacts(shared, parts.device_exchange)
     parts.openings = Openings(shared, parts.open_faults)
-    parts.lanes = Lanes(
-        shared, parts.endpoints, parts.device_contacts.quality, parts.openings, readiness.is_ready
-    )
+    quality = parts.device_contacts.quality
+    turns = Turns(shared, parts.gates, readiness.may_claim)
+    parts.lanes = Lanes(shared, parts.endpoints, quality, parts.openings, readiness.is_ready, turns)
 
 
 def _wire_admission(parts: Parts, readiness: Readiness) -> None:

@@ -237,7 +237,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     36: layout(
         messages.ApproachSeen, 3,
         car=nested(APPROACH), mono_ms=MONO_MS, wall_ms=WALL_MS, camera=CODE,
-        is_unreadable=BOOLEAN, is_unmatched=BOOLEAN,
+        is_unreadable=BOOLEAN, is_unmatched=BOOLEAN, announced=CODE,
     ),
 }  # fmt: skip
 

@@ -719,6 +719,8 @@ class ApproachSeen(NamedTuple):
     """The camera for which the reading counts; empty: none."""
     is_unreadable: bool = False
     is_unmatched: bool = False
+    announced: str = ""
+    """The camera whose message the sender is only about to perform: see `lanes.broadcasts`."""
 
 
 class BarrierQuery(NamedTuple):

@@ -401,7 +401,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             *(st.none() | ids16, st.none() | ids16, st.booleans(), texts, names, st.booleans()),
             *(optional_walls, numbers, walls, walls),
         ),
-        *(walls, walls, names, st.booleans(), st.booleans()),
+        *(walls, walls, names, st.booleans(), st.booleans(), names),
     ),
     msg.BarrierQuery: every_field(msg.BarrierQuery, upwards(GATES_MAX)),
     msg.PastAsk: every_field(msg.PastAsk, nonces, nonces, numbers),

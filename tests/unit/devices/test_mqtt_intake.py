@@ -1,45 +1,53 @@
-"""Which node records an MQTT message without an id."""
+"""How the messages of one camera become requests and contacts."""
 
 from __future__ import annotations
 
-from queue import SimpleQueue
+import asyncio
 from unittest.mock import Mock
 
 import pytest
 
-from parkingd.devices.mqtt.intake import CameraIntake
+from parkingd.devices.mqtt.intake import WAITING_MAX, CameraIntake
 from parkingd.devices.mqtt.link import Received
 from parkingd.formats.cameras.reader import CameraReader
-from parkingd.formats.cameras.tables import read_cameras
-from parkingd.protocol.context.late_requests import RECORD_MS
-from parkingd.system.clock import boot_ms
+from parkingd.protocol.api.device_refusals import Cause
+from tests.unit.formats.cameras.lane import camera, one_way
+
+TAGS = one_way("tag") + 'topic = "tag"'
 
 
-@pytest.mark.parametrize(
-    ("owners", "age_ms", "requests"),
-    [
-        (["ann"], 0, "gates track"),
-        (["bob"], 0, "gates"),
-        ([None, None, "ann"], 0, "gates wait gates wait gates track"),
-        ([None, "bob"], 0, "gates wait gates"),
-        ([None], RECORD_MS, "gates"),
-    ],
-)
-def test_the_message_waits_until_its_gate_has_an_owner(owners, age_ms, requests):
-    next_owners, verbs, contacts = iter(owners), [], SimpleQueue()
+def handle(table: str, *messages: Received, responds: bool = True) -> tuple[list, list]:
+    """The arguments of the requests that these messages cause, and the contacts."""
+    requests, contacts = [], []
 
-    def respond(verb, *_, **__):
-        verbs.append(verb)
-        return {"items": [{"gate": 1, "owner": next(next_owners)}]} if verb == "gates" else {}
+    async def call(_verb, args, _arrival):
+        requests.append(args)
+        return {} if responds else await asyncio.Future()
 
-    table = {"format": "loop", "gate": 1, "direction": "in", "topic": "loop"}
-    (camera,) = read_cameras({"north": table}, "a test")
-    calls = Mock(node="ann", call_from_thread=respond)
-    intake = CameraIntake(CameraReader(camera), calls, contacts.put)
-    intake.receive(Received("loop", b"ON", False, boot_ms() - age_ms))
-    intake.close()
-    assert contacts.get(timeout=60).cause is None
-    assert verbs == requests.split()
+    async def receive_all():
+        calls = Mock(call=call, server=Mock(loop=asyncio.get_running_loop(), is_closed=False))
+        intake = CameraIntake(CameraReader(camera(table)), calls, contacts.append)
+        for message in messages:
+            intake.receive(message)
+            for _ in range(8):  # Enough turns of the loop for one message.
+                await asyncio.sleep(0)
+
+    asyncio.run(receive_all())
+    return requests, contacts
+
+
+def test_cars_are_submitted_in_order_without_waiting_for_responses_up_to_a_limit():
+    tags = range(1_000, 1_001 + WAITING_MAX)
+    messages = [Received("tag", b"%d" % it, False, 0) for it in tags]
+    requests, contacts = handle(TAGS, *messages, responds=False)
+    assert [it["plate"] for it in requests] == [f"RFID{it}" for it in tags[:-1]]
+    assert [it.cause for it in contacts] == [Cause.NOT_RECORDED]
+
+
+def test_only_a_message_without_an_id_waits_for_its_turn():
+    payloads = (b"1234", b'{"Time": "08:00", "tag": "1234"}')
+    requests, _ = handle(TAGS, *(Received("tag", it, False, 0) for it in payloads))
+    assert ["is_broadcast" in it for it in requests] == [True, False]
 
 
 @pytest.mark.parametrize(
@@ -47,9 +55,5 @@ def test_the_message_waits_until_its_gate_has_an_owner(owners, age_ms, requests)
     [(b"1234", True, "retained"), (b"", False, "no_car"), (b"0", False, "resting")],
 )
 def test_a_message_that_no_node_records_is_counted(payload, is_retained, cause):
-    table = {"format": "tag", "gate": 1, "direction": "in", "topic": "tag"}
-    (camera,), contacts = read_cameras({"north": table}, "a test"), SimpleQueue()
-    intake = CameraIntake(CameraReader(camera), Mock(), contacts.put)
-    intake.receive(Received("tag", payload, is_retained, boot_ms()))
-    intake.close()
-    assert contacts.get(timeout=60).ignored == cause
+    requests, contacts = handle(TAGS, Received("tag", payload, is_retained, 0))
+    assert (requests, [it.ignored for it in contacts]) == ([], [cause])

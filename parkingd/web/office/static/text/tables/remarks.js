@@ -198,10 +198,6 @@ export const REMARKS = {
     de: "{plate} parkt noch und zählt jetzt als Besucher.",
   },
   "remark.only_a_number": { en: "A number is not enough.", de: "Eine Zahl genügt nicht." },
-  "remark.only_owner_records": {
-    en: "The messages have no id, so a car can be missed when a machine fails.",
-    de: "Die Meldungen haben keine ID. Beim Ausfall eines Rechners kann ein Fahrzeug fehlen.",
-  },
   "remark.other_car": {
     en: "This car is no longer the one at the gate, so nothing was done. Look at the gate again.",
     de: "Dieses Fahrzeug steht nicht mehr an der Schranke, daher ist nichts geschehen. Prüfen Sie die Schranke erneut.",
