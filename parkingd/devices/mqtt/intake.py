@@ -21,10 +21,12 @@ from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.control.pictures import Picture, Pictures
 from parkingd.devices.camera_contacts import contact_of
+from parkingd.devices.mqtt.availability import Availability
 from parkingd.devices.mqtt.link import Received
 from parkingd.devices.mqtt.topics import matches
 from parkingd.formats.cameras.bodies import VALUE_BYTES_MAX, BodyReducer
 from parkingd.formats.cameras.excerpt import message_excerpt
+from parkingd.formats.cameras.frigate import updates_topic
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Reading
 from parkingd.formats.documents.document_values import Document
@@ -39,11 +41,6 @@ SENDER: Final = "mqtt"
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
 
-_AVAILABILITY: Final = {
-    b"online": Content.ONLINE,
-    b"offline": Content.OFFLINE,
-    b"stopped": Content.OFFLINE,
-}
 _RETAINED: Final = PassedOver("the message is retained, so it may be of any age", "retained")
 _EMPTY: Final = PassedOver("the message is empty", "no_car")
 
@@ -66,15 +63,28 @@ class CameraIntake:
         self._contact = DeviceContact(CAMERA, reader.camera.name, SENDER, Content.OTHER)
         self._room = threading.Semaphore(WAITING_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
+        camera = reader.camera
+        self._availability = Availability(camera)
+        self._updates_topic = updates_topic(camera)
+        self.filters = {camera.topic, camera.availability_topic} - {""}
+        self.optional_filters = {self._updates_topic, *self._availability.camera_topics} - {""}
+        """The camera also works if the broker refuses these."""
 
     def receive(self, message: Received) -> None:
         """Handle the message if it has one of the camera's topics."""
-        camera = self._reader.camera
-        if message.topic == camera.availability_topic:
-            content = _AVAILABILITY.get(message.payload, Content.OTHER)
-            self._observe(self._contact._replace(content=content))
-        elif matches(camera.topic, message.topic):
+        if message.topic in self._availability.topics:
+            if self._availability.on_message(message.topic, message.payload, message.at_ms):
+                self._report_availability()
+        elif matches(self._reader.camera.topic, message.topic):
             self._receive_cars(message)
+        elif matches(self._updates_topic, message.topic) and not message.is_retained:
+            readings, excerpt = self._read(message)
+            if any(isinstance(it, Car) for it in readings):  # Most updates are about other things.
+                self._submit(message, readings, excerpt)
+
+    def _report_availability(self) -> None:
+        content = Content.OFFLINE if self._availability.is_offline else Content.ONLINE
+        self._observe(self._contact._replace(content=content))
 
     def _receive_cars(self, message: Received) -> None:
         if message.payload and not message.is_retained:
@@ -97,6 +107,8 @@ class CameraIntake:
         return readings, message_excerpt(body.shown, lambda _: False)
 
     def _submit(self, message: Received, readings: list[Reading], excerpt: str) -> None:
+        if any(isinstance(it, Car) and not it.args.get("is_gone") for it in readings):
+            self._availability.on_car()
         if self._room.acquire(blocking=False):
             loop = self._calls.server.loop
             with suppress(RuntimeError):  # The loop has closed.
@@ -128,8 +140,11 @@ class CameraIntake:
         replies = await asyncio.gather(*(self._record(it, at_ms) for it in reported))
         for reading, reply in zip(reported, replies, strict=True):
             contact = contact_of(self._reader, SENDER, reading, reply)
-            if not isinstance(reply, Trouble) and reply.get("what") == LEFT_TO_MEMBER.what:
-                contact = contact._replace(content=Content.OTHER)  # The member reports the car.
+            is_left = not isinstance(reply, Trouble) and reply.get("what") == LEFT_TO_MEMBER.what
+            if self._availability.is_offline:  # The node takes any car for a sign of life.
+                contact = contact._replace(content=Content.OFFLINE)
+            elif is_left:  # The member reports the car.
+                contact = contact._replace(content=Content.OTHER)
             self._observe(contact._replace(message=excerpt))
         self._tell_pictures(Pictures.keep, picture, "", readings, replies)
 

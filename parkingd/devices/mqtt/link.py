@@ -99,8 +99,8 @@ class _TlsSocket(ssl.SSLSocket):
 
 
 class Link:
-    """One connection to the broker. One thread calls `open`, `poll` and `close`. Any thread may
-    call the other methods."""
+    """One connection to the broker. Any thread may call `publish`, `flush` and `send`. One
+    thread calls the other methods."""
 
     def __init__(self, broker: Broker, client_id: str, receive: Callable[[Received], None]) -> None:
         """``receive`` is called within `poll`."""
@@ -152,6 +152,21 @@ class Link:
                 self._exchange(self._confirmed_ms)
             # With QoS 1, a probe could overtake the messages that the broker has queued.
             self._subscriptions = {client.subscribe(each, qos=0)[1]: each for each in filters}
+
+    def subscribe(self, topic_filter: str) -> bool:
+        """Add a subscription, and wait for the broker. Returns False if the broker refuses it.
+        Raises DeviceError."""
+        _, packet_id = self._client.subscribe(topic_filter, qos=0)
+        self._subscriptions[packet_id] = topic_filter
+        self.poll_round_trip()
+        return topic_filter not in self.refused
+
+    def poll_round_trip(self) -> None:
+        """Poll until the broker has handled all that was sent. Raises DeviceError."""
+        with self._changed:
+            number = self._probe()
+        while self._confirmed < number:
+            self.poll()
 
     def poll(self) -> None:
         """Send and receive for at most `POLL_S`. Raises DeviceError."""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import logging
 import threading
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
@@ -21,7 +22,7 @@ from parkingd.devices.barriers.mqtt_relay import MqttCommand, without_broker
 from parkingd.devices.mqtt.intake import CameraIntake
 from parkingd.devices.mqtt.link import Link, Received
 from parkingd.devices.mqtt.publisher import Publisher
-from parkingd.devices.mqtt.topics import Topics
+from parkingd.devices.mqtt.topics import Topics, matches
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
 from parkingd.protocol.api.facts import EndpointChecked, Fact
@@ -48,6 +49,8 @@ which stops no camera."""
 _HOW_TO_RETRY: Final = (
     "after a change in the broker, run `systemctl reload parkingd` on each machine"
 )
+
+_log = logging.getLogger("parkingd")
 
 
 class NodeAccess(NamedTuple):
@@ -83,8 +86,10 @@ class MqttService:
 
     def retry(self) -> None:
         """Reconnect if the broker has refused the login, a subscription or a publication."""
-        if self._session is not None and self._session.is_refused:
-            self._session.reconnect()
+        session = self._session
+        if session is not None and (session.is_refused or session.given_up):
+            session.given_up.clear()
+            session.reconnect()
 
     def send(self, command: MqttCommand) -> None:
         """Publish a relay's command, and wait for its confirmation. Raises DeviceError."""
@@ -136,6 +141,8 @@ class _Session(threading.Thread):
         self._link: Future[Link] = Future()
         """The present connection, or else the result of the next attempt."""
         self._connected_ms = 0
+        self.given_up: set[str] = set()
+        """The optional subscriptions that the broker has refused since its last failure."""
         self._observe = observe
         self._reported: EndpointChecked | None = None
         self._topics = topics = Topics(broker.prefix or f"parkingd/{node.cluster}")
@@ -187,12 +194,14 @@ class _Session(threading.Thread):
                 try:
                     self._serve(link, cleanup)
                 except DeviceError as error:
+                    self.given_up.clear()  # The broker may come back with other rules.
                     attempt = self._await_next_link()
                     self._report(error.fault, str(error))
                     if not attempt.done():
                         attempt.set_exception(error)
                 else:
-                    self._await_next_link()
+                    if self._link.done():  # Otherwise its commands wait for the next attempt.
+                        self._await_next_link()
                 link.close()
                 if self.is_refused:
                     delay_s: float = next(delays_s, REFUSED_RETRIES_S[-1])
@@ -212,13 +221,15 @@ class _Session(threading.Thread):
     def _serve(self, link: Link, cleanup: ExitStack) -> None:
         """Connect, and serve until the session is interrupted. Raises DeviceError."""
         publisher = self._publisher
-        topics = ((it.camera.topic, it.camera.availability_topic) for it in self.readers)
-        filters = sorted({it for both in topics for it in both if it})
-        if publisher is None:
-            link.open(None, filters)
-        else:
+        filters = sorted({it for intake in self._intakes for it in intake.filters})
+        if publisher is not None:
             publisher.reset()
-            link.open(publisher.will, (*filters, *publisher.filters))
+            filters += publisher.filters
+        link.open(None if publisher is None else publisher.will, filters)
+        if not self._subscribe_optional(link, filters):
+            self.reconnect()
+            return
+        if publisher is not None:
             thread = threading.Thread(target=publisher.run, args=(link,), daemon=True)
             thread.start()
             cleanup.callback(thread.join)
@@ -226,13 +237,34 @@ class _Session(threading.Thread):
         self._link.set_result(link)
         while not self._interrupted.is_set():
             link.poll()
-            if link.refused:
-                self._report(Fault.UNAUTHORIZED, f"it may not subscribe to {link.refused[0]}")
+            if refused := [it for it in link.refused if it in filters]:
+                self._report(Fault.UNAUTHORIZED, f"it may not subscribe to {refused[0]}")
             elif publisher is None or publisher.is_online:
                 online_ms = boot_ms()
                 self._report(None)
             elif boot_ms() - online_ms > ECHO_MS:
                 self._report(Fault.REJECTED, f"it may not write and read {publisher.will[0]}")
+
+    def _subscribe_optional(self, link: Link, filters: list[str]) -> bool:
+        """Add the optional subscriptions one by one, because some brokers refuse by closing the
+        connection. Returns whether it is still open. Raises DeviceError."""
+        wanted = {it for intake in self._intakes for it in intake.optional_filters} - self.given_up
+        missing = sorted(it for it in wanted if not any(matches(each, it) for each in filters))
+        if missing:
+            link.poll_round_trip()  # A failure up to here has another cause.
+        for topic in missing:
+            try:
+                if not link.subscribe(topic):
+                    self._give_up(topic)
+            except DeviceError:
+                self._give_up(topic)
+                return False
+        return True
+
+    def _give_up(self, topic: str) -> None:
+        self.given_up.add(topic)
+        values = {"topic": topic, "hint": _HOW_TO_RETRY}
+        _log.warning("mqtt_topic_refused", extra={"values": values, "limit_key": topic})
 
     def _receive(self, message: Received) -> None:
         """Pass a message to the publisher or to the cameras. The cameras never get what the nodes

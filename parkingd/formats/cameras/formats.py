@@ -130,7 +130,7 @@ FORMATS: Final = {
     ),
     "frigate": Format(
         about="The MQTT messages `events` or `tracked_object_update` of Frigate, which may also "
-        "be posted as JSON.",
+        "be posted as JSON. The messages of one car are [combined](#frigate) first.",
         signature="after.id|id",
         only={"plate|after.recognized_license_plate": "*"},
         unless={"after.false_positive": "true", "after.stationary": "true"},

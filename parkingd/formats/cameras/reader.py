@@ -32,6 +32,7 @@ from parkingd.errors import UsageError
 from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.camera import OPPOSITE, Camera, Notes
 from parkingd.formats.cameras.clock import TOLERANCE_S, CameraClock, Stamp, parse_stamp
+from parkingd.formats.cameras.frigate import TrackedObjects
 from parkingd.formats.cameras.loops import LoopState
 from parkingd.formats.cameras.messages import Message, read_messages
 from parkingd.formats.cameras.paths import each_car, has, meets, shown, text_at
@@ -92,6 +93,7 @@ class CameraReader:
         self._lock = threading.Lock()
         self._clock = CameraClock()
         self._loop = LoopState(camera)
+        self._objects = TrackedObjects(camera)
         self._recent: deque[_Seen] = deque(maxlen=RECENT_CARS)
         self._forward_lead = 0
         """How many more cars were first seen moving with a one-way lane than against it."""
@@ -157,6 +159,7 @@ class CameraReader:
         camera = self.camera
         notes = Notes()
         self._echo(message)
+        message = self._objects.complete(message, arrived_s)
         stamp = parse_stamp(text_at(message, camera.format.time) or "", camera.zone, arrived_s)
         if (other := camera.without_car(message)) is not None:
             if stamp is not None and isinstance(other, Heartbeat):

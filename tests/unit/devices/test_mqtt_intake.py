@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from unittest.mock import Mock
 
 import pytest
@@ -11,9 +12,12 @@ from parkingd.devices.mqtt.intake import WAITING_MAX, CameraIntake
 from parkingd.devices.mqtt.link import Received
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.protocol.api.device_refusals import Cause
+from parkingd.protocol.api.facts import Content
 from tests.unit.formats.cameras.lane import camera, one_way
+from tests.unit.formats.cameras.samples import FRIGATE_PLATE, frigate_event
 
 TAGS = one_way("tag") + 'topic = "tag"'
+FRIGATE = one_way("frigate") + 'topic = "site/nvr/events"\ncamera = "lane"'
 
 
 def handle(table: str, *messages: Received, responds: bool = True) -> tuple[list, list]:
@@ -57,3 +61,44 @@ def test_only_a_message_without_an_id_waits_for_its_turn():
 def test_a_message_that_no_node_records_is_counted(payload, is_retained, cause):
     requests, contacts = handle(TAGS, Received("tag", payload, is_retained, 0))
     assert (requests, [it.ignored for it in contacts]) == ([], [cause])
+
+
+SAID = {
+    "runs": ("available", "online"),
+    "stops": ("available", "stopped"),
+    "online": ("lane/status/detect", "online"),
+    "offline": ("lane/status/detect", "offline"),
+    "disabled": ("lane/status/detect", "disabled"),
+    "off": ("lane/enabled/state", "OFF"),
+    "on": ("lane/enabled/state", "ON"),
+    "other": ("yard/status/detect", "offline"),
+    "car": ("events", json.dumps(frigate_event("update", "KAPI314"))),
+    "gone": ("events", json.dumps(frigate_event("end", "KAPI314"))),
+}
+
+
+@pytest.mark.parametrize(
+    ("story", "states"),
+    [
+        ("runs offline runs online", "+--+"),
+        ("stops online runs other", "--+"),
+        ("off runs on", "--+"),
+        ("disabled gone car runs", "--++"),
+        ("offline online offline online online offline online online online online", "-+-------+"),
+        ("offline online online online online offline online", "-++++-+"),
+    ],
+)
+def test_a_camera_is_offline_while_any_topic_says_so(story: str, states: str):
+    messages = [
+        Received(f"site/nvr/{topic}", text.encode(), False, number * 10_000)
+        for number, (topic, text) in enumerate(map(SAID.get, story.split()))
+    ]
+    _, contacts = handle(FRIGATE, *messages)
+    assert "".join("-" if it.content is Content.OFFLINE else "+" for it in contacts) == states
+
+
+def test_an_update_without_a_car_is_no_fault_of_the_camera():
+    updates = ({"type": "lpr", "plate": None}, {"type": "face", "id": "1"}, FRIGATE_PLATE, 7)
+    topic = "site/nvr/tracked_object_update"
+    messages = [Received(topic, json.dumps(it).encode(), False, 0) for it in updates]
+    assert handle(FRIGATE, *messages) == ([], [])
