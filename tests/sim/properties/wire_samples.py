@@ -136,6 +136,9 @@ LATER: dict[str, msg.Message] = {
             quality=msg.Quality(9, 1, 8, 2, "unmatched"),
         ),
     ),
+    "message/ApproachSeen/announced": msg.ApproachSeen(
+        msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5), 8, WALL_MS, announced="north"
+    ),
     "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
     "message/Refused/held": msg.forgotten_refusal(REPLICA, CONTEXT),
     "message/EnterAsk/wall": msg.EnterAsk(
