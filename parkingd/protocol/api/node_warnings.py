@@ -79,7 +79,7 @@ class WarningKind(Enum):
         "{camera} is accepted again")
     CAMERA_OFFLINE = (_WARNING, "cameras",
         "camera {name} is offline",
-        "Start Frigate, or check its computer and its connection to the broker.",
+        "Check that Frigate runs, shows the camera's video, and reaches the broker.",
         "Frigate reports that it is online, or reports a car.",
         "camera {name} is online again")
     CAMERA_SILENT = (_WARNING, "cameras",

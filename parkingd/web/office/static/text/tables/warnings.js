@@ -178,8 +178,8 @@ export const WARNINGS = {
     de: "Die Kamera {name} meldet sich nicht. Prüfen Sie Strom und Kabel.",
   },
   "warning.camera_offline": {
-    en: "The camera {name} is offline. Check Frigate and its computer.",
-    de: "Die Kamera {name} ist offline. Prüfen Sie Frigate und dessen Rechner.",
+    en: "The camera {name} is offline. Check the camera and Frigate.",
+    de: "Die Kamera {name} ist offline. Prüfen Sie die Kamera und Frigate.",
   },
   "warning.camera_refused": {
     en: "The messages of a camera are refused.",
