@@ -180,7 +180,7 @@ groups:
           code: camera_offline
         annotations:
           summary: Camera {{ $labels.camera }} is offline
-          description: Start Frigate, or check its connection to the broker.
+          description: Check that Frigate runs, shows the camera's video, and reaches the broker.
       - alert: CameraSilent
         expr: max by (namespace, job, camera) (parkingd_camera_state{state="silent"}) == 1
         for: 1m

@@ -372,7 +372,7 @@ tests:
           - exp_labels: {severity: warning, code: camera_offline, job: lot, camera: west}
             exp_annotations:
               summary: Camera west is offline
-              description: Start Frigate, or check its connection to the broker.
+              description: Check that Frigate runs, shows the camera's video, and reaches the broker.
       - eval_time: 2m
         alertname: CameraSilent
         exp_alerts:
