@@ -1,7 +1,7 @@
 """Which nodes can switch the barrier of a gate, and this node's commands to its relays.
 
 The node queries each relay every `CHECK_MS` and when its settings change, so that a wrong password
-on a spare node shows before it is needed. The result of every command becomes the relay's state in
+on a spare node shows before it is needed. The result of a command becomes the relay's state in
 `devices.endpoints`. After a refused login, the periodic query stops until the settings change,
 another command has a different result, or another node has opened the barrier for a car.
 """
@@ -38,6 +38,9 @@ CHECK_MS: Final = 30_000
 doubled, a dead relay is noticed a minute late."""
 RECHECK_MS: Final = 5_000
 """The interval while a relay does not answer, so that its warning ends soon after the fault."""
+ATTEMPTS_MIN: Final = 3
+"""How many connections in a row must fail before a relay counts as unreachable. One lost packet
+fails a connection, because its timeout is shorter than the kernel's retransmission."""
 
 STAGGER_MS: Final = 2_000
 """The time between the periodic reads of two nodes over TLS, so that a pulse finds at most one
@@ -53,6 +56,8 @@ class _Sent(NamedTuple):
     sent_ms: int
     timeout_ms: int
     relay: Relay | None
+    may_retry: bool
+    """Nobody has asked for the relay's state, so a failed connection need not be reported yet."""
 
 
 class Relays:
@@ -70,6 +75,8 @@ class Relays:
         """Gate -> when this node reads its relay next; 0 after a change of the settings."""
         self._refused: dict[int, Relay | None] = {}
         """Gate -> the settings with which the last order was refused."""
+        self._unreached: Counter[int] = Counter()
+        """Gate -> the connections to its relay that have failed in a row."""
         self._is_alone = False
         self._sent: dict[int, _Sent] = {}
         self.pulses: Counter[tuple[int, str]] = Counter()
@@ -154,7 +161,8 @@ class Relays:
         """Order one pulse, by default of the relay's own length. Returns its number."""
         relay = self._relay(gate)
         length_ms = length_ms or (PULSE_MS if relay is None else relay.pulse_ms)
-        return self._order(Pulse(gate, self._shared.next_nonce(), length_ms, not_after_ms), now)
+        pulse = Pulse(gate, self._shared.next_nonce(), length_ms, not_after_ms)
+        return self._order(pulse, now, may_retry=True)
 
     def check(self, gate: int, now: Now, *, is_periodic: bool = False) -> None:
         """Query the relay of this gate without switching it, unless a query is in progress."""
@@ -163,7 +171,7 @@ class Relays:
             self._check_ms[gate] = now.mono_ms + CHECK_MS
             if self.handshake_ms(gate) and not is_periodic:  # All nodes are reading now.
                 self._check_ms[gate] += self.rank(gate) * STAGGER_MS
-            self._order(CheckBarrier(gate, self._shared.next_nonce()), now)
+            self._order(CheckBarrier(gate, self._shared.next_nonce()), now, may_retry=is_periodic)
 
     def check_if_refused(self, gate: int, now: Now) -> None:
         """Query this gate's relay again if it has refused the login, because the login may work by
@@ -179,11 +187,11 @@ class Relays:
             if (relay := self._relay(gate)) is not None and relay.kind == MQTT:
                 self.check(gate, now)
 
-    def _order(self, order: BarrierOrder, now: Now) -> int:
+    def _order(self, order: BarrierOrder, now: Now, *, may_retry: bool) -> int:
         gate = order.gate
         extra_ms = self.handshake_ms(gate) if isinstance(order, Pulse) else HANDSHAKE_MS
         self._sent[order.number] = _Sent(
-            order, now.mono_ms, ANSWER_MS + extra_ms, self._relay(gate)
+            order, now.mono_ms, ANSWER_MS + extra_ms, self._relay(gate), may_retry
         )
         self._shared.outbox.barriers.append(order)
         return order.number
@@ -194,17 +202,7 @@ class Relays:
             return None
         order, fault, gate = sent.order, answer.fault, sent.order.gate
         if self.is_own(gate) and sent.relay == self._relay(gate):
-            self._refused.pop(gate, None)
-            if is_login_refused(fault, answer.detail):
-                self._refused[gate] = sent.relay
-            elif fault in (BarrierFault.UNREACHABLE, BarrierFault.NO_ANSWER):
-                recheck_ms = now.mono_ms + RECHECK_MS + self.rank(gate) * self.handshake_ms(gate)
-                self._check_ms[gate] = min(self._check_ms.get(gate, 0), recheck_ms)
-            self._endpoints.note(
-                barrier_name(gate), fault, answer.detail, now, is_attached=gate in self._attached
-            )
-            if isinstance(order, Pulse):
-                self._endpoints.note_pulse(gate, fault, now)
+            self._note_state(sent, answer, now)
         if fault is not None:
             reason = answer.detail or fault.text
             self._shared.outbox.notice(
@@ -214,6 +212,31 @@ class Relays:
             return None
         self.pulses[gate, "confirmed" if fault is None else fault.code] += 1
         return order
+
+    def _note_state(self, sent: _Sent, answer: BarrierAnswered, now: Now) -> None:
+        """Make the answer the state of its relay, and plan the next read."""
+        gate, fault = sent.order.gate, answer.fault
+        self._refused.pop(gate, None)
+        if fault is BarrierFault.UNREACHABLE:
+            self._unreached[gate] += 1
+            if sent.may_retry and self._unreached[gate] < ATTEMPTS_MIN:
+                self._check_by(gate, now.mono_ms)
+                return
+        else:
+            del self._unreached[gate]
+        if is_login_refused(fault, answer.detail):
+            self._refused[gate] = sent.relay
+        elif fault in (BarrierFault.UNREACHABLE, BarrierFault.NO_ANSWER):
+            stagger_ms = self.rank(gate) * STAGGER_MS if self.handshake_ms(gate) else 0
+            self._check_by(gate, now.mono_ms + RECHECK_MS + stagger_ms)
+        self._endpoints.note(
+            barrier_name(gate), fault, answer.detail, now, is_attached=self.is_attached(gate)
+        )
+        if isinstance(sent.order, Pulse):
+            self._endpoints.note_pulse(gate, fault, now)
+
+    def _check_by(self, gate: int, due_ms: int) -> None:
+        self._check_ms[gate] = min(self._check_ms.get(gate, 0), due_ms)
 
     def overdue(self, now: Now) -> list[BarrierAnswered]:
         """The failures of the relay commands that the adapter has not answered in time."""

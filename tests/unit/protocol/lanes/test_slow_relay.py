@@ -118,3 +118,15 @@ def test_a_relay_that_never_responds_is_critical_but_is_not_said_to_stop_every_c
     verdict = status(a).verdict
     assert verdict.state == "critical"
     assert verdict.text.startswith("cars may be waiting at gate 1: its relay does not confirm")
+
+
+@pytest.mark.parametrize(("lost", "is_down"), [(2, False), (3, True)])
+def test_a_relay_is_unreachable_only_after_three_lost_attempts_in_a_row(lost, is_down):
+    relay, (a,) = lane("a")
+    relay.fail()
+    relay.checks = []
+    for _ in range(36):
+        if len(relay.checks) < lost:
+            relay.stage.pass_ms(1_000)
+    assert len(relay.checks) == lost
+    assert ("lane_down" in status(a).warning_codes) == is_down
