@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.commands import (
+    ListPlate,
     SetRule,
 )
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,
@@ -22,6 +25,10 @@ def lot_with(*names: str, **rules: str | int) -> list[Box]:
     for key, value in {"reread": 0, **rules}.items():
         boxes[0].ask(SetRule(key, value, None), Change)
     return boxes
+
+
+def put(box: Box, plate: str, terms: Terms = NO_TERMS, **fields: object) -> Change:
+    return box.ask(ListPlate(ListRow(1, plate, terms=terms)._replace(**fields)), Change)
 
 
 def enter(box: Box, plate: str, gate: int | None = None, request: bytes | None = None) -> Decision:

@@ -18,7 +18,7 @@ fingerprints of the latest removed entries in memory.
 
 from __future__ import annotations
 
-from collections import OrderedDict
+from collections import Counter, OrderedDict
 from collections.abc import Callable, Mapping, Sequence, Set
 from hashlib import blake2b
 from typing import Final
@@ -43,11 +43,12 @@ from parkingd.core.events.records import (
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import (
     REGION_MARK,
+    is_tag,
     may_be_same_car,
     region_of,
     without_region,
 )
-from parkingd.core.plates.similarity import SimilarPlates
+from parkingd.core.plates.similarity import SimilarPlates, pattern_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
@@ -137,6 +138,8 @@ class PlateList:
         self._similar, self._similar_denied = SimilarPlates(), SimilarPlates()
         """Indexes of the listed and of the denied plates, for `similar_plates`. They are always
         current, so no car waits while an index is built."""
+        self._patterns: Counter[str] = Counter()
+        """Pattern of letters and digits -> the number of its entries. Radio tags have none."""
         self.key_count = 0
         """The number of keys that have an entry; read only."""
         self.shared_count = 0
@@ -169,6 +172,7 @@ class PlateList:
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         if terms_of(entry).permit:
             self.shared_count += 1
+        self._count_pattern(text, +1)
         self._changed(text)
         if save:
             self._unsaved.dropped.pop(dot, None)
@@ -191,6 +195,7 @@ class PlateList:
             self.key_count -= 1
         if terms_of(entry).permit:
             self.shared_count -= 1
+        self._count_pattern(text, -1)
         self._changed(text)
         self._unsaved.dropped[dot] = None
 
@@ -206,6 +211,14 @@ class PlateList:
         self.checksum = (self.checksum + change) % CHECKSUM_MODULUS
         change = sign * _summand(dot, _level_4_fingerprint(entry))
         self.level_4_checksum = (self.level_4_checksum + change) % CHECKSUM_MODULUS
+
+    def _count_pattern(self, text: str, sign: int) -> None:
+        if is_tag(text):
+            return
+        pattern = pattern_of(text)
+        self._patterns[pattern] += sign
+        if not self._patterns[pattern]:
+            del self._patterns[pattern]
 
     def _changed(self, text: str) -> None:
         entries = self._by_plate.get(text, ())
@@ -244,6 +257,16 @@ class PlateList:
         """The plate keys of all entries, without their regions."""
         return self._by_plate.keys()
 
+    @property
+    def has_only_tags(self) -> bool:
+        """Whether the list has radio tags, and no plate."""
+        return bool(self.entries) and not self._patterns
+
+    def has_pattern_of(self, key: str) -> bool:
+        """Whether a listed plate has this key's pattern of letters and digits. Its entry need not
+        be in effect."""
+        return pattern_of(without_region(key)) in self._patterns
+
     def entries_matching(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whether or not it is in effect."""
         found = self._by_plate.get(without_region(key), ())
@@ -281,13 +304,15 @@ class PlateList:
         present = [self.periods(each, now_ms)[0] for each in keys]
         return sorted(present, key=lambda it: (it[PLATE] == key, _recency(it)), reverse=True)
 
-    def similar_plates(self, key: str, *, only_denied: bool = False) -> dict[str, int]:
+    def similar_plates(
+        self, key: str, *, only_denied: bool = False, only_look_alikes: bool = False
+    ) -> dict[str, int]:
         """The other listed plates that are like this key, with their distance, the most similar
         first. Each has the region of the key. Their entries need not be in effect."""
         if not self.entries:
             return {}
         index = self._similar_denied if only_denied else self._similar
-        distances = index.like(without_region(key))
+        distances = index.like(without_region(key), only_look_alikes=only_look_alikes)
         if distances and (region := region_of(key)):
             keys = {text + REGION_MARK + region: cost for text, cost in distances.items()}
             return {each: cost for each, cost in keys.items() if self.entries_matching(each)}

@@ -114,6 +114,7 @@ KNOWN: Final = "known"
 NEAR_MATCH: Final = "nearmatch"
 OFF: Final = "off"
 LOOK_ALIKES: Final = "look-alikes"
+DAMAGED: Final = "damaged"
 TITLE: Final = "title"
 PICTURES: Final = "pictures"
 TIME_ZONE: Final = "timezone"
@@ -146,7 +147,9 @@ RULES: Final = {rule.key: rule for rule in (
     Rule(NEAR_MATCH, "near-match", "when a misread plate matches the only similar known plate",
          {OFF: "never",
           LOOK_ALIKES: "if they differ only in characters such as O and 0",
-          "on": "also if one character is wrong, missing or extra"},
+          DAMAGED: "also if one character is wrong, missing or extra, and no known plate has the"
+                   " reading's pattern of letters and digits (recommended)",
+          "on": "also with any pattern, which admits more strangers"},
          default=OFF),
     Rule(PICTURES, PICTURES, "whether the office shows the pictures that cameras send",
          {OFF: "they are discarded",

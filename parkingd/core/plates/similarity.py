@@ -15,6 +15,7 @@ alike (symmetric deletion: W. Garbe, SymSpell, 2012).
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from operator import ne
 from typing import Final, Generic, Protocol, TypeAlias, TypeVar
@@ -30,6 +31,8 @@ EDIT_COST: Final = 2 * PLATE_LENGTH_MAX
 _DIGITS: Final = "".join(each[0] * (len(each) - 1) for each in CLASSES)
 _LETTERS: Final = "".join(each[1:] for each in CLASSES)
 _FOLDED_BYTES: Final = bytes.maketrans(_LETTERS.encode(), _DIGITS.encode())
+_DIGIT: Final = re.compile(r"\d")
+_LETTER: Final = re.compile(r"[^\W\d]")
 
 
 class _HasPlate(Protocol):
@@ -60,6 +63,11 @@ def folded(plate: str) -> str:
 def folded_text(text: str) -> str:
     """The text with each look-alike letter replaced by the digit of its class."""
     return text.encode().translate(_FOLDED_BYTES).decode()
+
+
+def pattern_of(plate: str) -> str:
+    """The plate with ``A`` for each letter and ``9`` for each digit."""
+    return _DIGIT.sub("9", _LETTER.sub("A", plate))
 
 
 def share_half(form: str, other: str) -> bool:
@@ -170,11 +178,14 @@ class SimilarPlates:
             if plates:
                 self._plates[key] = plates
 
-    def like(self, plate: str) -> dict[str, int]:
+    def like(self, plate: str, *, only_look_alikes: bool = False) -> dict[str, int]:
         """The other plates that are like this one, with their distance, the most similar first."""
         if not self._plates:
             return {}
-        candidates = {other for key in _index_keys(plate) for other in self._plates.get(key, ())}
+        if only_look_alikes:
+            candidates = {it for it in self._plates.get(folded(plate), ()) if len(it) == len(plate)}
+        else:
+            candidates = {it for key in _index_keys(plate) for it in self._plates.get(key, ())}
         costs = [(cost, other) for other in candidates if (cost := plate_distance(plate, other))]
         return {other: cost for cost, other in sorted(costs)}
 

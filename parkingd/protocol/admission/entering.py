@@ -26,7 +26,7 @@ from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_MISSED_EXIT, Claim
 from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
 from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.plates.normalization import unreadable_key
+from parkingd.core.plates.normalization import misread_key, unreadable_key
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.arrivals import Arrivals
 from parkingd.protocol.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
@@ -37,6 +37,7 @@ from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.admission.rules import look_up, refusal_of
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import WARNING_UNKNOWN_MODE, Denial
+from parkingd.protocol.api.other_plates import near_match_in
 from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
 from parkingd.protocol.api.reading_warnings import (
     WARNING_CORRECTED,
@@ -183,7 +184,7 @@ class Entering:
             Decision(
                 ADMITTED if is_admitted else DENIED,
                 answer.reason,
-                answer.plate or car.key,
+                answer.plate or self._key_at_owner(car, answer),
                 car.gate,
                 answer.epoch,
                 answer.owner,
@@ -195,6 +196,16 @@ class Entering:
                 car.request,
             ),
         )
+
+    def _key_at_owner(self, car: PendingEnter, answer: EnterAnswer) -> str:
+        """The key under which the gate's owner has decided. Its near match may differ from this
+        node's, because it has another version, or one of the two lacks a change."""
+        if near_match := near_match_in(answer.warnings):
+            _, listed = near_match
+            return listed
+        if misread_key(car.plate, car.key) is None:
+            return car.key
+        return key_of(self._shared, car.plate) or car.plate
 
     # --- decisions ------------------------------------------------------------------------
 
@@ -596,6 +607,7 @@ class Entering:
         shared = self._shared
         claim = shared.replica.state.metadata.claim(car.gate) if shared.has_lot else None
         failure = outcome if isinstance(outcome, Failure) else None
+        warnings = outcome.warnings if isinstance(outcome, Decision) else ()
         shared.outbox.send(
             car.route,
             EnterAnswer(
@@ -608,9 +620,9 @@ class Entering:
                 self._shared.replica.state.free if shared.has_lot else 0,
                 "" if failure is None else failure.reason,
                 "" if outcome is None else outcome.hint,
-                outcome.warnings if isinstance(outcome, Decision) else (),
+                warnings,
                 outcome.group if isinstance(outcome, Decision) else "",
-                "" if car.placed is None else car.key,
+                car.key if car.placed is not None or near_match_in(warnings) else "",
             ),
         )
 

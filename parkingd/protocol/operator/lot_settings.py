@@ -20,10 +20,14 @@ from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
+    ADMIT,
     ALMOST_FULL,
     APART_KEY,
     CLOSED,
+    KNOWN,
+    LOOK_ALIKES,
     NEAR_MATCH,
+    OFF,
     RULES,
     STAY_HOURS,
     THRESHOLD_KEYS,
@@ -68,7 +72,6 @@ from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.operator.waiting_drivers import dismiss_driver, end_wait
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
-from parkingd.protocol.readings.car_events.near_matches import strangers_warning
 from parkingd.protocol.values.limits import GROUPS_MAX
 
 INSIDE: Final = "inside"
@@ -76,6 +79,16 @@ WARNING_COUNTED_APART: Final = Coded(
     "a member is unreachable: cars that only it has recorded will be counted twice; "
     "set the count again when it is back",
     "counted_apart",
+)
+WARNING_STRANGERS: Final = Coded(
+    "a stranger whose plate differs from a listed one in one character is admitted as that plate; "
+    "`parkingd-ctl set near-match damaged` is safer",
+    "strangers_possible",
+)
+WARNING_MISREAD_DENIED: Final = Coded(
+    "a listed car can be denied when its plate is misread; "
+    "`parkingd-ctl set near-match damaged` admits more of these cars",
+    "misread_denied",
 )
 
 
@@ -150,7 +163,9 @@ class LotSettings:
                     "other_zone_kept",
                     count=count,
                 )
-        return strangers_warning(state, now_ms) if (key, value) == (NEAR_MATCH, "on") else None
+        if (key, value) == (ADMIT, KNOWN) and state.metadata.near_match in (OFF, LOOK_ALIKES):
+            return None if state.plate_list.has_only_tags else WARNING_MISREAD_DENIED
+        return WARNING_STRANGERS if (key, value) == (NEAR_MATCH, "on") else None
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group

@@ -499,7 +499,7 @@ class EnterAnswer:
     group: str = ""
     """The group that the car belongs to; empty: none."""
     plate: str = ""
-    """The plate that the owner has on record for the passage; empty: that of the request."""
+    """The plate on record for a passage or a near match; empty: that of the request."""
 
 
 class DelegatedRequest(NamedTuple):

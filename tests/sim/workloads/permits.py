@@ -137,7 +137,9 @@ class Permits:
         plate, reading = rng.choice(PLATES), rng.choice((*PLATES, *READINGS))
         gate, request = rng.randrange(options.gates) + 1, rng.randbytes(16)
         # The ordinary cars are all alike, so a near match would mix up those that are listed.
-        near = "off" if options.list_every_ms else rng.choice(("off", "look-alikes", "on", "on"))
+        near = (
+            "off" if options.list_every_ms else rng.choice(("off", "look-alikes", "damaged", "on"))
+        )
         weights: dict[Command, int] = {
             AskToEnter(reading, gate, request): 10,
             RecordExit(reading, gate, request): 8,
@@ -254,9 +256,11 @@ class _Model:
         look_alikes, edited = READINGS.get(reading, ((), ()))
         if reading in PLATES[:2] and reading not in self._entries:
             edited = PLATES[:2]
-        near = {"look-alikes": look_alikes, "on": look_alikes + edited}
-        alike = near.get(str(self._settings.get("nearmatch")), ())
-        listed = [it for it in alike if it in self._entries]
+        setting = self._settings.get("nearmatch", "off")
+        listed = [it for it in look_alikes if it in self._entries and setting != "off"]
+        is_damaged = reading in READINGS  # No plate has the pattern of one of these.
+        if not listed and (setting == "on" or (setting == "damaged" and is_damaged)):
+            listed = [it for it in edited if it in self._entries]
         # Under the policy forgiving, an admission replaces the stay of a car that is inside.
         own = self._history.events.get((self._line.replica, self._line.event))
         if own is not None and self._line.plate == reading and covers_of(own):

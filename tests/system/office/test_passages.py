@@ -171,7 +171,7 @@ def test_the_views_are_accessible_and_the_set_up_proposes_a_zone(
 
 def test_the_settings_have_pictures_and_the_risk_of_near_matches(desk: Desk) -> None:
     desk.go_to("settings")
-    for title, text in (("Camera pictures", "been saved"), ("Misread known", "Of 1,000 strangers")):
+    for title, text in (("Camera pictures", "been saved"), ("Misread known", "Strangers with")):
         desk.click(f"Change: {title}")
         desk.evaluate("document.querySelector('dialog [value=on]').click()")
         desk.click("Save")

@@ -1,6 +1,6 @@
 """Near matches: readings that are like a listed plate (docs/office/tickets.md#misread-plates).
 
-By the setting ``near-match``, a reading that is like exactly one listed plate is recorded under
+By the setting ``near-match``, a reading that matches exactly one listed plate is recorded under
 that plate, and its event keeps the reading. Whatever the setting, a response names the denied
 plates that a reading is like, and so does the journal.
 """
@@ -10,10 +10,10 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.cars.rights import Standing
+from parkingd.core.cars.list_matches import matches_of, similar_blocked
 from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
-from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
+from parkingd.core.lot.registers import NEAR_MATCH, OFF
 from parkingd.core.plates.normalization import (
     UNREADABLE,
     is_unreadable,
@@ -22,9 +22,7 @@ from parkingd.core.plates.normalization import (
     normalise_plate,
     without_region,
 )
-from parkingd.core.plates.similarity import EDIT_COST, folded, plate_distance
-from parkingd.core.plates.strangers import strangers
-from parkingd.core.remarks import Coded
+from parkingd.core.plates.similarity import folded, plate_distance
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import other_plates
@@ -121,11 +119,7 @@ def likeness_warnings(
     reading = misread_key(text, key) or key
     if state.rights_of(reading, now_ms).in_effect:
         return ()
-    denied = [
-        it
-        for it in plates.similar_plates(reading, only_denied=True)
-        if state.rights_of(it, now_ms).is_blocked
-    ]
+    denied = similar_blocked(plates, reading, now_ms)
     if reading != key:
         listed = []
     elif is_denied:
@@ -146,32 +140,5 @@ def likeness_warnings(
     return warnings
 
 
-def strangers_warning(state: LotState, now_ms: int) -> str:
-    """The warning that estimates how many unlisted cars ``near-match on`` would mistake for an
-    allowed plate that has not expired."""
-    plates, matched = state.plate_list, 0
-    tried = list(strangers(plates.texts, 1_000))
-    if not tried:
-        return Coded(
-            "strangers can be admitted as a listed plate: fill the list to get an estimate",
-            "strangers_possible",
-        )
-    for similar in map(plates.similar_plates, tried):
-        if len(similar) == 1:
-            rights = state.rights_of(min(similar), now_ms)
-            if rights.ticket and rights.standing is not Standing.EXPIRED:
-                matched += 1
-    count = round(1_000 * matched / len(tried))
-    return Coded(
-        f"about {count} in 1,000 strangers whose plates resemble"
-        " those of the list would be admitted as a listed plate",
-        "strangers_admitted",
-        count=count,
-    )
-
-
 def _matches(state: LotState, key: str) -> list[str]:
-    """The listed plates that this reading matches under the setting ``near-match``."""
-    setting = state.metadata.near_match
-    similar = {} if setting == OFF or is_unreadable(key) else state.plate_list.similar_plates(key)
-    return [plate for plate, cost in similar.items() if setting != LOOK_ALIKES or cost < EDIT_COST]
+    return matches_of(state.plate_list, key, state.metadata.near_match)

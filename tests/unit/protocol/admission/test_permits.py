@@ -34,15 +34,11 @@ from parkingd.protocol.api.outcomes import (
     Lot,
 )
 from parkingd.protocol.wire.messages import Passage
-from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
-from tests.support.scripted import Box, Stage
+from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
+from tests.support.scripted import Stage
 from tests.support.watching import ask_in, decision, serves, wait_until
 
 SHARED = Terms(permit="P7")
-
-
-def put(box: Box, plate: str, terms: Terms = NO_TERMS, **fields: object) -> Change:
-    return box.ask(ListPlate(ListRow(1, plate, terms=terms)._replace(**fields)), Change)
 
 
 # --- known plates only ---------------------------------------------------------------------------
@@ -224,10 +220,10 @@ def test_a_reading_like_two_listed_plates_counts_as_neither() -> None:
     (a,) = lot_with("a", nearmatch="on")
     put(a, "AB1230")
     put(a, "AB1231")
-    response = enter(a, "AB123O")
-    assert response.plate == "AB123O"
-    assert response.warnings == ("AB123O is like the listed plates AB1230, AB1231",)
-    assert "AB123O is like a listed plate'" in seen_by_a_lane(response)
+    response = enter(a, "AB1237")
+    assert response.plate == "AB1237"
+    assert response.warnings == ("AB1237 is like the listed plates AB1230, AB1231",)
+    assert "AB1237 is like a listed plate'" in seen_by_a_lane(response)
     assert enter(a, "AB1231").warnings == ()
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from random import Random
-from string import ascii_uppercase
 
 import pytest
 
@@ -18,7 +17,6 @@ from parkingd.protocol.api.commands import (
     ReadList,
     ReadLot,
     SetGroupSpaces,
-    SetRule,
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow, entry_row
@@ -299,17 +297,3 @@ def test_rereads_of_a_denied_car_are_one_denial():
         assert enter(a, PLATE).reason == "unknown_plate"
         a.stage.pass_ms(pause_ms)
     assert len(a.lines("denied")) == 2
-
-
-@pytest.mark.slow
-def test_near_match_estimates_the_strangers_that_it_admits():
-    (a,) = lot_with("a")
-    rng = Random(1)
-
-    def plate():
-        return f"HD{''.join(rng.choices(ascii_uppercase, k=2))}{rng.randrange(100, 1_000)}"
-
-    a.ask(ListPlates(tuple(ListRow(1, plate()) for _ in range(500))), ImportResult)
-    (warning,) = a.ask(SetRule("nearmatch", "on", None), Change).warnings
-    true = sum(len(a.node.state.plate_list.similar_plates(plate())) == 1 for _ in range(1_000))
-    assert 0.7 * true < int(warning.split()[1]) < 1.4 * true

@@ -140,6 +140,10 @@ export const REMARKS = {
     en: "A machine is not reachable. It erases the plate when it returns.",
     de: "Ein Rechner ist nicht erreichbar. Er löscht das Kennzeichen, sobald er zurück ist.",
   },
+  "remark.misread_denied": {
+    en: "Fewer misread cars are denied if “Misread known plates” includes damaged readings.",
+    de: "Weniger Abweisungen: unter „Falsch gelesene Kennzeichen“ auch beschädigte Lesungen zulassen.",
+  },
   "remark.missing_value": { en: "This is required.", de: "Diese Angabe fehlt." },
   "remark.never_valid": {
     en: "The last day is before the first.",
@@ -251,10 +255,6 @@ export const REMARKS = {
     de: "Nicht gelesene Blätter: {names}.",
   },
   "remark.stays_denied": { en: "{plate} stays blocked.", de: "{plate} bleibt gesperrt." },
-  "remark.strangers_admitted": {
-    en: "Of 1,000 strangers with plates like those on the list, about {count} would be let in as a known plate.",
-    de: "Von 1.000 Fremden mit Kennzeichen wie denen der Liste würden etwa {count} als bekannt eingelassen.",
-  },
   "remark.strangers_possible": {
     en: "Strangers with plates like those on the list can be let in.",
     de: "Fremde mit ähnlichen Kennzeichen können eingelassen werden.",

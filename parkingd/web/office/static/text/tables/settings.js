@@ -43,17 +43,21 @@ export const SETTINGS = {
   "choice.admit.known": { en: "Only known plates", de: "Nur bekannte Kennzeichen" },
   "setting.near-match": { en: "Misread known plates", de: "Falsch gelesene Kennzeichen" },
   "setting.near-match.hint": {
-    en: "When a reading counts as the only known plate that is like it.",
-    de: "Wann eine Lesung als das einzige ähnliche Kennzeichen der Liste gilt.",
+    en: "When a reading counts as the only known plate that is like it. A damaged reading has one error, and a pattern of letters and digits that no known plate has.",
+    de: "Wann eine Lesung als das einzige ähnliche Kennzeichen der Liste gilt. Eine beschädigte Lesung hat einen Fehler und ein Muster aus Buchstaben und Ziffern, das in der Liste nicht vorkommt.",
   },
   "choice.near-match.off": { en: "Never", de: "Nie" },
   "choice.near-match.look-alikes": {
     en: "If only O and 0 or the like differ",
     de: "Wenn nur O und 0 o. Ä. abweichen",
   },
+  "choice.near-match.damaged": {
+    en: "Also damaged readings (recommended)",
+    de: "Auch beschädigte Lesungen (empfohlen)",
+  },
   "choice.near-match.on": {
-    en: "Also if one character is wrong",
-    de: "Auch bei einem falschen Zeichen",
+    en: "Also if any one character is wrong",
+    de: "Auch bei einem beliebigen falschen Zeichen",
   },
   "setting.policy": { en: "Missed exits", de: "Fehlende Ausfahrten" },
   "setting.policy.hint": {
