@@ -59,6 +59,9 @@ _ASCII_SEPARATORS: Final = bytes(
 )
 _UNREAD: Final = frozenset("?*\N{REPLACEMENT CHARACTER}")
 """Cameras send these for a character that they could not read. Such a text is not a plate."""
+UNKNOWN_CHARACTER: Final = "?"
+PARTIAL_LENGTH_MIN: Final = 4
+"""A shorter text with an unknown character says too little, or is a camera's placeholder."""
 _PASSES_MAX: Final = 8
 """The maximum number of passes over a text. Normalisation repeats because upper-casing can undo a
 composition, and dropping a character can allow one. Two passes suffice for all known text."""
@@ -97,6 +100,24 @@ def normalise_plate(text: str) -> str | None:
     return f"{letters}{REGION_MARK}{_letters(region) or ''}"[:PLATE_LENGTH_MAX].rstrip(REGION_MARK)
 
 
+def partial_key(text: str) -> str | None:
+    """The normal form of a *partial reading*: a plate with exactly one character that the camera
+    could not read. None for any other text. No car is recorded under the result, which has
+    `UNKNOWN_CHARACTER` in that place."""
+    if _UNREAD.isdisjoint(text):
+        return None
+    # Normalisation moves characters, so the place is found by filling it in two ways.
+    one, other = (
+        normalise_plate("".join(digit if it in _UNREAD else it for it in text)) for digit in "01"
+    )
+    if one is None or other is None or is_tag(one):
+        return None
+    key = "".join(a if a == b else UNKNOWN_CHARACTER for a, b in zip(one, other, strict=True))
+    plate, _, region = key.partition(REGION_MARK)
+    is_partial = key.count(UNKNOWN_CHARACTER) == 1 and UNKNOWN_CHARACTER not in region
+    return key if is_partial and len(plate) >= PARTIAL_LENGTH_MIN else None
+
+
 def without_region(key: str) -> str:
     """This key without its region. A key of version 0.1.0 is also normalised by the current
     rule."""
@@ -106,7 +127,7 @@ def without_region(key: str) -> str:
 @lru_cache(maxsize=4_096)
 def _bare(key: str) -> str:
     plate = key.partition(REGION_MARK)[0]
-    return normalise_plate(plate) or key
+    return normalise_plate(plate) or partial_key(plate) or key
 
 
 def region_of(key: str) -> str:
@@ -219,7 +240,7 @@ def differs_from_key(text: str, plate: str) -> bool:
 def misread_key(text: str, plate: str) -> str | None:
     """The key of the reading ``text``, if its car was recorded under a different ``plate``. None if
     the reading is that plate, or if one of the two is unreadable."""
-    key = normalise_plate(text)
+    key = normalise_plate(text) or partial_key(text)
     return None if key is None or may_be_same_car(key, plate) or is_unreadable(plate) else key
 
 

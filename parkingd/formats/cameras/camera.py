@@ -15,6 +15,7 @@ from parkingd.core.plates.normalization import (
     UNREADABLE,
     is_resting,
     normalise_plate,
+    partial_key,
     tag_key,
 )
 from parkingd.core.remarks import Coded
@@ -109,7 +110,8 @@ class Camera:
         return PassedOver(reason, "filtered" if is_own_car else "no_car")
 
     def plate_of(self, message: Message, notes: Notes) -> str:
-        """The text of the plate, or `UNREADABLE`. Raises UsageError."""
+        """The text of the plate, in which one character may be unknown, or `UNREADABLE`. Raises
+        UsageError."""
         known = self.format
         text = text_at(message, known.plate)
         if text is None and "plate" in self.given and not is_null(message, known.plate):
@@ -120,7 +122,7 @@ class Camera:
             text = tag_key(text or "")
             if not text:
                 raise UsageError("the tag is not a number", "send decimal or hexadecimal digits")
-        key = normalise_plate(text or "")
+        key = normalise_plate(text or "") or partial_key(text or "")
         if text is None or key is None or key in UNREAD_WORDS or meets(message, known.no_plate):
             notes.why.append(f"{shown(known.plate)} has no readable plate, and the car counts")
             return UNREADABLE

@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import place_of_camera
+from parkingd.core.plates.normalization import partial_key
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.remarks import code_of
 from parkingd.core.time.ids import Now
@@ -122,14 +123,15 @@ def _with_plate(
         passed_at = [rfc3339(facts.passed_ms)]
         if listed is None:  # A listed plate is no misreading, however similar those of a fleet are.
             more["alike"] = []
-            for similar_plate in queries.alike(plate, now):
+            reading = partial_key(event.get("text", "")) or plate
+            for similar_plate in queries.alike(reading, now):
                 similar = queries.plate(similar_plate)
                 passed_at.append(rfc3339(similar.since_ms or 0))
                 entry = _listed(queries, similar_plate, now)
                 if entry and (entry["access"] == "allow" or entry["state"] == "blocked"):
                     is_inside = similar.since_ms is not None and not similar.is_gone
                     more["alike"].append(entry | {"is_inside": is_inside})
-            passed_at += [it["time"] for it in by_hand if plate_distance(plate, it["plate"])]
+            passed_at += [it["time"] for it in by_hand if plate_distance(reading, it["plate"])]
         more["has_passed"] = max(passed_at) > event["time"]
     return {name: value for name, value in more.items() if value or name == "alike"} | event
 

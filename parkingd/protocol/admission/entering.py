@@ -26,7 +26,7 @@ from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
 from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_MISSED_EXIT, Claim
 from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
 from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.plates.normalization import misread_key, unreadable_key
+from parkingd.core.plates.normalization import UNREADABLE, misread_key, partial_key, unreadable_key
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.arrivals import Arrivals
 from parkingd.protocol.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
@@ -55,6 +55,7 @@ from parkingd.protocol.lanes.requests import LaneRequests, Reading
 from parkingd.protocol.readings.car_events.entries import mint_entry
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated_reading
 from parkingd.protocol.readings.car_events.near_matches import (
+    completed_key,
     counted_key,
     likeness_warnings,
     near_match_warnings,
@@ -118,9 +119,14 @@ class Entering:
 
     # --- requests -------------------------------------------------------------------------
 
-    def with_denied_guess(self, command: AskToEnter, now: Now) -> AskToEnter:
-        """Replace the plate of the request with the camera's guess, if the list of known plates
-        denies the guessed plate. So a guess can keep a car out, but never gives it a permit."""
+    def with_plate_to_judge(self, command: AskToEnter, now: Now) -> AskToEnter:
+        """Prepare a request whose plate a camera has not read for certain.
+
+        A partial reading moves to its own field. The camera's guess replaces the plate if the list
+        of known plates denies the guess. So a guess can keep a car out, but never admits one.
+        """
+        if command.view is not None and partial_key(command.plate):
+            return replace(command, plate=UNREADABLE, partial=command.plate)
         shared, guess = self._shared, command.guess
         if guess is None or (key := key_of(shared, guess)) is None:
             return command
@@ -130,7 +136,9 @@ class Entering:
     def on_request(self, handle: int, command: AskToEnter, deadline_ms: int, now: Now) -> None:
         """Handle a client's request. The client gets exactly one response, by the deadline."""
         assert command.request is not None, "`Delegation.watch` gives every request an id"
-        car = PendingEnter(command.plate, command.gate, command.request, deadline_ms, handle)
+        text = command.partial or command.plate
+        car = PendingEnter(text, command.gate, command.request, deadline_ms, handle)
+        car.is_partial = bool(command.partial)
         car.seen, car.waiting_ms, car.passage = command.seen, command.asked_ms, command.passage
         car.read_ms, car.by, car.earlier = command.read_ms, command.by, command.earlier
         if len(self.waiting) >= CARS_MAX:
@@ -205,6 +213,8 @@ class Entering:
             return listed
         if misread_key(car.plate, car.key) is None:
             return car.key
+        if car.is_partial:
+            return unreadable_key(car.request)
         return key_of(self._shared, car.plate) or car.plate
 
     # --- decisions ------------------------------------------------------------------------
@@ -289,10 +299,14 @@ class Entering:
         """Set ``car.key`` from the given text. Returns whether the text is a valid plate."""
         key = key_of(self._shared, car.plate)
         stays = self._shared.replica.state.stays
-        if key is not None and not names_a_car(stays, key, car.request, is_entry=True):
-            key = unreadable_key(car.request)
-        elif key is not None:
+        if key is None:
+            key = completed_key(self._shared, car.plate, car.request, is_entry=True)
+            if key is None and car.is_partial:
+                key = unreadable_key(car.request)
+        elif names_a_car(stays, key, car.request, is_entry=True):
             key = counted_key(self._shared, key, car.request, is_entry=True)
+        else:
+            key = unreadable_key(car.request)
         car.key = key if key is not None else car.plate
         return key is not None
 
@@ -452,7 +466,9 @@ class Entering:
 
     def _decide_agreed(self, car: PendingEnter, now: Now) -> None:
         """Decide within a consensus round. The decision holds only if the quorum confirms it."""
-        self._resolve_plate(car)
+        if not self._resolve_plate(car):  # A partial reading has lost its match meanwhile.
+            self._deny(car, Denial.INVALID_PLATE, now)
+            return
         self._look_up(car, now)
         if not self._is_gate(car.gate):
             self._deny(car, Denial.UNKNOWN_GATE, now)
@@ -467,11 +483,12 @@ class Entering:
     def _record(self, car: PendingEnter, flags: int, now: Now) -> int:
         """Record that the car is inside; returns the seq of the event."""
         shared = self._shared
+        has_text = car.placed is None or car.placed.message.plate or car.is_partial
         with shared.attributed_to(car.by):
             event = mint_entry(
                 shared.replica,
                 car.key,
-                car.plate if car.placed is None or car.placed.message.plate else car.key,
+                car.plate if has_text else car.key,
                 car.gate,
                 car.entry_id,
                 physical_ms=shared.event_time_ms(now),

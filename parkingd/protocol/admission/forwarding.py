@@ -19,6 +19,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.core.lot.gates import fence_of
+from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.cluster.gates.serving import Gates
@@ -222,7 +223,7 @@ class Forwarding:
         sent_ms = now.mono_ms if car.sent_ms is None else car.sent_ms
         ask = EnterAsk(
             nonce,
-            car.plate,
+            UNREADABLE if car.is_partial else car.plate,
             car.gate,
             car.request,
             *claim,
@@ -234,6 +235,7 @@ class Forwarding:
             None if car.read_ms is None else max(0, sent_ms - car.read_ms),
             car.by,
             car.earlier,
+            car.plate if car.is_partial else "",
         )
         self._shared.outbox.send(hop.link, ask)
         return nonce

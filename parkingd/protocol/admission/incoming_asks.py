@@ -40,7 +40,7 @@ class IncomingAsks:
             shared.counters["enter_asks_late"] += 1
             return None
         return PendingEnter(
-            ask.plate,
+            ask.partial or ask.plate,
             ask.gate,
             ask.request,
             now.mono_ms + ask.remaining_ms,
@@ -55,6 +55,7 @@ class IncomingAsks:
             None if ask.age_ms is None else now.mono_ms - age_ms - ask.age_ms,
             ask.by,
             ask.earlier,
+            is_partial=bool(ask.partial),
         )
 
     def may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:

@@ -62,6 +62,8 @@ class PendingEnter:
     earlier: Earlier = NEW_CAR
     """What the node that has the client knows about earlier readings of this car: see
     `AskToEnter`."""
+    is_partial: bool = False
+    """``plate`` is a camera's partial reading, which is unreadable unless it matches a plate."""
     is_repeated: bool = False
     """The request id had an effect before, perhaps by an earlier attempt of this node."""
     forward_nonce: int | None = None

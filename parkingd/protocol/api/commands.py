@@ -128,6 +128,9 @@ class AskToEnter:
     """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
+    partial: str = ""
+    """A camera's reading with one unknown character; ``plate`` then says "unreadable".
+    `Node.submit` sets both."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -596,7 +596,7 @@ class Node:
     ) -> None:
         if isinstance(command, AskToEnter):
             read_ms = self._lanes.requests.read_ms(command, arrived_ms, now)
-            command = replace(self._entering.with_denied_guess(command, now), read_ms=read_ms)
+            command = replace(self._entering.with_plate_to_judge(command, now), read_ms=read_ms)
         if isinstance(command, LaneCommand):
             _, command, _ = self._delegation.watch((handle, command, deadline_ms))
         # Except for an `enter`, the node that has the client opens: it may know that the id is old.

@@ -24,6 +24,7 @@ from parkingd.protocol.readings.car_events import legs, passages
 from parkingd.protocol.readings.car_events.exit_answers import exit_of_mark
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.readings.car_events.near_matches import (
+    completed_key,
     counted_key,
     likeness_warnings,
     near_match_warnings,
@@ -97,7 +98,9 @@ class PassageRecording:
     def _key(self, command: Reading) -> str | None:
         key = readable_key(self._shared, command.plate)
         is_entry = isinstance(command, Track)
-        return key and counted_key(self._shared, key, command.request, is_entry=is_entry)
+        if key is None:
+            return completed_key(self._shared, command.plate, command.request, is_entry=is_entry)
+        return counted_key(self._shared, key, command.request, is_entry=is_entry)
 
     def _read_ms(self, command: Reading, now: Now) -> int:
         late_ms = backdating_ms(self._shared, command, now)

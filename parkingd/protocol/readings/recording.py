@@ -86,7 +86,7 @@ from parkingd.protocol.readings.car_events.exit_answers import (
 )
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated_reading
 from parkingd.protocol.readings.car_events.legs import is_withdrawn
-from parkingd.protocol.readings.car_events.near_matches import counted_key
+from parkingd.protocol.readings.car_events.near_matches import completed_key, counted_key
 from parkingd.protocol.readings.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.readings.car_repairs import CarRepairs
 from parkingd.protocol.readings.imports import Importer
@@ -415,6 +415,8 @@ class Recording:
         stays, request = replica.state.stays, command.request
         if plate is not None and names_a_car(stays, plate, request, is_entry=came):
             return counted_key(self._shared, plate, request, is_entry=came), ()
+        if listed := completed_key(self._shared, command.plate, request, is_entry=came):
+            return listed, ()
         effect = None if request is None else stays.request_effect(request)
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
             return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)

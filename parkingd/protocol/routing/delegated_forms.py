@@ -57,7 +57,9 @@ def request_of(nonce: int, command: LaneCommand, deadline_ms: int, now: Now) -> 
         return request._replace(reason=command.reason)
     request = request._replace(age_ms=_age_ms(command.asked_ms, now), passage=command.passage)
     if isinstance(command, AskToEnter):
-        return request._replace(seen=command.seen, read_age_ms=_age_ms(command.read_ms, now))
+        return request._replace(
+            seen=command.seen, read_age_ms=_age_ms(command.read_ms, now), partial=command.partial
+        )
     return request._replace(time_ms=command.time_ms)
 
 
@@ -75,7 +77,15 @@ def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
         return PulseGate(request.gate, request.request, request.reason, by=request.by)
     if request.verb == ENTER:
         read_ms = sent_ms - request.read_age_ms
-        return AskToEnter(*car, request.seen, asked_ms, request.passage, None, request.by, read_ms)
+        return AskToEnter(
+            *car,
+            request.seen,
+            asked_ms,
+            request.passage,
+            by=request.by,
+            read_ms=read_ms,
+            partial=request.partial,
+        )
     return _READINGS[request.verb](*car, request.time_ms, asked_ms, request.passage, request.by)
 
 

@@ -170,6 +170,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
         via=array(checks.name, HOPS_MAX), passage=PASSAGE, age_ms=optional(WALL_MS), by=TEXT,
         earlier=nested(layout(messages.Earlier, 0, key=TEXT, denial=CODE)),
+        partial=text(RAW_LENGTH_MAX),
     ),
     19: layout(
         messages.EnterAnswer, 10,
@@ -195,7 +196,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         nonce=NONCE, verb=checked(parts.lane_verb), plate=text(RAW_LENGTH_MAX), gate=GATE_AS_TYPED,
         request=REQUEST, remaining_ms=integer(0, REMAINING_MS_MAX), wall_ms=WALL_MS,
         age_ms=WALL_MS, time_ms=optional(WALL_MS), seen=optional(checked(parts.fencing_token)),
-        passage=PASSAGE, by=TEXT, reason=TEXT, read_age_ms=WALL_MS,
+        passage=PASSAGE, by=TEXT, reason=TEXT, read_age_ms=WALL_MS, partial=text(RAW_LENGTH_MAX),
     ),
     24: layout(
         messages.DelegatedAnswer, 2,

@@ -472,6 +472,9 @@ class EnterAsk:
     by: str = ""
     """The token or account that has sent the reading."""
     earlier: Earlier = NEW_CAR
+    partial: str = ""
+    """A camera's reading with one unknown character. ``plate`` then says "unreadable", because
+    version 0.5.0 would deny the reading as invalid."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -524,6 +527,8 @@ class DelegatedRequest(NamedTuple):
     reason: str = ""
     read_age_ms: int = 0
     """For an `enter`: how long before ``wall_ms`` the car was read."""
+    partial: str = ""
+    """For an `enter`: see `EnterAsk`."""
 
 
 class DelegatedAnswer(NamedTuple):

@@ -454,6 +454,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         optional_walls,
         st.text(max_size=40),
         every_field(msg.Earlier, texts, names),
+        st.text(max_size=64),
     ),
     msg.DelegatedRequest: every_field(
         msg.DelegatedRequest,
@@ -471,6 +472,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.text(max_size=40),
         st.text(max_size=40),
         walls,
+        st.text(max_size=64),
     ),
     msg.DelegatedAnswer: every_field(
         msg.DelegatedAnswer,

@@ -126,6 +126,12 @@ LATER: dict[str, msg.Message] = {
     "message/EnterAsk/earlier": msg.EnterAsk(
         15, "AB13", 3, CAUSE, 4, "hoek", 4_900, earlier=msg.Earlier("AB12", "full")
     ),
+    "message/EnterAsk/partial": msg.EnterAsk(
+        15, "NOPLATE", 3, CAUSE, 4, "hoek", 4_900, partial="AB1?"
+    ),
+    "message/DelegatedRequest/partial": msg.DelegatedRequest(
+        16, "enter", "NOPLATE", 3, CAUSE, 4_900, WALL_MS, partial="AB1?"
+    ),
     "message/DeviceReport/quality": msg.DeviceReport(
         *("gary", REPLICA, 3, 8, 5),
         msg.DeviceState(

@@ -3,6 +3,8 @@
 By the setting ``near-match``, a reading that matches exactly one listed plate is recorded under
 that plate, and its event keeps the reading. Whatever the setting, a response names the denied
 plates that a reading is like, and so does the journal.
+
+The unknown character of a partial reading (`partial_key`) is compared like a wrong one.
 """
 
 from __future__ import annotations
@@ -20,6 +22,7 @@ from parkingd.core.plates.normalization import (
     may_be_same_car,
     misread_key,
     normalise_plate,
+    partial_key,
     without_region,
 )
 from parkingd.core.plates.similarity import folded, plate_distance
@@ -52,6 +55,21 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
         return key
     listed = key_of(shared, matches[0]) or key
     return listed if is_entry or stays.visible(listed) or stays.marks_of(listed) else key
+
+
+def completed_key(
+    shared: NodeContext, text: str, request: bytes | None, *, is_entry: bool
+) -> str | None:
+    """The key of the listed plate that a partial reading counts as. None if it counts as no plate,
+    or if the text is not a partial reading."""
+    reading = partial_key(text)
+    if reading is None:
+        return None
+    effect = None if request is None else shared.replica.state.stays.request_effect(request)
+    if effect is not None and effect[EFFECT_PLATE].startswith(UNREADABLE):
+        return None  # A retry stays unreadable.
+    key = counted_key(shared, reading, request, is_entry=is_entry)
+    return None if key == reading else key
 
 
 def _was_ever_set(state: LotState) -> bool:
@@ -92,7 +110,7 @@ def near_match_warnings(
     response with that key needs it: see `other_plates.near_match_in`."""
     if not _was_ever_set(state):
         return ()
-    reading = normalise_plate(text) or UNREADABLE
+    reading = normalise_plate(text) or partial_key(text) or UNREADABLE
     if may_be_same_car(reading, key):
         return ()
     is_counted = state.plate_list.entries_matching(key) or (
@@ -113,11 +131,12 @@ def likeness_warnings(
     """
     state = shared.replica.state
     plates = state.plate_list
-    if not plates.entries or is_unreadable(key):
+    if not plates.entries:
         return ()
     now_ms = shared.clock.cluster_time_ms(now)
-    reading = misread_key(text, key) or key
-    if state.rights_of(reading, now_ms).in_effect:
+    partial_reading = partial_key(text)
+    reading = partial_reading or misread_key(text, key) or key
+    if is_unreadable(reading) or state.rights_of(reading, now_ms).in_effect:
         return ()
     denied = similar_blocked(plates, reading, now_ms)
     if reading != key:
@@ -127,6 +146,7 @@ def likeness_warnings(
     else:
         listed = _matches(state, key)
     allowed = [plate for plate in listed if plate not in denied]
+    noted = key if partial_reading else reading  # The plate of a line must be a valid key.
     warnings: tuple[str, ...] = ()
     for access, similar in (("deny", denied), ("allow", allowed)):
         named = [plate for plate in similar if plate != key][:NAMED_MAX]
@@ -134,7 +154,7 @@ def likeness_warnings(
             warnings += (other_plates.is_like(reading, named, are_denied=access == "deny"),)
         if gate is None:
             continue
-        note = partial(shared.journal.note, "similar_plate", now, plate=reading, gate=gate)
+        note = partial(shared.journal.note, "similar_plate", now, plate=noted, gate=gate)
         for plate in named:
             shared.replies.when_decided(partial(note, detail=((LIKE, plate), ("access", access))))
     return warnings

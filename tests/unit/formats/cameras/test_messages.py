@@ -108,7 +108,7 @@ def test_form_fields_are_parsed_as_values() -> None:
 
 def test_a_car_without_a_readable_plate_is_counted() -> None:
     own = 'plate = "plate"\ngate = 1\ndirection = "in"'
-    for plate in ("", "--", "AB?12"):
+    for plate in ("", "--", "AB??2"):
         assert seen(own, as_json({"plate": plate})).args["plate"] == "NOPLATE"
 
 
