@@ -36,7 +36,7 @@ from parkingd.protocol.lanes import approaches, uncounted_loops
 from parkingd.protocol.lanes.announcements import LEFT_TO_MEMBER, Announcements
 from parkingd.protocol.lanes.pulses import LIVE_MS, OPENED, SKIPPED
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.readings.car_events.near_matches import counted_key
+from parkingd.protocol.readings.car_events.near_matches import completed_key, counted_key
 from parkingd.protocol.readings.car_events.plate_keys import readable_key
 from parkingd.protocol.wire.messages import Approach, ApproachSeen, Earlier, Sender
 
@@ -217,6 +217,8 @@ class CameraLanes:
         plate = readable_key(shared, command.plate) or ""
         if plate:
             plate = counted_key(shared, plate, None, is_entry=is_entry)
+        else:
+            plate = completed_key(shared, command.plate, None, is_entry=is_entry) or ""
         text = plate or readable_key(shared, command.guess or "") or ""
         if command.plate == NO_READING:
             text = unreadable_key(f"{view.camera} {is_entry}".encode())  # No plate has this text.
