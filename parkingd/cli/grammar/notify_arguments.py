@@ -26,7 +26,7 @@ add_notify: Final = all_of(
         nargs="?",
         help="an Apprise URL; default: ask for it, or read standard input",
     ),
-    argument("--blocked", action="store_true", help="also report when a blocked plate arrives"),
+    argument("--blocked", action="store_true", help="also report blocked plates, and similar ones"),
     argument(
         "--marked",
         metavar="WORD",

@@ -962,7 +962,7 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("notify_add", notify.AddRecipient, "Add or replace a recipient of notifications", "Change",
          _OPERATORS,
          (_NAME, required("url", nonempty_text(URL_LENGTH_MAX), "An Apprise URL"),
-          Argument("blocked", types.FLAG, "Also report blocked plates"),
+          Argument("blocked", types.FLAG, "Also report blocked plates, and similar ones"),
           Argument("marked", types.DISPLAY_NAME, "Also plates with this word in group or note"),
           Argument("only_plates", types.FLAG, "Send no warnings"),
           Argument("heartbeat", types.FLAG, "Only call this HTTP URL while the car park works")),

@@ -258,6 +258,47 @@ def test_a_blocked_or_marked_plate_is_reported_once_whichever_node_decides() -> 
     assert site.within(90) == []
 
 
+@pytest.mark.parametrize("reading", ["BAD1O7", "BAD17", "BAD1?7"])
+@pytest.mark.parametrize(("admit", "result"), [("all", "came in"), ("known", "was denied")])
+def test_a_reading_like_a_blocked_plate_is_reported_once(
+    reading: str, admit: str, result: str
+) -> None:
+    site = Site(blocked=True, warnings=False)
+    a, b = site.boxes
+    do(a, "list_add", plate="BAD107", access="deny", reason="unpaid")
+    do(a, "set_admit", admit=admit)
+    site.within(10)
+    for box in (a, b):
+        do(box, "enter", plate=reading, gate=1, camera="gate-1")
+    assert site.within(15) == [
+        f"{reading}, which only resembles the blocked plate BAD107, {result} at gate 1 / unpaid"
+    ]
+
+
+@pytest.mark.parametrize("reading", ["BAD107", "BAD1O7"])
+def test_a_plate_that_is_read_after_the_entry_is_reported(reading: str) -> None:
+    site = Site("a", blocked=True, warnings=False)
+    do(a := site.boxes[0], "list_add", plate="BAD107", access="deny")
+    site.within(10)
+    for revision, plate in enumerate(("unknown", reading), 1):
+        do(a, "track", plate=plate, gate=1, passage=bytes(16), revision=revision)
+    (message,) = site.within(15)
+    assert reading in message
+    assert message.endswith("came in at gate 1")
+
+
+def test_a_listed_neighbour_of_a_blocked_plate_and_an_exit_are_not_reported() -> None:
+    site = Site("a", blocked=True, warnings=False)
+    do(a := site.boxes[0], "list_add", plate="BAD107", access="deny")
+    do(a, "list_add", plate="BAD108")
+    do(a, "set_near_match", near_match="damaged")
+    site.within(10)
+    do(a, "enter", plate="BAD108", gate=1)
+    do(a, "exit", plate="BAD109", gate=2)
+    do(a, "enter", plate="BAD1O7", gate=3)
+    assert site.within(15) == ["blocked plate BAD107 was denied at gate 3"]
+
+
 def test_a_forgotten_plate_is_not_sent() -> None:
     site = Site("a", blocked=True)
     do(a := site.boxes[0], "list_add", plate="BAD1", access="deny")
