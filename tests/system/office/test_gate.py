@@ -78,6 +78,7 @@ def test_a_misread_holder_is_let_in_under_his_ticket(lot: AttendedLot, desk: Des
     arrive(lot, desk, "QA-BL 200", 3)
     desk.sees("Resembles QZNZ7197 · Valid now · Example Ltd")
     desk.sees("Not let in: blocked")
+    desk.sees("Also damaged readings", ".gate")
     check(desk, "misread")
     desk.click("Let in as QZNZ7197")
     desk.sees("Holder: Example Ltd", ".gate")
@@ -186,3 +187,13 @@ def test_a_button_acts_only_on_the_car_that_it_names(
     desk.until("!document.querySelector('.gate').matches('.is-waiting')", "nobody waits")
     desk.sees("dismissed a driver at North, in")
     assert (lot.pulses_at(1), stranger in node.plates()) == (pulses, False)
+
+
+def test_a_partial_reading_offers_its_ticket_and_the_setting(lot: AttendedLot, desk: Desk) -> None:
+    lot.daemons[0].read("list", "add", "QPRT4471")
+    arrive(lot, desk, "QP-RT 4?71")
+    desk.sees("Let in as QPRT4471")
+    desk.sees("Also damaged readings", ".gate")
+    lot.daemons[0].read("set", "near-match", "damaged")
+    until(lambda: "To deny fewer" not in desk.text(), "the advice is gone")
+    lot.daemons[0].read("set", "near-match", "off")

@@ -95,7 +95,7 @@ function gateCard(gate) {
     office().value?.has_pictures &&
       (carPicture(last) ?? h("p.picture.soft.small", {}, t("picture.none"))),
     gate.mode === "auto"
-      ? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar))
+      ? (misreadAdvice(last) ?? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar)))
       : modeNote(gate),
     h("footer.small", {}, down && !isLost() ? h("b.bad", {}, causeText(down)) : gateDevices(gate)),
   );
@@ -161,6 +161,18 @@ function lastCar(event) {
     h("b", { class: seen.tone }, icon(seen.icon), ` ${seen.title}`),
     h("p", { title: seen.detail }, event.has_passed ? t("denied.has_passed") : seen.detail),
   );
+}
+
+/**
+ * Recommends `near-match damaged` while a misread holder waits under a narrower setting.
+ * @param {JournalEvent | undefined} last
+ */
+function misreadAdvice(last) {
+  if (last?.reason !== "unknown_plate" || !isWaiting(last) || !likelyTicket(last)) return null;
+  const settings = query("settings").value?.items;
+  const value = settings?.find(({ key }) => key === "near-match")?.value;
+  if (!settings || value === "damaged" || value === "on") return null;
+  return h("p.advice.soft.small", {}, t("remark.misread_denied"));
 }
 
 /** @param {JournalEvent} event */

@@ -141,8 +141,8 @@ export const REMARKS = {
     de: "Ein Rechner ist nicht erreichbar. Er löscht das Kennzeichen, sobald er zurück ist.",
   },
   "remark.misread_denied": {
-    en: "Fewer misread cars are denied if “Misread known plates” includes damaged readings.",
-    de: "Weniger Abweisungen: unter „Falsch gelesene Kennzeichen“ auch beschädigte Lesungen zulassen.",
+    en: "To deny fewer ticket holders, an operator can set “Misread known plates” to “Also damaged readings”.",
+    de: "Weniger Abweisungen: die Einstellung „Falsch gelesene Kennzeichen“ auf „Auch beschädigte Lesungen“ setzen.",
   },
   "remark.missing_value": { en: "This is required.", de: "Diese Angabe fehlt." },
   "remark.never_valid": {
