@@ -17,6 +17,12 @@ HEADWAY_S = 7
 """The least time between two cars at one barrier."""
 
 _CONFUSED = dict(zip("0O1I2Z5S8B6GD", "O0I1Z2S5B8G60", strict=True))
+_ERRORS = {"lost": 38, "wrong": 35, "look-alike": 11, "extra": 11, "other kind": 3, "unknown": 2}
+"""The kinds of errors, in percent. A wrong character is a digit for a digit or a letter for a
+letter, unless it is of the other kind."""
+_ERROR_COUNTS = {1: 79, 2: 12, 3: 9}
+"""The errors in one misreading, in percent. Both tables roughly follow the real recognisers that
+docs/reference/misreadings.md names."""
 _VISITORS_PER_SPACE = (2.1, 2.1, 2.1, 2.2, 2.4, 3.6, 1.2)
 
 
@@ -140,16 +146,36 @@ SITES = {"public": _public, "hotel": _hotel, "staff": _staff, "residents": _resi
 
 
 def _reading(rng: Random, plate: str, cameras: Cameras) -> str:
-    """A plate has a typical misreading. A quarter of all misreadings have two errors."""
+    """A plate has a typical misreading."""
     chance = rng.random()
     if chance < cameras.unreadable:
         return "NO_PLATE"
     if chance > cameras.unreadable + cameras.misread:
         return plate
-    rng = Random(plate) if rng.random() < 0.7 else rng
-    text = list(plate)
-    for place in rng.sample(range(len(text)), 1 + (rng.random() < 0.25)):
-        right = text[place]
-        other = rng.choice((ascii_uppercase + digits).replace(right, ""))
-        text[place] = rng.choice((*[_CONFUSED.get(right, other)] * 4, "", right + other))
-    return "".join(text)
+    return misread(Random(plate) if rng.random() < 0.7 else rng, plate)
+
+
+def misread(rng: Random, plate: str) -> str:
+    """A wrong reading of a plate of at least three letters and digits."""
+    text, places = list(plate), rng.sample(range(len(plate)), len(plate))
+    (count,) = rng.choices(list(_ERROR_COUNTS), list(_ERROR_COUNTS.values()))
+    for error in rng.choices(list(_ERRORS), list(_ERRORS.values()), k=count):
+        if error == "look-alike":
+            places.sort(key=lambda it: plate[it] in _CONFUSED)
+        place = places.pop()
+        text[place] = _misread_character(rng, plate[place], error)
+    reading = "".join(text)
+    return misread(rng, plate) if reading == plate else reading  # Two errors can cancel out.
+
+
+def _misread_character(rng: Random, right: str, error: str) -> str:
+    same, other = (digits, ascii_uppercase) if right.isdigit() else (ascii_uppercase, digits)
+    wrong = rng.choice(same.replace(right, ""))
+    return {
+        "lost": "",
+        "wrong": wrong,
+        "look-alike": _CONFUSED.get(right, wrong),
+        "extra": right + wrong,
+        "other kind": rng.choice(other),
+        "unknown": "?",
+    }[error]
