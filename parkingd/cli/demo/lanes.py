@@ -14,6 +14,7 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
+from random import Random
 from typing import Any, Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
@@ -49,9 +50,21 @@ RESTART_S: Final = 15.0
 
 REPEATS: Final = 5
 MISREAD_ONE_IN: Final = 8
-LOOK_ALIKES: Final = str.maketrans("01258", "OIZSB")
+LOOK_ALIKES: Final = dict(zip("01258", "OIZSB", strict=True))
 
 ARM_COLUMNS: Final = 11
+
+
+def misread(plate: str, rng: Random) -> str:
+    """The plate with one of the errors of real cameras that `near-match damaged` repairs: a lost,
+    extra or unknown character, or a look-alike."""
+    places = [place for place, it in enumerate(plate) if it.isalnum()]
+    place = rng.choice(places)
+    right = plate[place]
+    # The plates have 7 or 8 characters, so a reading with 6 or 9 is damaged.
+    resized = "" if len(places) == 7 else right * 2
+    wrong = rng.choice((resized, resized, "?", LOOK_ALIKES.get(right, resized)))
+    return plate[:place] + wrong + plate[place + 1 :]
 
 
 class Lanes(LaneComputers):
@@ -142,8 +155,7 @@ class Lanes(LaneComputers):
     def move(self, movement: Movement) -> dict[str, Any]:
         """Drive a car past its camera, which misreads some plates and repeats a failed post."""
         if movement.request[0] % MISREAD_ONE_IN == 0:
-            plate = movement.plate
-            movement = movement._replace(plate=plate[:-1] + plate[-1].translate(LOOK_ALIKES))
+            movement = movement._replace(plate=misread(movement.plate, Random(movement.request)))
         for _ in range(REPEATS):
             self.restart_killed()
             with suppress(Unexpected):

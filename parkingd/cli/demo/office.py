@@ -1,8 +1,8 @@
 """The office of the demo: tickets, a sign-in link for the user, and a driver who needs help.
 
-Every car has a ticket. One driver is denied, because the plate is misread too badly for
-`near-match look-alikes`. This driver waits at a separate gate: at a busy gate, the next car would
-replace the denial before the user sees it.
+Every car has a ticket. One driver is denied, because the misreading could be a stranger's plate,
+which `near-match damaged` does not accept. This driver waits at a separate gate: at a busy gate,
+the next car would replace the denial before the user sees it.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class DemoOffice:
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             self._lanes.call(NAMES[0], "list_rows", {"rows": rows[start : start + IMPORT_ROWS_MAX]})
         self._lanes.call(NAMES[0], "set_admit", {"admit": "known"})
-        self._lanes.call(NAMES[0], "set_near_match", {"near_match": "look-alikes"})
+        self._lanes.call(NAMES[0], "set_near_match", {"near_match": "damaged"})
         self._lanes.root()
 
     def _welcome(self) -> None:

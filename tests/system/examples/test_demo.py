@@ -222,7 +222,7 @@ def test_a_link_signs_the_visitor_in_once_and_his_office_survives_any_kill() -> 
                 process.wait()
             misread = Movement("KA-PI 310", True, 1, 0, bytes(range(16)))
             assert lanes.move(misread)["decision"] == "admitted"
-            until(lambda: last_car(1).get("read_as") == "KAPI31O", "the misreading is shown")
+            until(lambda: last_car(1).get("read_as") == "API310", "the misreading is shown")
 
 
 @pytest.mark.parametrize(("term", "is_shown"), [("xterm", True), ("dumb", False), ("", False)])
