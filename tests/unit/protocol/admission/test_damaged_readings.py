@@ -64,6 +64,17 @@ def test_a_reading_between_a_ticket_and_a_blocked_plate_counts_as_neither() -> N
     assert enter(a, "VAN40").reason == "unknown_plate"
 
 
+@pytest.mark.parametrize(
+    ("setting", "reasons"), [("off", ["ok", "ok"]), ("damaged", ["plate_denied", "already_inside"])]
+)
+def test_a_match_is_no_visitor(setting: str, reasons: list[str]) -> None:
+    (a,) = lot_with("a", nearmatch=setting)
+    put(a, "XY9876", is_denied=True)
+    put(a, "AB1230")
+    a.track("AB1230")
+    assert [enter(a, it).reason for it in ("XY986", "AB130")] == reasons
+
+
 def test_a_damaged_reading_takes_and_frees_a_shared_permit() -> None:
     (a,) = lot_with("a", admit="known", nearmatch="damaged")
     for plate in ("FIRST1", "OTHER2"):
