@@ -11,7 +11,7 @@ export const RULES = {
   "stay-hours": {"choices": [], "default": 24},
   "address": {"choices": [], "default": "none"},
   "admit": {"choices": ["all", "known"], "default": "all"},
-  "near-match": {"choices": ["off", "look-alikes", "on"], "default": "off"},
+  "near-match": {"choices": ["off", "look-alikes", "damaged", "on"], "default": "off"},
   "pictures": {"choices": ["off", "on"], "default": "off"},
   "time-zone": {"choices": [], "default": "none"},
   "title": {"choices": [], "default": ""},
