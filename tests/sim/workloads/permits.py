@@ -46,6 +46,8 @@ READINGS = {
     "PKW447O": (("PKW4470",), ("PKW4477",)),
     "LRY393S": (("LRY3935",), ()),
     "VAN778": ((), ("VAN7788",)),
+    "LRY39355": ((), ("LRY3935",)),
+    "HUT9?61": ((), ("HUT9461",)),
 }
 """A misreading -> the plates that differ from it in look-alikes, and those an edit away."""
 
