@@ -59,6 +59,21 @@ def test_a_waiting_driver_does_not_hide_a_lane_that_is_down(
     assert desk.flaws("warnings") == []
 
 
+def test_a_lane_that_has_lost_only_its_tag_reader_is_not_out_of_service(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    lot.sign_in(desk, "manager", "operator")
+    file = tmp_path / "devices.toml"
+    both = r'plates = [\1, { format = "tag", topic = "tag" }]'
+    tables = re.sub(r"plates = (.*)", both, file.read_text(), count=1)
+    file.write_text(f'mqtt.broker = "127.0.0.1:{free_port()}"\n{tables}')
+    lot.last.read("devices", "apply", str(file))
+    desk.sees("North, in: tags do not open the barrier.", ".status.is-critical")
+    desk.sees("Nothing arrives from the tag reader.", ".gate.is-down")
+    assert "Out of service" not in desk.text()
+    assert desk.flaws("tags-down") == []
+
+
 def test_a_dead_machine_is_named_first_and_an_attendant_calls_the_operator(
     lot: AttendedLot, desk: Desk
 ) -> None:
