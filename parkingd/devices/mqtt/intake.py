@@ -20,6 +20,7 @@ from typing import Final
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.control.pictures import Picture, Pictures
+from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.devices.camera_contacts import contact_of
 from parkingd.devices.mqtt.availability import Availability
 from parkingd.devices.mqtt.link import Received
@@ -40,6 +41,10 @@ SENDER: Final = "mqtt"
 
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
+
+PLATE_WAIT_MS: Final = 500
+"""How long an unread car of Frigate waits for its plate. Frigate tries to read after each event,
+and for a slow car the event of its stop causes the first attempt."""
 
 _RETAINED: Final = PassedOver("the message is retained, so it may be of any age", "retained")
 _EMPTY: Final = PassedOver("the message is empty", "no_car")
@@ -63,6 +68,8 @@ class CameraIntake:
         self._contact = DeviceContact(CAMERA, reader.camera.name, SENDER, Content.OTHER)
         self._room = threading.Semaphore(WAITING_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
+        self._unread: dict[object, asyncio.Event] = {}
+        """The passages that wait for a plate. Their next reading sets the event."""
         camera = reader.camera
         self._availability = Availability(camera)
         self._updates_topic = updates_topic(camera)
@@ -137,6 +144,14 @@ class CameraIntake:
         self, readings: list[Reading], at_ms: int, picture: Picture, excerpt: str
     ) -> None:
         reported = [it for it in readings if isinstance(it, Car | NotUnderstood)] or readings[:1]
+        if self._updates_topic and isinstance(car := reported[0], Car) and car.has_id:
+            passage = car.args.get("passage")
+            if passage in self._unread:
+                self._unread.pop(passage).set()
+            elif car.args["plate"] == UNREADABLE and "guess" not in car.args:
+                if await self._is_read_again(passage):
+                    reported = []
+                at_ms += PLATE_WAIT_MS  # The wait does not make the request late.
         replies = await asyncio.gather(*(self._record(it, at_ms) for it in reported))
         for reading, reply in zip(reported, replies, strict=True):
             contact = contact_of(self._reader, SENDER, reading, reply)
@@ -147,6 +162,15 @@ class CameraIntake:
                 contact = contact._replace(content=Content.OTHER)
             self._observe(contact._replace(message=excerpt))
         self._tell_pictures(Pictures.keep, picture, "", readings, replies)
+
+    async def _is_read_again(self, passage: object) -> bool:
+        """Whether another reading of this passage arrives within `PLATE_WAIT_MS`."""
+        arrival = self._unread[passage] = asyncio.Event()
+        with suppress(TimeoutError):
+            await asyncio.wait_for(arrival.wait(), PLATE_WAIT_MS / 1_000)
+        if not arrival.is_set():
+            del self._unread[passage]
+        return arrival.is_set()
 
     async def _record(self, reading: Reading, at_ms: int) -> Document | Trouble:
         if isinstance(reading, NotUnderstood):

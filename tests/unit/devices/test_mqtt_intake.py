@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.devices.mqtt.intake import WAITING_MAX, CameraIntake
 from parkingd.devices.mqtt.link import Received
 from parkingd.formats.cameras.reader import CameraReader
@@ -102,3 +103,17 @@ def test_an_update_without_a_car_is_no_fault_of_the_camera():
     topic = "site/nvr/tracked_object_update"
     messages = [Received(topic, json.dumps(it).encode(), False, 0) for it in updates]
     assert handle(FRIGATE, *messages) == ([], [])
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_an_unread_stop_waits_for_the_plate_that_frigate_reads_next(monkeypatch, is_read: bool):
+    monkeypatch.setattr("parkingd.devices.mqtt.intake.PLATE_WAIT_MS", 60_000 if is_read else 0)
+    car = {"id": "1", "camera": "lane", "label": "car", "current_zones": ["gate"]}
+    stop = {"type": "update", "before": {"stationary": False}, "after": car | {"stationary": True}}
+    update = {"type": "lpr", "id": "1" if is_read else "2", "camera": "lane", "plate": "KAPI314"}
+    requests, _ = handle(
+        FRIGATE + '\nin_zone = "gate"',
+        Received("site/nvr/events", json.dumps(stop).encode(), False, 0),
+        Received("site/nvr/tracked_object_update", json.dumps(update).encode(), False, 0),
+    )
+    assert [it["plate"] for it in requests] == ["KAPI314" if is_read else UNREADABLE]
