@@ -12,13 +12,15 @@ The rewritten event is ``stationary`` if the car is parked:
   object that is not stationary yet.
 - A car that has just become stationary is waiting, unless it was reported with the same plate
   before. In the table's zone, it counts even without a plate.
+- A car that creeps forward in a queue stays stationary. It is waiting when it first enters a zone.
 
-An event that says ``stationary`` twice, before and after, is never a car by itself. So a node that
-has lost this memory opens for no parked car.
+Any other event that says ``stationary`` twice, before and after, is never a car by itself. So a
+node that has lost this memory opens for no parked car.
 """
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -33,9 +35,15 @@ OBJECTS_MAX: Final = 64
 WAITING_S: Final = 10.0
 """How long a stationary car may still get a plate. Frigate tries to read it for 5 s."""
 
-JITTER: Final = 0.15
-"""The share of its size by which an edge of a parked car's box may wander. Frigate's own
+QUEUE_FRAMES: Final = 1_500
+"""A car that is motionless for longer is in no queue: 5 minutes at Frigate's default rate."""
+
+JITTER: Final = 0.14
+"""The share of its size by which a parked car's box may shift, grow or shrink. Frigate's own
 ``position_changes`` also counts such jitter."""
+
+PATH_JITTER: Final = 0.11
+"""The share of the picture by which a parked car's path may wander: just under two of its steps."""
 
 _PLATE: Final = "recognized_license_plate"
 _VEHICLE: Final = {"after.label": "car|motorcycle|truck|bus"}
@@ -63,7 +71,7 @@ class _Object:
     first_box: list[float] = field(default_factory=list)
     has_moved: bool = False
     stopped_s: float | None = None
-    """When it last became stationary, by the node's clock."""
+    """When it last became stationary or crept into a zone, by the node's clock."""
     reported: str | None = None
     """The plate of its last message, if that met the conditions of the table."""
 
@@ -137,25 +145,54 @@ def _take_event(tracked: _Object, event: Message, arrived_s: float) -> None:
     plate = event["after"].get(_PLATE)
     if plate is not None and plate != tracked.event.get("after", {}).get(_PLATE):
         tracked.plate = plate
+    if not (tracked.event or "topic" in event or event.get("type") == "new"):
+        # A program that posts events may leave out those that show the approach.
+        tracked.has_moved = event["after"].get("position_changes") != 0
     tracked.event = event
     tracked.first_box = tracked.first_box or _box(event.get("before")) or _box(event["after"])
     tracked.has_moved |= _shows_motion(event["after"], tracked.first_box)
-    if meets(event, _STOPS):
+    if meets(event, _STOPS) or _creeps_into_zone(event):
         tracked.stopped_s = arrived_s
 
 
+def _creeps_into_zone(event: Message) -> bool:
+    match event:
+        case {
+            "before": {"entered_zones": [*old]},
+            "after": {"entered_zones": [*new], "stationary": True, "motionless_count": int(frames)},
+        }:
+            return len(new) > len(old) and frames < QUEUE_FRAMES
+        case _:
+            return False
+
+
 def _shows_motion(state: Message, first_box: list[float]) -> bool:
-    """Whether an object has moved. Its path has two points at once, and gets another for each step
-    of 5 % of the picture. The box also shows a car that comes straight at the camera."""
+    """Whether an object has moved. The path reaches back beyond this node's memory. The box also
+    shows a short way, and a car that comes straight at the camera."""
     if not has(state, "path_data"):
         return state.get("position_changes") != 0
     box = _box(state)
-    if has(state, "path_data.2") or not (box and first_box):
+    if not (box and first_box):
         return True
-    left, top, right, bottom = first_box
-    sizes = (right - left, bottom - top) * 2
-    edges = zip(first_box, box, sizes, strict=True)
-    return any(abs(new - old) > JITTER * size for old, new, size in edges)
+    return _path_distance(state) > PATH_JITTER or _box_change(first_box, box) > JITTER
+
+
+def _path_distance(state: Message) -> float:
+    """The distance between the ends of the path, as a share of the picture."""
+    match state.get("path_data"):
+        case [[[x0, y0], _], *_, [[x1, y1], _]] if all(map(_is_coordinate, (x0, y0, x1, y1))):
+            return math.hypot(x1 - x0, y1 - y0)
+        case _:
+            return 0.0
+
+
+def _box_change(old: list[float], new: list[float]) -> float:
+    """The growth of a box and the shift of its centre, combined, as a share of its size.
+    Both are means of several edges, and so vary less than one edge does."""
+    width, height = max(1, old[2] - old[0]), max(1, old[3] - old[1])
+    edges = zip(old, new, (width, height) * 2, strict=True)
+    left, top, right, bottom = ((end - start) / size for start, end, size in edges)
+    return math.hypot(right - left + bottom - top, left + right, top + bottom) / 2
 
 
 def _box(state: object) -> list[float]:

@@ -46,7 +46,7 @@ class Tracked:
         self._publish("tracked_object_update", update | changes)
 
     def arrive(self, zone: str = "gate") -> None:
-        self.event(current_zones=[zone], position_changes=1, path_data=[POINT] * 4)
+        self.event(current_zones=[zone], position_changes=1, path_data=[POINT, [[0.5, 0.8], 1.0]])
 
     def stop(self, plate: str | None = None) -> None:
         self.event(10, stationary=True, recognized_license_plate=plate and [plate, 0.9])
@@ -192,3 +192,13 @@ def test_a_field_of_any_type_is_no_error(junk: object) -> None:
     for name in reversed(car.state):
         car.event(**{name: junk})
         car.read(score=junk, timestamp=junk)
+
+
+@pytest.mark.parametrize("changes", [0, 1])
+def test_a_single_posted_event_is_a_car_if_frigate_has_seen_it_move(changes: int) -> None:
+    car = Tracked()
+    state = car.state | {"current_zones": ["gate"], "position_changes": changes}
+    after = state | {"recognized_license_plate": [PLATE, 0.9]}
+    event = {"type": "update", "before": state, "after": after}
+    (reading,) = car.site.cameras["a"].readers[STREET].read_parsed([event], car.now_s)
+    assert isinstance(reading, Car) == bool(changes)
