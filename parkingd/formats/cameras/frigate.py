@@ -69,7 +69,10 @@ class _Object:
     plate: object = None
     """The latest reading, in the form that it has in an event."""
     first_box: list[float] = field(default_factory=list)
+    has_moved_unseen: bool = False
+    """Frigate saw it move before the first event that was posted."""
     has_moved: bool = False
+    """Each event decides this anew, because a real shift lasts and jitter does not."""
     stopped_s: float | None = None
     """When it last became stationary or crept into a zone, by the node's clock."""
     reported: str | None = None
@@ -147,10 +150,10 @@ def _take_event(tracked: _Object, event: Message, arrived_s: float) -> None:
         tracked.plate = plate
     if not (tracked.event or "topic" in event or event.get("type") == "new"):
         # A program that posts events may leave out those that show the approach.
-        tracked.has_moved = event["after"].get("position_changes") != 0
+        tracked.has_moved_unseen = event["after"].get("position_changes") != 0
     tracked.event = event
     tracked.first_box = tracked.first_box or _box(event.get("before")) or _box(event["after"])
-    tracked.has_moved |= _shows_motion(event["after"], tracked.first_box)
+    tracked.has_moved = tracked.has_moved_unseen or _shows_motion(event["after"], tracked.first_box)
     if meets(event, _STOPS) or _creeps_into_zone(event):
         tracked.stopped_s = arrived_s
 

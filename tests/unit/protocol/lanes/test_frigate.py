@@ -202,3 +202,12 @@ def test_a_single_posted_event_is_a_car_if_frigate_has_seen_it_move(changes: int
     event = {"type": "update", "before": state, "after": after}
     (reading,) = car.site.cameras["a"].readers[STREET].read_parsed([event], car.now_s)
     assert isinstance(reading, Car) == bool(changes)
+
+
+def test_one_wrong_box_of_a_parked_car_is_no_motion(car: Tracked) -> None:
+    box = car.state["box"]
+    car.event(current_zones=["gate"], box=[550, 200, 750, 350])
+    car.event(box=box)
+    car.stop()
+    car.read()
+    assert car.result == (0, 0)
