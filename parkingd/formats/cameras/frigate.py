@@ -41,6 +41,8 @@ QUEUE_FRAMES: Final = 1_500
 JITTER: Final = 0.14
 """The share of its size by which a parked car's box may shift, grow or shrink. Frigate's own
 ``position_changes`` also counts such jitter."""
+LASTING_SHIFT: Final = 0.1
+"""A box that returns to within this share of its first place has only wavered."""
 
 PATH_JITTER: Final = 0.11
 """The share of the picture by which a parked car's path may wander: just under two of its steps."""
@@ -153,7 +155,9 @@ def _take_event(tracked: _Object, event: Message, arrived_s: float) -> None:
         tracked.has_moved_unseen = event["after"].get("position_changes") != 0
     tracked.event = event
     tracked.first_box = tracked.first_box or _box(event.get("before")) or _box(event["after"])
-    tracked.has_moved = tracked.has_moved_unseen or _shows_motion(event["after"], tracked.first_box)
+    limit = LASTING_SHIFT if tracked.has_moved else JITTER
+    is_shifted = _shows_motion(event["after"], tracked.first_box, limit)
+    tracked.has_moved = tracked.has_moved_unseen or is_shifted
     if meets(event, _STOPS) or _creeps_into_zone(event):
         tracked.stopped_s = arrived_s
 
@@ -169,7 +173,7 @@ def _creeps_into_zone(event: Message) -> bool:
             return False
 
 
-def _shows_motion(state: Message, first_box: list[float]) -> bool:
+def _shows_motion(state: Message, first_box: list[float], box_limit: float) -> bool:
     """Whether an object has moved. The path reaches back beyond this node's memory. The box also
     shows a short way, and a car that comes straight at the camera."""
     if not has(state, "path_data"):
@@ -177,7 +181,7 @@ def _shows_motion(state: Message, first_box: list[float]) -> bool:
     box = _box(state)
     if not (box and first_box):
         return True
-    return _path_distance(state) > PATH_JITTER or _box_change(first_box, box) > JITTER
+    return _path_distance(state) > PATH_JITTER or _box_change(first_box, box) > box_limit
 
 
 def _path_distance(state: Message) -> float:
