@@ -52,6 +52,7 @@ from tools.bench import (
     strong_load,
     thaw,
 )
+from tools.bench.drivers import row as drivers
 from tools.bench.figures import BenchError, Figure, Unavailable, table
 from tools.bench.processes import Lot
 
@@ -81,6 +82,7 @@ ROWS: Final[dict[str, Measure]] = {
     "lane": lane.measure,
     "lanebusy": lane.measure_busy,
     "lanefaults": lane.measure_faults,
+    "drivers": drivers.measure,
     "address": shared_address.measure,
     "month": month.measure,
     "monthsize": month.measure_size,
@@ -106,7 +108,17 @@ ROWS: Final[dict[str, Measure]] = {
 LONG: Final = ("join1m",)
 """The rows that ``--quick`` skips."""
 
-PAIRED: Final = ("latency", "idlecpu", "import", "restart", "kill", "freeze", "thaw", "leave")
+PAIRED: Final = (
+    "latency",
+    "idlecpu",
+    "import",
+    "restart",
+    "kill",
+    "freeze",
+    "thaw",
+    "leave",
+    "drivers",
+)
 """The rows that can measure a released version, for a comparison on the same machine."""
 
 RUNS: Final = 3
@@ -126,6 +138,7 @@ def main() -> int:
         folder = Path(tempfile.mkdtemp(prefix="pkb-release"))
         atexit.register(shutil.rmtree, folder)
         Lot.python = (installed(args.release, folder).python, "-P")
+        Lot.release = args.release
         print(f"daemons        version {args.release}")
     here = machine.describe(args.directory)
     print(machine.text(here), end="\n\n", flush=True)

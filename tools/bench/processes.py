@@ -117,6 +117,8 @@ class Lot(Cluster):
     """The directory for profiles of the daemons' loops; None disables profiling."""
     python: tuple[str, ...] = (sys.executable,)
     """The interpreter of the daemons, which decides their version."""
+    release: str | None = None
+    """The version of that interpreter; None for the working tree."""
 
     def __init__(self, *flags: str) -> None:
         """``flags`` are passed to every daemon of this lot."""
