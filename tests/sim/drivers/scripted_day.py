@@ -1,0 +1,116 @@
+"""Plays a day of drivers on scripted nodes, one second at a time.
+
+Scripted nodes have no adapters, so they get each reading as a command, and no plate is late.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from random import Random
+
+from parkingd.core.lot.registers import NEAR_MATCH
+from parkingd.devices.barriers.connection import RESPONSE_MS
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import SetRule
+from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.protocol.api.effects import Notify, Pulse
+from parkingd.protocol.api.facts import BarrierAnswered, Content
+from parkingd.protocol.api.outcomes import Change
+from tests.support.scripted import Box
+from tests.support.watching import serves
+from tests.unit.protocol.devices.settings import apply
+from tests.unit.protocol.health.car_park import GATE, A, CarPark
+from tools.bench.drivers.judge import Message, Switching, Verdict, judge
+from tools.bench.drivers.plan import ENTRANCE, EXIT, SLOW_RESPONSE_S, Day, Driver, Trouble
+
+DEVICES = (
+    GATE.format(gate=ENTRANCE, way="in", topic=', topic = "plates"')
+    + GATE.format(gate=EXIT, way="out", topic="")
+    + '[mqtt]\nbroker = "10.0.0.5"'
+)
+
+
+class ScriptedDay(CarPark):
+    def __init__(self, day: Day) -> None:
+        self._day, self._rng = day, Random(0)
+        self._troubles: set[Trouble] = set()
+        self._switchings: list[Switching] = []
+        self._messages: list[Message] = []
+        self._responses: dict[int, list[tuple[Box, BarrierAnswered]]] = defaultdict(list)
+        super().__init__("broker", ("in", "out"))
+        first = self.boxes[A]
+        apply(first, DEVICES)
+        for plate in day.holders:
+            self.do("list_add", plate=plate)
+        for plate in day.parked:
+            first.track(plate)
+        for key, value in (("admit", "known"), (NEAR_MATCH, "damaged")):
+            first.ask(SetRule(key, value, None), Change)
+        self._began_ms = self.stage.mono_ms
+
+    def play(self) -> Verdict:
+        for second in range(self._day.end_s):
+            self._set_troubles(self._day.troubles_at(second))
+            for box, response in self._responses.pop(second, ()):
+                box.observe(response)
+            for driver in self._day.drivers:
+                if driver.at_s == second:
+                    self._arrive(driver)
+            self.wait(1)
+            for mail in self.mails[len(self._messages) :]:
+                self._messages.append(Message(self._now_s, mail.title, mail.tone == "success"))
+        return judge(self._day, self._switchings, self._messages)
+
+    @property
+    def _now_s(self) -> float:
+        return (self.stage.mono_ms - self._began_ms) / 1_000
+
+    def _set_troubles(self, troubles: set[Trouble]) -> None:
+        begun, ended = troubles - self._troubles, self._troubles - troubles
+        self._troubles = troubles
+        if Trouble.BROKER_CLOSES in begun:
+            self.fail("broker")
+        if Trouble.MACHINE_DIES in begun:
+            (owner,) = (it for it in self.running if ENTRANCE in serves(it))
+            self.fail(f"power of {owner.name}")
+        if ended & {Trouble.BROKER_CLOSES, Trouble.MACHINE_DIES}:
+            self.repair()
+
+    def _arrive(self, driver: Driver) -> None:
+        verb = "enter" if driver.gate == ENTRANCE else "exit"
+        request = self._rng.randbytes(16)
+        arguments = {"plate": driver.reading, "gate": driver.gate, "request": request}
+        for box in self._post(f"gate-{driver.gate}", Content.CAR):
+            box.submit(parse_command(verb, arguments))
+
+    def _post(self, camera: str, content: Content) -> list[Box]:
+        """The entrance's camera uses the broker, and has no heartbeats. The exit's camera posts."""
+        if camera == f"gate-{ENTRANCE}":
+            return super()._post(camera, content) if content is Content.CAR else []
+        if Trouble.CAMERA_RESTARTS in self._troubles:
+            return []
+        self.route = "both"
+        boxes = super()._post(camera, content)
+        self.route = "broker"
+        return boxes
+
+    def _execute(self, box: Box, order) -> None:
+        if isinstance(order, Notify):
+            super()._execute(box, order)
+            return
+        troubles = {it for it in self._troubles if it.gate == order.gate}
+        if Trouble.RELAY_DROPS_OUT in troubles:
+            box.observe(BarrierAnswered(order.number, BarrierFault.UNREACHABLE))
+            return
+        if isinstance(order, Pulse):
+            self._switchings.append(Switching(self._now_s, order.gate))
+        if Trouble.RELAY_IS_SLOW in troubles:
+            self._respond_late(box, order.number)
+        else:
+            box.observe(BarrierAnswered(order.number))
+
+    def _respond_late(self, box: Box, number: int) -> None:
+        delay_s, timeout_s = self._rng.randint(*SLOW_RESPONSE_S), RESPONSE_MS / 1_000
+        fault = BarrierFault.NO_ANSWER if delay_s > timeout_s else None
+        due_s = round(self._now_s + min(delay_s, timeout_s))
+        self._responses[due_s].append((box, BarrierAnswered(number, fault)))
