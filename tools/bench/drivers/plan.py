@@ -153,9 +153,10 @@ def _drivers(
 
 
 def _at_next_holder(fault: Fault, drivers: list[Driver]) -> Fault:
-    """Begin the fault just as a holder comes who would otherwise pass at once."""
+    """Postpone the fault until a holder comes who would otherwise pass at once."""
     plain = (it for it in drivers if it.is_holder and it.reading == it.plate and not it.late_s)
-    return fault._replace(begin_s=next(it.at_s for it in plain if it.at_s >= fault.begin_s))
+    begin_s = next(it.at_s for it in plain if it.at_s >= fault.begin_s)
+    return Fault(fault.trouble, begin_s, begin_s + fault.end_s - fault.begin_s)
 
 
 def _dealt(rng: Random, shares: Mapping[_T, int]) -> Iterator[_T]:
