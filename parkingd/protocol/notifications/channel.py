@@ -100,7 +100,7 @@ class Channel:
     budget_ms: int = 0
     """When the whole `BURST` is available again."""
     news_ms: int = 0
-    """When a warning or its end last waited to be sent."""
+    """When a warning or its end last waited to be sent; 0 after its delivery."""
     gathered_ms: int = 0
     in_flight: int = 0
     may_drop: bool = False

@@ -356,6 +356,8 @@ class Notifier:
         if is_delivered:
             channel.report = report._replace(delivered_ms=time_ms, failed_ms=0)
             channel.pace(now.mono_ms, is_test=order.message == messages.TEST)
+            if order.entries:
+                channel.news_ms = 0  # The next news is gathered anew, however soon it comes.
             for key, entry in order.entries.items():
                 self._ledger.write(channel.recipient, key, entry)
         elif self._is_cut_off() and not result.is_permanent and order.message != messages.TEST:

@@ -100,3 +100,20 @@ def test_nodes_on_one_machine_blame_no_cable() -> None:
         assert "cable" not in str(remedies)
     park.wait(40)
     assert park.codes == set()
+
+
+def test_a_dropout_right_after_another_message_is_not_sent_as_a_dead_lane() -> None:
+    park = CarPark("both")
+    park.fail(f"power of {B}")
+    park.wait(85)
+    park.repair()
+    park.wait(12)
+    park.fail("relay")
+    assert not any(park.car() for _ in range(3))
+    park.wait(8)
+    park.repair()
+    assert park.car()
+    park.wait(45)
+    _, machine_is_back, dropout = park.titles
+    assert machine_is_back == f"resolved: {B} is back"
+    assert "missed several openings" in dropout
