@@ -44,18 +44,18 @@ def about_cars(cars: Sequence[tuple[str, str]]) -> Message:
 
 
 def about_warnings(
-    news: News, critical: Sequence[WarningReport], zone: str, *, lanes_work: bool
+    news: News, serious: Sequence[WarningReport], zone: str, *, lanes_work: bool
 ) -> Message:
-    """The message about new and repaired warnings. ``critical`` has all present critical warnings,
-    so that less important news does not hide them."""
+    """The message about new and repaired warnings. ``serious`` has the present warnings that are
+    critical or keep drivers waiting, so that less important news does not hide them."""
     groups: dict[str, list[Alarm]] = {}
     for alarm in news.alarms:
         groups.setdefault(alarm.report.remedy, []).append(alarm)
     paragraphs = [tuple(_fault_lines(it, zone)) for it in groups.values()]
     if repaired := [it.all_clear for it in news.repaired.values()]:
         paragraphs.append(tuple(f"Resolved: {it}." for it in repaired))
-    if critical and critical[0].key not in news.entries:
-        paragraphs.insert(0, (f"Not repaired yet: {critical[0].sentence}.",))
+    if serious and serious[0].key not in news.entries:
+        paragraphs.insert(0, (f"Not repaired yet: {serious[0].sentence}.",))
     elif news.alarms and lanes_work and not any(map(_may_stop_cars, news.alarms)):
         paragraphs.insert(0, (_LANES_WORK,))
     if not news.alarms:

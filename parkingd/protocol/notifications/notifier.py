@@ -91,7 +91,7 @@ class Notifier:
         self._deliveries = Board(exchange, Delivery, DELIVERY_SLOTS)
         self._ledger = Ledger(faults.registers)
         self._incidents = Incidents(shared, Board(exchange, WarningReport, WARNING_SLOTS))
-        self._power_cut = PowerCut(shared)
+        self._power_cut = PowerCut(shared, now)
         self.deferred = self._incidents.deferred
         self.arrivals = Arrivals(shared, Board(exchange, Arrival, ARRIVAL_SLOTS))
         self._channels: dict[Recipient, Channel] = {}
@@ -117,22 +117,10 @@ class Notifier:
         for it in self._channels.values():
             it.report = it.report._replace(is_settled=is_settled, is_impaired=is_impaired)
         self._exchange_reports(now)
-        self._incidents.update(site.warnings, now, is_starting=self._follow_power_cut(now))
+        is_starting = self._power_cut.follow(self._channels.values(), now)
+        self._incidents.update(site.warnings, now, is_starting=is_starting)
         for channel in self._channels.values():
             self._serve(channel, site, now)
-
-    def _follow_power_cut(self, now: Now) -> bool:
-        """Withdraw the reports of an interruption that needs no message. Returns whether a message
-        about a power cut is still to be sent."""
-        uptime_ms = now.mono_ms - self._started_ms
-        for channel in self._channels.values():
-            if self._power_cut.is_unreported(channel):
-                is_over = uptime_ms >= LASTED_MS and self._power_cut.is_routine(now)
-            else:
-                is_over = len(channel.reports) > 1 or uptime_ms >= RESTART_MS
-            if is_over:
-                self._power_cut.recipients.discard(channel.recipient)
-        return any(map(self._power_cut.is_unreported, self._channels.values()))
 
     def _exchange_reports(self, now: Now) -> None:
         time_ms = self._shared.clock.cluster_time_ms(now)
@@ -229,8 +217,9 @@ class Notifier:
         lanes_work = self._do_lanes_work(channel, site)
         message = None
         if news.entries:
-            critical = [it for it in self._incidents.active.values() if it.is_critical]
-            message = messages.about_warnings(news, critical, zone, lanes_work=lanes_work)
+            active = self._incidents.active.values()
+            serious = [it for it in active if it.is_critical or it.code in _LANE_FAULTS]
+            message = messages.about_warnings(news, serious, zone, lanes_work=lanes_work)
             if not self._power_cut.is_unreported(channel):
                 return _Order(channel, message, news.entries)
         started_ms = self._shared.clock.cluster_time_ms(now) - (now.mono_ms - self._started_ms)

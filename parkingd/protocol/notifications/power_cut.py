@@ -12,12 +12,14 @@ is no longer reported.
 from __future__ import annotations
 
 import struct
+from collections.abc import Collection
 from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.notifications.channel import Channel
+from parkingd.protocol.notifications.timing import LASTED_MS, RESTART_MS
 from parkingd.protocol.replica.saved_values import META_POWER_CUTS, META_RUNNING, META_UNCONFIRMED
 
 ROUTINE_DAYS: Final = 3
@@ -31,8 +33,9 @@ _SAVED: Final = struct.Struct(">qB")
 class PowerCut:
     """What one node knows about the end of its last process."""
 
-    def __init__(self, shared: NodeContext) -> None:
+    def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
+        self._started_ms = now.mono_ms
         saved = shared.replica.saved_values
         self._boot = f"boot {shared.settings.boot}".encode()
         self._has_rebooted = saved[META_RUNNING] != self._boot
@@ -47,13 +50,25 @@ class PowerCut:
         if self._shared.outbox.end is None:
             self._shared.replica.saved_values[META_RUNNING] = self._boot
 
+    def follow(self, channels: Collection[Channel], now: Now) -> bool:
+        """Drop the recipients that need no message. Returns whether one is still to be sent."""
+        uptime_ms = now.mono_ms - self._started_ms
+        for channel in channels:
+            if self.is_unreported(channel):
+                is_over = uptime_ms >= LASTED_MS and self._is_daily_start(now)
+            else:
+                is_over = len(channel.reports) > 1 or uptime_ms >= RESTART_MS
+            if is_over:
+                self.recipients.discard(channel.recipient)
+        return any(map(self.is_unreported, channels))
+
     def is_unreported(self, channel: Channel) -> bool:
         """Whether this recipient has yet to be told of a power cut. If only one process has ended
         and its machine has kept running, that was a crash."""
         has_hit_more = self._has_rebooted or len(channel.reports) > 1
         return has_hit_more and all(it.was_interrupted for it in channel.reports.values())
 
-    def is_routine(self, now: Now) -> bool:
+    def _is_daily_start(self, now: Now) -> bool:
         """Whether this is the daily start of a car park that is switched off at night. The first
         call counts the start, so make it only when the clock has had time to be set."""
         if self._is_routine is None:

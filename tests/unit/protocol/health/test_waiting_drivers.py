@@ -101,6 +101,15 @@ def test_a_dead_relay_with_many_drivers_is_one_message_and_one_all_clear() -> No
     assert (park.titles[1:], park.codes) == (["resolved: gate 1 works again"], set())
 
 
+def test_the_all_clear_of_a_long_dropout_does_not_hide_the_short_ones() -> None:
+    park = CarPark()
+    drop_out(park, drivers=3)
+    drop_out(park, drivers=14)
+    park.wait(20)
+    assert park.titles[-1] == "resolved: gate 1 works again"
+    assert park.mails[-1].paragraphs[0] == (f"Not repaired yet: {MISSED.format(1)}.",)
+
+
 def test_the_first_driver_ends_the_wait_for_a_relay_that_may_be_restarting() -> None:
     park = CarPark()
     park.fail("relay")

@@ -19,8 +19,8 @@ export const WARNINGS = {
     de: "Vom Lesegerät kommen keine Meldungen.",
   },
   "remedy.lane_down.tagged": {
-    en: "Check the reader and its MQTT broker under Set-up, Devices.",
-    de: "Prüfen Sie das Lesegerät und seinen MQTT-Broker unter Einrichtung, Geräte.",
+    en: "Check the reader and its MQTT broker.",
+    de: "Prüfen Sie das Lesegerät und seinen MQTT-Broker.",
   },
   "warning.lane_down.unconfirmed": {
     en: "{gate}: cars may be waiting.",
