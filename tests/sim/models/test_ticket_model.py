@@ -10,7 +10,7 @@ import pytest
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.office import search_item
-from parkingd.protocol.notifications.arrivals import Arrivals
+from parkingd.protocol.notifications.arrivals import Arrival, Arrivals
 from tests.sim.models.entrances import Entrances
 from tests.sim.models.ticket_reference import LAST_DAY, Calendar
 from tests.support.ruled_lots import lot_with
@@ -205,10 +205,8 @@ class Manager:
             periods = [{name: it[name] for name in FACTS} for it in (listed, *listed["later"])]
             expected = (cell for _, _, cell in calendar.periods(plate))
             assert periods == [{name: it.get(name, "") for name in FACTS} for it in expected]
-            told, _ = Arrivals(node._shared, None)._listing(RECIPIENT, plate, now.wall_ms) or (
-                "",
-                "",
-            )
+            arrival = Arrival(plate, "", "", now.wall_ms, now.wall_ms)
+            told, _ = Arrivals(node._shared, None)._listing(RECIPIENT, arrival) or ("", "")
             marked = "marked" if cells[0].get("group") == "guests" else ""
             assert told == ("blocked" if standing == "blocked" else marked)
 

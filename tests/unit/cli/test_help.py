@@ -90,7 +90,8 @@ def test_the_help_states_every_default_timeout() -> None:
     )
     assert f"default: {TIMEOUT_S:g}, " in entry.text
     for command, timeout_s in LONGER_TIMEOUTS_S.items():
-        assert f"{command.partition('_')[0]} {timeout_s:g}" in entry.text
+        typed = "devices" if command == "device_check" else command.partition("_")[0]
+        assert f"{typed} {timeout_s:g}" in entry.text
 
 
 def test_the_overview_has_every_command_and_the_exit_statuses() -> None:
