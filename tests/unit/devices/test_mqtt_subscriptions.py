@@ -57,7 +57,10 @@ def connect(allowed: set[str], refusal: str) -> tuple[BarrierFault | None, set[s
         session = service._Session(broker, [reader], Mock(), facts.append)
         session.start()
         try:
-            return until(lambda: facts, "the node reports")[0].fault, set(granted)
+            fault = until(lambda: facts, "the node reports")[0].fault
+            if fault is None:  # The node may report before the broker has read its subscriptions.
+                until(lambda: granted >= REQUIRED, "the node subscribes")
+            return fault, set(granted)
         finally:
             session.ending.set()
             session.reconnect()
