@@ -125,11 +125,12 @@ def test_a_reading_opens_the_barrier_once_also_while_the_owner_is_dead(
     pulses: list[Received] = []
     with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
         nodes = connected(cluster, broker, with_barriers(relay))
+        for node in nodes:  # While a gate moves, two nodes may take the first turn.
+            node.wait_for("balanced")
         broker.read_plate("KA111")
         until(lambda: pulses, "the entry opens")
         last(PULSE_WINDOW_S)
         assert [it.number for it in pulses] == [0]
-        nodes[0].wait_for("balanced")
         owner = nodes[0].read("gates")["items"][1]["owner"]
         next(it for it in nodes if it.name == owner).end()
         broker.read_plate("KA111", "exit")

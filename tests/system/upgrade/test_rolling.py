@@ -51,5 +51,8 @@ def holds(nodes: Sequence[Daemon], inside: list[str]) -> None:
     """Assert that all nodes have one root, exactly these cars, and one owner for each gate."""
     whole(nodes)
     for node in nodes:
-        until(lambda node=node: node.plates() == inside, f"{node} has all cars")
+        until(
+            lambda node=node: node.plates() == inside,
+            lambda node=node: f"{node} has {inside}, and not {node.plates()}",
+        )
     served_once(nodes, GATES)
