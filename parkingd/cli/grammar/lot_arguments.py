@@ -100,6 +100,8 @@ def _check_values(given: argparse.Namespace, hint: str | None) -> None:
     wanted, example = "a whole number", "spaces 120"
     if words:
         type_, wanted, example = str, " or ".join(words), f"{given.what} {words[-1]}"
+        if given.number not in words:
+            hint = hint or did_you_mean(str(given.number), words)
     elif given.what in _NAME_SETTINGS:
         type_, wanted, example = str, "a name", f"{given.what} 'Market Street'"
     elif given.what == _ZONE:

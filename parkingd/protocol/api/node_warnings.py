@@ -524,11 +524,11 @@ LOCAL: Final = "local"
 """The value ``cause`` of a warning about a member that runs on this node's machine."""
 
 _LOCAL_REMEDIES: Final = {
-    WarningKind.MEMBER_MISSING: "{name} is a node of this machine. Start it again, or wait for the "
+    WarningKind.MEMBER_MISSING: "This machine hosts {name}. Start it again, or wait for the "
     "end of its `isolate`.",
-    WarningKind.MEMBER_FLAPPING: "{name} is a node of this machine, so it was stopped, paused or "
+    WarningKind.MEMBER_FLAPPING: "This machine hosts {name}, so it was stopped, paused or "
     "isolated. Its log shows which.",
-    WarningKind.ONE_WAY_LINK: "{name} is a node of this machine. Check its log and the firewall.",
+    WarningKind.ONE_WAY_LINK: "This machine hosts {name}. Check its log and the firewall.",
 }
 
 _IDENTIFIERS: Final = ("gate", "name", "key", "path")

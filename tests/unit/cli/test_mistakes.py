@@ -175,3 +175,8 @@ def test_a_relative_path_is_looked_up_in_the_working_directory_and_then_beside_t
     config = load(tmp_path / "etc", f'{key} = "x"')
     assert getattr(config, key) == tmp_path / chosen / "x"
     assert bool(config.warnings) == warns
+
+
+def test_a_mistyped_value_is_corrected_to_the_closest_one(capsys) -> None:
+    assert ctl.main(["set", "near-match", "damagd"]) == 2
+    assert "did you mean damaged?" in capsys.readouterr().err

@@ -192,6 +192,7 @@ def test_a_field_of_any_type_is_no_error(junk: object) -> None:
     for name in reversed(car.state):
         car.event(**{name: junk})
         car.read(score=junk, timestamp=junk)
+    assert car.result == (0, 0)  # The car was never in the zone.
 
 
 @pytest.mark.parametrize("changes", [0, 1])
