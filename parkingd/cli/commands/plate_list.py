@@ -268,7 +268,7 @@ def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:
     line, plate = planned.lines[0], planned.plate
     periods = [it._replace(zone=it.zone and plan.stored_zone(it.zone)) for it in planned.after]
     if len(periods) > 1:
-        return [(line, plate, *period) for period in periods]
+        return [(line, plate, *period.known_values) for period in periods]
     return [
         listed_row(line, plate, it.is_denied, it.until_ms, it.group, it.reason, it.terms)
         for it in periods

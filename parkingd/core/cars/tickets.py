@@ -37,11 +37,17 @@ class Ticket(NamedTuple):
     zone: str = ""
     permit: str = ""
     holder: str = ""
+    unknown: tuple[object, ...] = ()
 
     @property
     def terms(self) -> Terms:
         """The fields that are stored as terms."""
-        return Terms(self.from_ms, self.days, self.hours, self.zone, self.permit, self.holder)
+        return Terms._make(self[-len(Terms._fields) :])
+
+    @property
+    def known_values(self) -> tuple[object, ...]:
+        """The values of `KNOWN_FIELDS`."""
+        return self[: len(KNOWN_FIELDS)]
 
     @property
     def start(self) -> int:
@@ -52,6 +58,10 @@ class Ticket(NamedTuple):
     def end(self) -> int:
         """The first wall millisecond after the period; `NEVER_MS` if it has no end."""
         return NEVER_MS if self.until_ms is None else self.until_ms
+
+
+KNOWN_FIELDS: Final = Ticket._fields[:-1]
+"""The fields that requests and responses have. Every write keeps the unknown ones."""
 
 
 class Losses(NamedTuple):
@@ -179,7 +189,7 @@ def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list
 
 
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
-    new = row._replace(**{name: getattr(old, name) for name in keeps})
+    new = row._replace(**{name: getattr(old, name) for name in (*keeps, "unknown")})
     if new.from_ms and new.start >= new.end:
         raise ValueError(Coded("the entry would expire before it begins", "never_valid"))
     if new.days or new.hours:

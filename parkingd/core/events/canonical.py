@@ -45,10 +45,11 @@ def encode_metadata_event(event: Event) -> bytes:
 
 
 def encode_list_entry(entry: Listed) -> bytes:
-    """Encode an entry of the list of known plates, without its dot."""
+    """Encode an entry of the list of known plates, without its dot. The terms of a later version
+    are included, so that a node which has lost them is noticed."""
     _, _, time, plate, access, until, group, (reason, terms) = entry
-    limits = terms.from_ms, terms.days, terms.hours, terms.zone
-    return _encode(time, plate, access, until, group, reason, *limits, terms.permit, terms.holder)
+    limits = terms.from_ms, terms.days, terms.hours, terms.zone, terms.permit
+    return _encode(time, plate, access, until, group, reason, *limits, terms.holder, *terms.unknown)
 
 
 def encode_stay_extra(extra: StayExtra | None) -> bytes:

@@ -58,14 +58,17 @@ class Terms(NamedTuple):
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
     """Whose ticket it is. No rule depends on it, and version 0.3.0 drops it."""
+    unknown: tuple[object, ...] = ()
+    """The fields that a later version has appended. They are stored, and have no effect."""
 
     @property
     def packed(self) -> tuple[object, ...]:
         """The terms as they are encoded in events and records. An empty holder is omitted, which
         gives the format of version 0.3.0."""
-        if self.holder:
-            return tuple(self)
-        return self.from_ms, self.days, self.hours, self.zone, self.permit
+        required = self.from_ms, self.days, self.hours, self.zone, self.permit
+        if self.holder or self.unknown:
+            return (*required, self.holder, *self.unknown)
+        return required
 
     @property
     def is_weekly(self) -> bool:

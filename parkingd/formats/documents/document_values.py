@@ -16,7 +16,7 @@ from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from parkingd.core.cars.tickets import Ticket, joined
+from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, joined
 from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
@@ -208,7 +208,7 @@ def periods_of(entry: Document) -> list[Ticket]:
 
     def period(it: Document) -> Ticket:
         start, end = limit_ms(it["valid_from"]), limit_ms(it["until"])
-        texts = {name: it[name] for name in Ticket._fields if name in it}
+        texts = {name: it[name] for name in KNOWN_FIELDS if name in it}
         return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
 
     return [period(it) for it in entry.get("parts") or (entry, *entry["later"])]

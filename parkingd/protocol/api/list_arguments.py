@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.tickets import Ticket
+from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
@@ -41,7 +41,7 @@ LINE_MAX: Final = 2**32 - 1
 _OPTIONAL_FIELD_COUNTS: Final = (0, 5, 6, 7)
 """What may follow the reason in a row of `list_rows`: nothing, the terms without the holder, all
 terms, or all terms and ``keeps``."""
-_FIELD: Final = Choice(Ticket._fields)
+_FIELD: Final = Choice(KNOWN_FIELDS)
 _LINE: Final = Number(1, LINE_MAX)
 
 
@@ -96,7 +96,7 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
     cleared = [f"{it}_ms" for it in str(given.get("clear")).split(",")]
     values = Ticket()._asdict()
     keeps = []
-    for field, argument in zip(Ticket._fields, ENTRY_ARGUMENTS, strict=False):
+    for field, argument in zip(KNOWN_FIELDS, ENTRY_ARGUMENTS, strict=False):
         if (value := given.get(argument.name)) is not None:
             values[field] = value
         elif given.get("merge") and argument.name not in cleared:
@@ -145,7 +145,7 @@ def _list_row(row: object) -> ListRow:
         ):
             keeps = []
             if len(terms) > len(TERM_ARGUMENTS):
-                keeps = check_list(terms.pop(), len(Ticket._fields), "list_rows: keeps")
+                keeps = check_list(terms.pop(), len(KNOWN_FIELDS), "list_rows: keeps")
             return ListRow(
                 _LINE.check(line, "list_rows: line"),
                 check_text(plate, "list_rows: plate"),
@@ -164,10 +164,12 @@ def _list_row(row: object) -> ListRow:
 
 
 def _terms(values: list[object], where: str) -> Terms:
-    return Terms._make(
-        default if value is None else it.type.check(value, f"{where}: {it.name}")
-        for it, default, value in zip(TERM_ARGUMENTS, NO_TERMS, [*values, None], strict=False)
-    )
+    given = {
+        field: argument.type.check(value, f"{where}: {argument.name}")
+        for field, argument, value in zip(Terms._fields, TERM_ARGUMENTS, values, strict=False)
+        if value is not None
+    }
+    return Terms._make((NO_TERMS._asdict() | given).values())
 
 
 def _condition(value: object) -> Condition:

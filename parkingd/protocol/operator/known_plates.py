@@ -216,7 +216,7 @@ class KnownPlates:
             later_entries = plates.periods(entry[PLATE], now_ms)[1:]
             if later_entries:
                 tickets = map(ticket_of, later_entries)
-                rows = [tuple(it._replace(zone=zone_name(it.zone))) for it in tickets]
+                rows = [it._replace(zone=zone_name(it.zone)).known_values for it in tickets]
                 later.append((index, *rows))
         return PlateList(tuple(map(self._row, entries)), tuple(terms), tuple(holders), tuple(later))
 

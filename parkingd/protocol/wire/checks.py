@@ -12,7 +12,7 @@ from sys import intern
 from types import NoneType
 from typing import Final, cast
 
-from parkingd.core.events.terms import Terms
+from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.plates.normalization import is_key
 from parkingd.core.time.causal import Span
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
@@ -185,7 +185,9 @@ def intervals(value: object, upto: int, count_max: int) -> tuple[Span, ...]:
 
 def terms(value: object) -> Terms:
     """The terms of a known plate. Their texts are only bounded: see `core.cars.rights`."""
-    count = len(Terms._fields)
-    from_ms, *texts = fields(value, count - 1, "terms")[:count]
+    values = fields(value, Terms._fields.index("holder"), "terms")
+    known_count = Terms._fields.index("unknown")
+    from_ms, *texts = (*values, *NO_TERMS[len(values) :])[:known_count]
     start = optional_integer(from_ms, 0, WALL_MS_MAX, "from")
-    return Terms(start, *[intern(text(each, "terms", ZONE_LENGTH_MAX)) for each in texts])
+    checked = [intern(text(each, "terms", ZONE_LENGTH_MAX)) for each in texts]
+    return Terms._make((start, *checked, later_fields(values[known_count:])))

@@ -262,7 +262,7 @@ def _plate_row(line: int, plate: str, values: list[Any]) -> list[object]:
         if value is not None
     }
     row = entry_row(line, plate, given)
-    return [line, row.plate, *row.ticket, list(row.keeps)]
+    return [line, row.plate, *row.ticket.known_values, list(row.keeps)]
 
 
 def _dot(name: str, value: object) -> object:

@@ -139,7 +139,9 @@ later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
 """Fields that a later version appends to an entry."""
 requests = st.none() | ids16
 
-terms = st.just(NO_TERMS) | every_field(Terms, optional_walls, *[st.text(max_size=40)] * 5)
+terms = st.just(NO_TERMS) | every_field(
+    Terms, optional_walls, *[st.text(max_size=40)] * 5, later_fields
+)
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
     ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels, st.none() | replicas),
     ev.Found: every_field(

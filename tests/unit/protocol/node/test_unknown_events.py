@@ -12,8 +12,18 @@ from typing import Any
 import msgpack
 import pytest
 
-from parkingd.core.events.kinds import Body, Capacity, Enter, Removal, Unknown
+from parkingd.core.cars.plate_list import terms_of
+from parkingd.core.events.kinds import (
+    ACCESS_ALLOWED,
+    Body,
+    Capacity,
+    Enter,
+    Listing,
+    Removal,
+    Unknown,
+)
 from parkingd.core.events.records import EXTRA_FIELDS
+from parkingd.core.events.terms import Terms
 from parkingd.core.state.unknown_events import KIND_OUTSIDE_ROOT_MIN
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
@@ -24,6 +34,7 @@ from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire import event_arrays
 from parkingd.protocol.wire.layout import SEQ, layout
 from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotTrailer
+from tests.sim.models.entrances import Entrances
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warns
 
@@ -183,3 +194,26 @@ def test_an_unknown_field_of_an_entry_survives_correction_and_snapshot() -> None
         ((*_, extra),) = box.node.state.stays.visible("KA2")
         assert extra is not None
         assert extra[EXTRA_FIELDS:] == later
+
+
+@pytest.mark.parametrize("holder", ["", "Flat 12"])
+def test_a_ticket_keeps_unknown_terms_through_edits_a_move_a_restart_and_a_snapshot(holder) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    terms = Terms(holder=holder, unknown=(7, ("north", b"gate")))
+    a.node._shared.replica.mint(Listing("KA1", ACCESS_ALLOWED, terms=terms), a.now.wall_ms)
+    a.tick()
+    stage.pass_ms(1_000)
+    desk = Entrances(b)
+    desk.http("list_rows", rows=[{"plate": "KA1", "group": "staff", "holder": holder}])
+    desk.ctl("list", "add", "KA1", "--merge", "--from", "9d", "--group", "guests")
+    desk.ctl("list", "move", "KA1", "KA2")
+    upgrade(b)
+    stage.pass_ms(8_000)
+    c = stage.box("c", 3)
+    c.start(knows=["b"])
+    stage.pass_ms(8_000)
+    for box in (a, b, c):
+        periods = box.node.state.plate_list.of("KA2")
+        assert [terms_of(it).unknown for it in periods] == [terms.unknown] * 2
+    assert [it["group"] for it in desk.http("list")["items"][0]["later"]] == ["guests"]
