@@ -79,6 +79,7 @@ from parkingd.client.operations.conventions import (
     request_id,
     setting_of,
 )
+from parkingd.client.operations.expired_plates import remove_expired
 from parkingd.client.operations.export import export, export_list
 from parkingd.client.operations.journal_pages import Selection
 from parkingd.client.operations.past_pages import past_pages
@@ -485,17 +486,19 @@ class Requests:
         holder: str | None = None,
         merge: bool = False,
         replace: bool = False,
+        keep_rest: bool = False,
     ) -> Change:
         """Add a plate to the list, or replace its entry. The entry applies from ``valid_from`` to
         ``until``, on ``days`` such as ``"mon-fri"`` and at ``hours`` such as ``"08:00-18:00"`` in
         ``zone``, by default that of the lot. One car of a shared ``permit`` may be inside. A period
         that begins later leaves the present one in effect. With ``merge``, the entry keeps what the
-        call does not mention, including a denial. ``replace`` is ``list add --replace``."""
+        call does not mention, including a denial. ``replace`` and ``keep_rest`` are the flags of
+        ``list add``."""
         access = "deny" if deny else None
         args = {"group": group, "until_ms": _bound_ms(until), "reason": reason or None}
         args |= {"valid_from_ms": _bound_ms(valid_from), "days": days, "hours": hours}
         args |= {"zone": zone, "permit": permit, "holder": holder, "merge": merge or None}
-        args["replace"] = replace or None
+        args |= {"replace": replace or None, "keep_rest": keep_rest or None}
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
 
     @_request
@@ -522,6 +525,12 @@ class Requests:
     def unlist_plate(self, plate: str) -> Change:
         """Remove a plate from the list."""
         return self._ask(Change, "list_remove", plate=plate)
+
+    @_request
+    def unlist_expired(self, group: str | None = None, *, until: datetime | None = None) -> Change:
+        """Remove the expired plates, or those of one group, or those that ended by ``until``."""
+        done = self._perform(lambda ask: remove_expired(ask, group, _bound_ms(until)))
+        return answer_of(Change, done)
 
     # --- the nodes -------------------------------------------------------------------------------
 

@@ -58,6 +58,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     SetThreshold,
     Track,
+    UnlistExpired,
     UnlistPlate,
     Version,
     WaitFor,
@@ -252,6 +253,7 @@ class FakeNode:
                 | PulseGate()
                 | DismissDriver()
                 | MoveTicket()
+                | UnlistExpired()
                 | LetIn()
                 | Correct()
                 | Remove()

@@ -52,6 +52,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     SetThreshold,
     Track,
+    UnlistExpired,
     UnlistPlate,
     WaitFor,
     Where,
@@ -171,6 +172,7 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
         {"plate": "A", "access": "deny", "until_ms": 9, "group": "season", "reason": " why "},
         ListPlate(ListRow(1, "A", True, 9, "season", "why")),
     ),
+    ("list_remove_expired", {"group": "guests", "until_ms": 5}, UnlistExpired("guests", 5)),
     ("list_move", {"old": "ka 314", "new": "m 1"}, MoveTicket("ka 314", "m 1")),
     ("list_remove", {"plate": "ka 314"}, UnlistPlate("ka 314")),
     (

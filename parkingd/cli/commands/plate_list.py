@@ -15,8 +15,9 @@ from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.list_changes import change_lines
-from parkingd.cli.text.times import local_time, parse_end, parse_start
+from parkingd.cli.text.times import duration_s, local_time, parse_end, parse_start, parse_time
 from parkingd.client.control.client import Trouble
+from parkingd.client.operations.expired_plates import remove_expired
 from parkingd.client.operations.export import export_list
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
 from parkingd.errors import UsageError
@@ -41,6 +42,8 @@ def run_list(session: Session) -> int:
             return session.emit(session.call("list_add", _entry_fields(session)))
         case "move":
             return session.emit(session.call("list_move", {"old": session.plate, "new": given.new}))
+        case "remove" if given.expired:
+            return _remove_expired(session)
         case "remove":
             args: dict[str, Any] = {"plate": session.plate}
             if (start_ms := _flag_terms(session).from_ms) is not None:
@@ -61,14 +64,29 @@ def _show(session: Session) -> int:
     given, now_ms = session.args, time.time_ns() // 1_000_000
     limit_ms = None if given.ending is None else parse_end("--ending", given.ending, now_ms)
     found = session.call("list", {"group": given.group} if given.group else {})
-    if limit_ms is not None and not isinstance(found, Trouble):
-        now, limit = rfc3339(now_ms), rfc3339(limit_ms)
+    if isinstance(found, Trouble) or (limit_ms is None and not given.expired):
+        return session.emit(found)
+    now = rfc3339(now_ms)
+    if limit_ms is None:
+        found["items"] = [it for it in found["items"] if it["until"] and it["until"] <= now]
+        if_empty = "no entry has expired"
+    else:
+        limit = rfc3339(limit_ms)
         ending = (it for it in found["items"] if now < (it["ticket_ends"] or "") <= limit)
         found["items"] = sorted(ending, key=itemgetter("ticket_ends"))
-        if not found["items"] and session.output == "table":
-            session.write(["(none: no ticket ends by then)"])
-            return EXIT_DONE
+        if_empty = "no ticket ends by then"
+    if not found["items"] and session.output == "table":
+        session.write([f"(none: {if_empty})"])
+        return EXIT_DONE
     return session.emit(found)
+
+
+def _remove_expired(session: Session) -> int:
+    given, until_ms = session.args, None
+    if given.until is not None:
+        parse = parse_end if duration_s(given.until) is None else parse_time
+        until_ms = parse("--until", given.until, time.time_ns() // 1_000_000)
+    return session.emit(remove_expired(session.call_batch, given.group, until_ms))
 
 
 def _entry_fields(session: Session) -> dict[str, Any]:
@@ -82,7 +100,7 @@ def _entry_fields(session: Session) -> dict[str, Any]:
     needs_zone = bool(given.zone) if given.merge else terms.is_weekly
     if needs_zone:
         entry["zone"] = stored_zone(terms.zone, os.environ)
-    entry["replace"] = given.replace or None
+    entry |= {"replace": given.replace or None, "keep_rest": given.keep_rest or None}
     if given.merge:
         bounds = {"until": given.until, "valid_from": getattr(given, "from")}
         cleared = [name for name, text in bounds.items() if text == ""]

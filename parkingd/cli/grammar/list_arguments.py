@@ -51,20 +51,26 @@ _SWITCHES: Final = {
     "--replace": "with add: remove the plate's other periods (with --merge and no --from, only the"
     " later ones); with import and --group: remove the plates of that group that the file lacks,"
     " except denied ones; default: they stay",
+    "--keep-rest": "with add and --until: the present entry applies again after the new period,"
+    " such as an extra day or a temporary block; default: the new period ends it",
+    "--expired": "show only the entries that have expired; with remove: remove them all, or those"
+    " of --group, or those that had ended by --until, where 30d means 30 days ago",
     "--dry-run": "with import: show the format, the changes and the invalid rows, but change"
     " nothing",
 }
 _ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason", *_TERM_FLAGS})
 _LIST_FLAGS: Final = {
-    None: frozenset({"--group", "--ending"}),
+    None: frozenset({"--group", "--ending", "--expired"}),
     "export": frozenset({"--group"}),
-    "add": _ENTRY_FLAGS | {"--region", "--merge", "--replace"},
+    "add": _ENTRY_FLAGS | {"--region", "--merge", "--replace", "--keep-rest"},
     "move": frozenset({"--region"}),
     "remove": frozenset({"--region", "--from"}),
+    "remove --expired": frozenset({"--expired", "--group", "--until"}),
     "import": _ENTRY_FLAGS
     | {"--replace", "--dry-run", "--dates", "--encoding", "--column", "--word"},
 }
 """The flags that each subcommand of `list` accepts."""
+_EXCLUSIVE_FLAGS: Final = (("--keep-rest", "--replace"), ("--expired", "--ending"))
 
 
 def add_list(parser: argparse.ArgumentParser) -> None:
@@ -138,7 +144,10 @@ def check_list(_: str, given: argparse.Namespace) -> None:
         )
     if given.action == "export" and given.plate is not None:
         raise UsageError("list export writes to stdout", f"{PROGRAM} list export > {given.plate}")
-    if given.action not in (None, "export") and given.plate is None:
+    action = "remove --expired" if given.action == "remove" and given.expired else given.action
+    if action == "remove --expired" and given.plate is not None:
+        raise UsageError("list remove takes either a plate or --expired")
+    if action not in (None, "export", "remove --expired") and given.plate is None:
         what = "FILE" if given.action == "import" else "PLATE"
         example = "season.csv" if given.action == "import" else "ABC123"
         raise UsageError(f"{what} is missing", f"{PROGRAM} list {given.action} {example}")
@@ -147,11 +156,20 @@ def check_list(_: str, given: argparse.Namespace) -> None:
     if given.action != "move" and given.new is not None:
         hint = f"put a text with spaces in quotes: {shlex.quote(f'{given.plate} {given.new}')}"
         raise UsageError(f"unexpected argument {given.new!r}", hint)
+    _check_flags(action, given)
+
+
+def _check_flags(action: str | None, given: argparse.Namespace) -> None:
     all_flags = {flag for flags in _LIST_FLAGS.values() for flag in flags}
-    wrong = sorted(flag for flag in all_flags - _LIST_FLAGS[given.action] if _is_given(flag, given))
+    wrong = sorted(flag for flag in all_flags - _LIST_FLAGS[action] if _is_given(flag, given))
     if wrong:
-        command = " ".join(filter(None, ("list", given.action)))
+        command = " ".join(filter(None, ("list", action)))
         raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")
     if given.action == "import" and given.replace and not given.group:
         raise UsageError("--replace needs --group", "name the group that becomes equal to the file")
+    for one, other in _EXCLUSIVE_FLAGS:
+        if _is_given(one, given) and _is_given(other, given):
+            raise UsageError(f"{one} and {other} exclude each other")
+    if given.keep_rest and not given.until:
+        raise UsageError("--keep-rest needs --until", "give the end of the new period")
     check_file_format(given, KNOWN_PLATES)

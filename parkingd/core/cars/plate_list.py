@@ -19,7 +19,7 @@ fingerprints of the latest removed entries in memory.
 from __future__ import annotations
 
 from collections import Counter, OrderedDict
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from hashlib import blake2b
 from typing import Final
 
@@ -40,7 +40,7 @@ from parkingd.core.events.records import (
     Listed,
     dot_of,
 )
-from parkingd.core.events.terms import Terms
+from parkingd.core.events.terms import Terms, holder_key
 from parkingd.core.plates.normalization import (
     REGION_MARK,
     is_tag,
@@ -135,6 +135,8 @@ class PlateList:
         """All entries by their dot; read only."""
         self._by_plate: dict[str, tuple[Listed, ...]] = {}
         """Bare key -> the entries of that text, of all regions."""
+        self._by_holder: dict[str, list[Listed]] = {}
+        """`holder_key` -> the entries of that holder."""
         self._similar, self._similar_denied = SimilarPlates(), SimilarPlates()
         """Indexes of the listed and of the denied plates, for `similar_plates`. They are always
         current, so no car waits while an index is built."""
@@ -172,6 +174,8 @@ class PlateList:
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         if terms_of(entry).permit:
             self.shared_count += 1
+        if holder := holder_key(terms_of(entry).holder):
+            self._by_holder.setdefault(holder, []).append(entry)
         self._count_pattern(text, +1)
         self._changed(text)
         if save:
@@ -195,6 +199,10 @@ class PlateList:
             self.key_count -= 1
         if terms_of(entry).permit:
             self.shared_count -= 1
+        if holder := holder_key(terms_of(entry).holder):
+            self._by_holder[holder].remove(entry)
+            if not self._by_holder[holder]:
+                del self._by_holder[holder]
         self._count_pattern(text, -1)
         self._changed(text)
         self._unsaved.dropped[dot] = None
@@ -293,6 +301,22 @@ class PlateList:
         visible.sort(key=lambda entry: terms_of(entry).from_ms or 0)
         past_count = outdated(list(map(ticket_of, visible)), now_ms)
         return visible[past_count:]
+
+    def tickets(self, key: str, now_ms: int) -> list[Ticket]:
+        """The content of this key's `periods`."""
+        return list(map(ticket_of, self.periods(key, now_ms)))
+
+    def of_holder(self, holder: str, now_ms: int) -> Iterator[tuple[str, list[Ticket]]]:
+        """The keys for which this holder has an unexpired entry, with their `tickets`."""
+        seen = set()
+        for entry in self._by_holder.get(holder_key(holder), ()):
+            if not is_over(entry, now_ms) and entry[PLATE] not in seen:
+                seen.add(entry[PLATE])
+                yield entry[PLATE], self.tickets(entry[PLATE], now_ms)
+
+    def expired(self, now_ms: int) -> list[Listed]:
+        """The last period of each key whose periods have all ended, sorted by key."""
+        return [it for it in self.counting(now_ms) if is_over(it, now_ms)]
 
     def candidates(self, key: str, now_ms: int) -> list[Listed]:
         """The entries that may apply to this car: for each key that may be the car, the first of

@@ -17,9 +17,9 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from parkingd.core.cars.plate_list import PlateList, is_denied, is_over, terms_of, ticket_of
-from parkingd.core.cars.tickets import NEVER_MS, Ticket
+from parkingd.core.cars.tickets import NEVER_MS, Ticket, effective
 from parkingd.core.events.records import GROUP, UNTIL, Listed
-from parkingd.core.events.terms import Phase, weekly_phase
+from parkingd.core.events.terms import Phase, Terms, weekly_phase
 
 
 class Standing(StrEnum):
@@ -108,13 +108,19 @@ def ticket_phase(plates: PlateList, key: str, now_ms: int) -> Phase:
 def ticket_end_ms(periods: Sequence[Ticket]) -> int | None:
     """When the ticket in these periods ends: at the end of the last period that allows the plate,
     or when a block takes its place. None if it has no end, or if all periods are blocks."""
-    next_start_ms = NEVER_MS
-    for period in reversed(periods):
-        if not period.is_denied:
-            end_ms = min(period.end, next_start_ms)
-            return None if end_ms == NEVER_MS else end_ms
-        next_start_ms = period.start
-    return None
+    ends = [it.until_ms for it in effective(periods) if not it.is_denied]
+    return ends[-1] if ends else None
+
+
+def has_hours_left(period: Ticket, now_ms: int) -> bool:
+    """Whether the days and hours of this weekly period occur between now and its end."""
+    at_ms = max(period.start, now_ms)
+    while at_ms < period.end:
+        phase = _weekly_phase_of(period.terms, at_ms, is_block=period.is_denied)
+        if phase.applies:
+            return True
+        at_ms = phase.until_ms
+    return False
 
 
 def _distance(rights: Rights) -> tuple[bool, int]:
@@ -145,8 +151,12 @@ def _phase_of(entry: Listed, now_ms: int) -> Phase:
         return Phase(False, 0, min(from_ms, until_ms))
     if not terms.is_weekly:
         return Phase(True, from_ms, until_ms)
-    try:
-        weekly = weekly_phase(terms, now_ms)
-    except ValueError:  # A later version wrote the terms. They must not let a car in.
-        weekly = Phase(is_denied(entry), 0, NEVER_MS)
+    weekly = _weekly_phase_of(terms, now_ms, is_block=is_denied(entry))
     return Phase(weekly.applies, max(weekly.since_ms, from_ms), min(weekly.until_ms, until_ms))
+
+
+def _weekly_phase_of(terms: Terms, at_ms: int, *, is_block: bool) -> Phase:
+    try:
+        return weekly_phase(terms, at_ms)
+    except ValueError:  # A later version wrote the terms. They must not let a car in.
+        return Phase(is_block, 0, NEVER_MS)

@@ -1,7 +1,9 @@
 """The periods of one known plate, and what a write does to them.
 
 The periods of a plate are ordered by their start. Each *governs* from its start until the next one
-begins, so an earlier period never returns. The node and the preview of an import share these rules.
+begins, so an earlier period never returns, whatever end it has stored. People therefore see only
+the `effective` periods. To interrupt a ticket, `inserted` stores its rest as a further period. The
+node and the preview of an import share these rules.
 
 A *renewal* is a period that follows another without a gap, and differs from it only in its dates.
 It extends that period: people see the two `joined`, and what edits or shortens the first also
@@ -74,11 +76,18 @@ class Losses(NamedTuple):
     """For how long the plate is no longer denied, in the same form as `access_ms`."""
     fields: dict[str, str]
     """The old value of each field that was emptied, or whose change can restrict the plate."""
+    access_from_ms: int | None = None
+    """The first time at which the plate is no longer allowed."""
 
 
 def governing(periods: Sequence[Ticket], at_ms: int) -> int:
     """The index of the last period that has begun; 0 if none has."""
     return sum(1 for period in periods[1:] if period.start <= at_ms)
+
+
+def starting_at(periods: Sequence[Ticket], at_ms: int, now_ms: int) -> Ticket | None:
+    """The period with this start. Any past time means a period that has begun."""
+    return next((it for it in periods if max(it.start, now_ms) == max(at_ms, now_ms)), None)
 
 
 def outdated(periods: Sequence[Ticket], now_ms: int) -> int:
@@ -101,13 +110,17 @@ def replaces(new: Ticket, old: Ticket, now_ms: int) -> bool:
     """
     if old.start <= now_ms:
         return new.start <= now_ms
-    overlap = min(new.end, old.end) - max(new.start, old.start)
-    if 2 * overlap > max(new.end - new.start, old.end - old.start):
+    if _mostly_overlap(new, old):
         return True
     if new.start > old.start:
         return new.end <= old.end
     is_contrary = new.is_denied != old.is_denied and new.end > old.start
     return new.start == old.start or new.end >= old.end or is_contrary
+
+
+def _mostly_overlap(one: Ticket, other: Ticket) -> bool:
+    overlap = min(one.end, other.end) - max(one.start, other.start)
+    return 2 * overlap > max(one.end - one.start, other.end - other.start)
 
 
 def written(
@@ -136,9 +149,7 @@ def written(
         for old in edited:
             result = _with(result, _merged(old, row, keeps), now_ms, old)
     else:
-        bases = [it for it in periods if not it.is_denied or it.end > now_ms] or [row]
-        if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
-            keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
+        bases, keeps = _merge_bases(periods, row, keeps, now_ms)
         if not _SPAN.issubset(keeps):
             given_ms = row.end - 1 if "from_ms" in keeps else row.start
             bases = [bases[governing(bases, given_ms)]]
@@ -148,6 +159,50 @@ def written(
             result = _with(result, _merged(base, row, keeps), now_ms)
     result = _without_cut_renewals(periods, result)
     return result[outdated(result, now_ms) :]
+
+
+def inserted(
+    periods: Sequence[Ticket],
+    row: Ticket,
+    keeps: Collection[str],
+    now_ms: int,
+    period_ms: int | None = None,
+) -> list[Ticket]:
+    """Like `written`, but the row replaces other periods only from its start until its end. A new
+    period without a start begins at once. Raises ValueError."""
+    if period_ms is not None and periods:
+        from_edited = periods[governing(periods, period_ms) :]
+        new = _merged(effective(from_edited)[0], row, keeps)
+        others = [it for it in periods if it not in with_renewals(from_edited)]
+    else:
+        bases, keeps = _merge_bases(periods, row, set(keeps) - _SPAN, now_ms)
+        new = _merged(bases[governing(bases, row.start)], row, keeps)
+        # If `written` has cut a ticket with the same row, that ticket regains its stored end.
+        cutting = [later for it, later in pairwise(periods) if later.end < it.end]
+        others = [it for it in periods if not (it in cutting and _mostly_overlap(it, new))]
+    if new.end <= now_ms:
+        return others or [new]
+    earlier = [it for it in _clipped(others) if max(it.start, now_ms) < new.start]
+    rest = [
+        it._replace(from_ms=max(it.start, new.end)) for it in _clipped(others) if it.end > new.end
+    ]
+    *earlier, new = _clipped([*earlier, new])
+    if rest and _is_renewed(new, rest[0]):  # The row interrupts nothing, so it needs no own entry.
+        result = [*earlier[:-1], *joined([*earlier[-1:], new, rest[0]]), *rest[1:]]
+    else:
+        result = [*earlier, new, *rest]
+    return result[outdated(result, now_ms) :]
+
+
+def effective(periods: Sequence[Ticket]) -> list[Ticket]:
+    """The periods with the dates on which they apply: each is extended by its renewals, and ends no
+    later than the next one begins."""
+    return _clipped(joined(periods))
+
+
+def _clipped(periods: Sequence[Ticket]) -> list[Ticket]:
+    cut = [it._replace(until_ms=min(it.end, later.start)) for it, later in pairwise(periods)]
+    return [*cut, *periods[-1:]]
 
 
 def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
@@ -188,6 +243,16 @@ def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list
     return kept
 
 
+def _merge_bases(
+    periods: Sequence[Ticket], row: Ticket, keeps: Collection[str], now_ms: int
+) -> tuple[list[Ticket], Collection[str]]:
+    """The periods from which a new row can take the fields that it lacks, and those fields."""
+    bases = [it for it in periods if not it.is_denied or it.end > now_ms] or [row]
+    if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
+        keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
+    return bases, keeps
+
+
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
     new = row._replace(**{name: getattr(old, name) for name in (*keeps, "unknown")})
     if new.from_ms and new.start >= new.end:
@@ -215,6 +280,7 @@ def losses(
     if not before:
         return Losses(0, 0, {})
     access_ms = denial_ms = 0
+    access_from_ms = None
     fields: dict[str, str] = {}
     after = after or [Ticket(until_ms=0)]
     edges = {max(now_ms, at) for it in (*before, *after) for at in (0, it.start, it.end, NEVER_MS)}
@@ -228,9 +294,10 @@ def losses(
                 denial_ms += until - at
             else:
                 access_ms += until - at
+                access_from_ms = access_from_ms or at
         for name in ("holder", "group", "reason", *_LIMITS):
             old_value, new_value = getattr(old, name), getattr(new, name)
             may_restrict = name in _LIMITS or (name == "group" and old_value != "")
             if old_value != new_value and (may_restrict or not new_value):
                 fields.setdefault(name, old_value)
-    return Losses(access_ms, denial_ms, fields)
+    return Losses(access_ms, denial_ms, fields, access_from_ms)

@@ -84,6 +84,11 @@ class Terms(NamedTuple):
 NO_TERMS: Final = Terms()
 
 
+def holder_key(holder: str) -> str:
+    """The text by which holders are compared: case and spacing do not matter."""
+    return " ".join(holder.upper().split())
+
+
 class Phase(NamedTuple):
     """A period of wall milliseconds during all of which an entry applies, or does not apply."""
 

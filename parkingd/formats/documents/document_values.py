@@ -16,7 +16,7 @@ from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, joined
+from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, effective
 from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
@@ -244,17 +244,17 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
             items[row] |= fields_of(*values)
     if kind == "PlateList":
         for item in items:
-            _join_renewals(item)
+            _use_effective_dates(item)
     return items
 
 
-def _join_renewals(item: Document) -> None:
-    """Merge each period of a listed plate with its renewals, and add the end of the ticket to the
-    item."""
+def _use_effective_dates(item: Document) -> None:
+    """Give the periods of a listed plate the dates on which they apply, and add the end of the
+    ticket to the item."""
     from parkingd.core.cars.rights import ticket_end_ms  # noqa: PLC0415 - slow to load
 
     stored = periods_of(item) if item["until"] or item["later"] else []
-    if (periods := joined(stored)) != stored:
+    if (periods := effective(stored)) != stored:
         first, *later = map(period_item, periods)
         item |= first | {"later": later, "parts": list(map(period_item, stored))}
     end_ms = ticket_end_ms(periods)

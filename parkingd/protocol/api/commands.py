@@ -443,6 +443,8 @@ class ListPlate(Attributed):
     """Edit the period that governs at this time, instead of adding one."""
     replaces_all: bool = False
     """Whether the plate's other periods are dropped: see `tickets.written`."""
+    keeps_rest: bool = False
+    """Whether the other periods still apply before and after this one: see `tickets.inserted`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -467,6 +469,15 @@ class UnlistPlate(Attributed):
     plate: str
     period_ms: int | None = None
     """Remove only the period with this start; any past time means the present period."""
+
+
+@dataclass(frozen=True, slots=True)
+class UnlistExpired(Attributed):
+    """Remove up to `limits.IMPORT_ROWS_MAX` known plates whose last period has ended."""
+
+    group: str = ""
+    until_ms: int | None = None
+    """Remove only the plates that had expired by this time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -614,7 +625,7 @@ SetLot: TypeAlias = (
 """The commands that change a setting, or act on a gate. Performed by `LotSettings.perform`."""
 AtGate: TypeAlias = LetIn | PulseGate | DismissDriver
 """What an attendant can do about a waiting car."""
-ListChange: TypeAlias = ListPlate | ListPlates | MoveTicket | UnlistPlate
+ListChange: TypeAlias = ListPlate | ListPlates | MoveTicket | UnlistPlate | UnlistExpired
 """The commands that change the list of known plates. Performed by `KnownPlates.perform`."""
 Write: TypeAlias = (
     CarChange
@@ -857,7 +868,18 @@ def _prepare_remove(fields: Fields) -> Fields:
 
 def _prepare_list_add(fields: Fields) -> Fields:
     row = entry_row(1, str(fields["plate"]), fields)
-    return {"row": row, "period_ms": fields["period_ms"], "replaces_all": bool(fields["replace"])}
+    period_ms = fields["period_ms"]
+    replaces_all, keeps_rest = bool(fields["replace"]), bool(fields["keep_rest"])
+    if keeps_rest and replaces_all:
+        raise UsageError("list_add: keep_rest and replace exclude each other")
+    if keeps_rest and period_ms is None and row.until_ms is None:
+        raise UsageError("list_add: keep_rest needs the end of the new period")
+    return {
+        "row": row,
+        "period_ms": period_ms,
+        "replaces_all": replaces_all,
+        "keeps_rest": keeps_rest,
+    }
 
 
 def _prepare_journal(fields: Fields) -> Fields:
@@ -977,7 +999,8 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("list_add", ListPlate, "Put a plate on the list of known plates, or change it", "Change",
          _STAFF,
          (_PLATE, *ENTRY_ARGUMENTS, _PERIOD,
-          Argument("replace", types.FLAG, "Drop other periods, except before a kept start")),
+          Argument("replace", types.FLAG, "Drop other periods, except before a kept start"),
+          Argument("keep_rest", types.FLAG, "Other periods still apply before and after this one")),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
@@ -987,6 +1010,10 @@ VERBS: Final = {verb.name: verb for verb in (
          changes=True),
     Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
          _STAFF, (_PLATE, _PERIOD), changes=True),
+    Verb("list_remove_expired", UnlistExpired,
+         "Remove a batch of expired known plates; repeat until `created` is empty", "Change",
+         _STAFF, (_GROUP, Argument("until_ms", types.TIME, "Only those that had expired by then")),
+         changes=True),
 
     # Tokens and accounts.
     Verb("tokens", access.ReadTokens, "The tokens of the car park and of this node's file",

@@ -105,7 +105,7 @@ class ListedPlate:
     holder: str = ""
     later: tuple[LaterPeriod, ...] = ()
     parts: Omitted[tuple[LaterPeriod, ...]] = None
-    """If a renewal has extended a period: all periods as they were given."""
+    """If a later period has extended or shortened another: all periods as they were given."""
     ticket_ends: WallMs | None = None
     """When the last period that allows the plate ends; null if it has no end, or there is none."""
     state: Omitted[str] = None

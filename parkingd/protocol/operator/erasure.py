@@ -9,9 +9,11 @@ plate under a key that the command did not know writes the register for that key
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Final
 
+from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.tickets import Ticket
 from parkingd.core.events.erased import erased_among, erased_key, erasure_register
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import EFFECT_PLATE, PLATE
@@ -36,6 +38,7 @@ from parkingd.protocol.access.actions import record_action
 from parkingd.protocol.api.commands import LINES_MAX, ForgetPlate
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.list_warnings import other_entries
 from parkingd.protocol.readings.car_repairs import invalid_plate
 
 WARNING_AWAY: Final = Coded("members_away", "members_away")
@@ -64,6 +67,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     found = _findings(state, keys, len(listed), command.lines)
     dots = []
     now_ms = shared.event_time_ms(now)
+    of_holders = _holders_warnings(state.plate_list, listed, now_ms)
     for key in keys:
         if key == without_region(plate) and not region_of(plate):
             value = max(state.clock.last, from_ms(now_ms))
@@ -74,11 +78,22 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     record_action(shared, "forget_plate", command.by, now)
     what = f"{plate} is forgotten; found: {', '.join(found) or 'nothing'}"
     what += "; a hash of it is kept, so that late events are erased too"
-    warnings = [] if found else [_nothing_found(plate, is_sure=command.lines is not None)]
+    warnings = of_holders if found else [_nothing_found(plate, is_sure=command.lines is not None)]
     if away := _unreachable(shared):
         what += f"; {', '.join(away)} will erase it after reconnecting"
         warnings.append(WARNING_AWAY)
     return Change((), tuple(dots), tuple(warnings), what)
+
+
+def _holders_warnings(plates: PlateList, erased: list[str], now_ms: int) -> list[str]:
+    """The warnings that name the other valid entries of the holders of these listed keys."""
+
+    def others_of(holder: str) -> Iterator[tuple[str, list[Ticket]]]:
+        return ((key, it) for key, it in plates.of_holder(holder, now_ms) if key not in erased)
+
+    periods = (plates.tickets(key, now_ms) for key in erased)
+    warnings = (it for before in periods for it in other_entries(before, (), others_of, now_ms))
+    return list(dict.fromkeys(warnings))
 
 
 def _findings(state: LotState, keys: list[str], periods: int, lines: int | None) -> list[str]:

@@ -7,7 +7,16 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.cars.plate_list import is_denied, is_over, terms_of, ticket_of
-from parkingd.core.cars.tickets import Ticket, governing, joined
+from parkingd.core.cars.rights import has_hours_left
+from parkingd.core.cars.tickets import (
+    KNOWN_FIELDS,
+    Ticket,
+    effective,
+    governing,
+    inserted,
+    losses,
+    starting_at,
+)
 from parkingd.core.events.records import GROUP, PLATE, Listed
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.lot.groups import is_same_group
@@ -21,6 +30,7 @@ from parkingd.protocol.api.commands import (
     ListPlate,
     ListPlates,
     MoveTicket,
+    UnlistExpired,
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
@@ -35,10 +45,11 @@ from parkingd.protocol.api.outcomes import (
     SkippedRows,
 )
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.operator.list_warnings import EXPIRED, PlateWrite, naming
+from parkingd.protocol.operator.list_warnings import EXPIRED, naming
 from parkingd.protocol.operator.list_writes import LIST_FULL, PERIODS_FULL, ListWrite
 from parkingd.protocol.readings.car_repairs import invalid_plate
 from parkingd.protocol.readings.imports import NOT_A_PLATE
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 PAGE_ROWS: Final = 2_000
 """Rows per page. One page is built per turn of the event loop."""
@@ -51,6 +62,8 @@ _REFUSALS: Final[dict[str | None, tuple[str, str]]] = {
     PERIODS_FULL.code: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
 }
 _NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
+_ALL_BUT_END: Final = tuple(it for it in KNOWN_FIELDS if it != "until_ms")
+"""The fields that a request keeps if it only moves the end of a ticket."""
 
 PERMIT_PLATES_USUAL_MAX: Final = 5
 """The number of plates for one permit above which an import warns. The column then probably holds
@@ -79,27 +92,38 @@ class KnownPlates:
                 return self._move(write, command, now_ms)
             case UnlistPlate():
                 return self._remove(write, command, now_ms)
+            case UnlistExpired():
+                return self._remove_expired(write, command, now_ms)
 
     def _put_one(self, write: ListWrite, command: ListPlate, now_ms: int) -> Change | Failure:
         row = command.row
         key = normalise_plate(row.plate)
-        is_edit = command.period_ms is not None
-        if key and is_edit and not self._shared.replica.state.plate_list.of(key):
-            return _not_listed(key)
-        write.put([row], command.period_ms, replaces_all=command.replaces_all)
+        before = self._shared.replica.state.plate_list.tickets(key or "", now_ms)
+        if key and command.period_ms is not None:
+            if not before:
+                return _not_listed(key)
+            # Otherwise a retry would edit the ticket around a period that has been moved.
+            if command.keeps_rest and not starting_at(before, command.period_ms, now_ms):
+                return _no_such_period(key)
+        write.put(
+            [row],
+            command.period_ms,
+            replaces_all=command.replaces_all,
+            keeps_rest=command.keeps_rest,
+        )
         if write.failed:
             _, reason = write.failed[0]
             if code_of(reason) == NOT_A_PLATE.code:
                 return invalid_plate(row.plate)
             code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
             return Failure(code, reason, hint)
-        periods = joined(write.periods)
+        periods = effective(write.periods)
         new = periods[governing(periods, row.ticket.start or command.period_ms or now_ms)]
-        warnings = []
-        if new.end <= now_ms:
-            warnings.append(
-                Coded("the entry has already expired and has no effect", "entry_expired")
-            )
+        warnings = [
+            *_without_effect(new, row, now_ms),
+            *write.warnings(),
+            *_lost_rest(command, before, write.periods, now_ms),
+        ]
         what = f"{key} {_describe_period(new)}"
         if periods[0].start > now_ms:
             what += "; the entry has not begun yet"
@@ -108,8 +132,8 @@ class KnownPlates:
             if new is periods[0]:
                 what += " until the new end"
         if len(periods) > 1:
-            what += f"; the plate has {len(periods)} periods"
-        return Change((), tuple(write.created), (*warnings, *write.warnings()), what)
+            what += f"; the plate has {len(periods)} periods, and is {write.in_words(periods)}"
+        return Change((), tuple(write.created), tuple(warnings), what)
 
     def _put_all(self, write: ListWrite, rows: tuple[ListRow, ...]) -> ImportResult:
         write.put(rows)
@@ -166,22 +190,35 @@ class KnownPlates:
         plates = self._shared.replica.state.plate_list
         if key is None:
             return invalid_plate(command.plate)
-        if not (known := plates.entries_matching(key)):
+        if not plates.entries_matching(key):
             return _not_listed(key)
-        if (at_ms := command.period_ms) is not None:
-            before = list(map(ticket_of, plates.periods(key, now_ms)))
-            periods = before.copy()
-            old = periods.pop(governing(periods, at_ms)) if periods else None
+        if command.period_ms is not None:
+            periods = plates.tickets(key, now_ms)
             # Otherwise a retry would remove the period before it.
-            if old is None or max(old.start, now_ms) != max(at_ms, now_ms):
-                return _not_listed(f"a period of {key} with this start")
-            if periods:
-                write.store(key, periods)
-                write.warn_of_kept(PlateWrite(key, before, periods, (), merges=False))
-                what = f"one period of {key} is removed"
+            if (old := starting_at(periods, command.period_ms, now_ms)) is None:
+                return _no_such_period(key)
+            if len(periods) > 1:
+                write.remove_period(key, old)
+                what = (
+                    f"one period of {key} is removed; the plate is {write.in_words(write.periods)}"
+                )
                 return Change((), tuple(write.created), tuple(write.warnings()), what)
-        write.remove(key, known)
-        return Change((), tuple(write.created), (), f"{key} is not on the list any more")
+        write.remove_plate(key)
+        what = f"{key} is not on the list any more"
+        return Change((), tuple(write.created), tuple(write.warnings()), what)
+
+    def _remove_expired(self, write: ListWrite, command: UnlistExpired, now_ms: int) -> Change:
+        keys = [
+            it[PLATE]
+            for it in self._shared.replica.state.plate_list.expired(now_ms)
+            if (command.until_ms is None or is_over(it, command.until_ms))
+            and (not command.group or is_same_group(it[GROUP], command.group))
+        ]
+        for key in keys[:IMPORT_ROWS_MAX]:
+            write.discard(key)
+        count = len(write.created)
+        what = f"expired entries removed: {count:,}; remaining: {len(keys) - count:,}"
+        return Change((), tuple(write.created), (), what)
 
     # --- reading -------------------------------------------------------------------------
 
@@ -237,6 +274,44 @@ def _describe_period(period: Ticket) -> str:
     if period.permit:
         parts.append(f"with the permit {period.permit} (one car at a time)")
     return ", ".join(parts)
+
+
+def _without_effect(period: Ticket, row: ListRow, now_ms: int) -> Iterator[str]:
+    """A warning if the period that this row has written will never apply."""
+    if min(period.end, row.ticket.end) <= now_ms:
+        yield Coded("the entry has already expired and has no effect", "entry_expired")
+    elif period.terms.is_weekly:
+        given = period._replace(until_ms=min(period.end, row.ticket.end))
+        if not has_hours_left(given, max(now_ms, row.ticket.start)):
+            text = f"the period has no effect: it applies only {period.terms.schedule}"
+            advice = "give other days and hours, or clear them with --days '' --hours ''"
+            yield Coded(f"{text}; {advice}", "days_outside_period")
+
+
+def _lost_rest(
+    command: ListPlate, before: list[Ticket], after: list[Ticket], now_ms: int
+) -> Iterator[str]:
+    """Advice for a request whose new period has ended the entry that it lies in."""
+    row = command.row
+    is_edit = command.period_ms is not None or (row.keeps == _ALL_BUT_END)
+    if is_edit or command.replaces_all or command.keeps_rest or (row.until_ms or 0) <= now_ms:
+        return
+
+    def lacks_rest(periods: list[Ticket]) -> bool:
+        lost = losses(before, periods, row.ticket.end)
+        return bool(lost.access_ms or lost.denial_ms)
+
+    if lacks_rest(after):
+        if lacks_rest(inserted(after, row.ticket, row.keeps, now_ms)):
+            advice = "add the earlier entry again, and repeat this request"
+        else:
+            advice = "repeat this request"
+        text = "the earlier entry does not resume after this period; to keep its rest,"
+        yield Coded(f"{text} {advice} with --keep-rest", "rest_dropped")
+
+
+def _no_such_period(key: str) -> Failure:
+    return _not_listed(f"a period of {key} with this start")
 
 
 def _not_listed(what: str) -> Failure:

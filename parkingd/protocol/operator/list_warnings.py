@@ -5,21 +5,27 @@ The node and the preview of an import share these warnings.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from itertools import dropwhile
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import dropwhile, islice
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.tickets import Ticket, losses, with_renewals
+from parkingd.core.cars.tickets import Ticket, effective, losses, with_renewals
+from parkingd.core.events.terms import holder_key
 from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.zones import local_text
 
 EARLIER_KEPT: Final = Coded(
-    "an earlier period stays in effect (`list add --replace` would end it) for ", "earlier_kept"
+    "an earlier period stays in effect until the time shown (`list add --replace` would end it)"
+    " for ",
+    "earlier_kept",
 )
 LATER_KEPT: Final = Coded(
     "a later period allows the plate again (`list add --replace` would end it): ", "later_kept"
 )
 EXPIRED: Final = Coded("already expired, and without effect: ", "plates_expired")
+
+OTHER_ENTRIES_MAX: Final = 10
+"""How many of a holder's other entries a warning names."""
 
 
 class PlateWrite(NamedTuple):
@@ -43,10 +49,66 @@ def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[st
     is a pair: the start of the warning's text, and the plate as that text shows it. ``zone`` is the
     time zone of the lot."""
     if _keeps_earlier(write, now_ms):
-        yield EARLIER_KEPT, write.key
+        start_ms = min(it.start for it in write.rows)
+        earlier = [it for it in write.after if it.start < start_ms]
+        yield EARLIER_KEPT, f"{write.key} ({local_text(zone, min(earlier[-1].end, start_ms))})"
     if later := list(_kept_later(write, now_ms)):
         starts = ", ".join(local_text(zone, it.start) for it in later)
         yield LATER_KEPT, f"{write.key} ({starts})"
+
+
+def other_entries(
+    before: Sequence[Ticket],
+    after: Sequence[Ticket],
+    others_of: Callable[[str], Iterable[tuple[str, Sequence[Ticket]]]],
+    now_ms: int,
+) -> Iterator[str]:
+    """If a write blocks, ends or removes a plate: a warning for each of its holders who can still
+    enter then. ``others_of`` gives a holder's other keys, with their periods."""
+    starts = [it.start for it in after if it.is_denied and it.end > now_ms and it not in before]
+    if lost_from_ms := losses(before, after, now_ms).access_from_ms:
+        starts.append(lost_from_ms)
+    if after and not starts:
+        return
+    since_ms = max(now_ms, min(starts, default=0))
+    holders = {holder_key(it.holder): it.holder for it in (*after, *before) if it.holder}
+    for holder in holders.values():
+        valid = (key for key, periods in others_of(holder) if _allows(periods, holder, since_ms))
+        if keys := sorted(islice(valid, OTHER_ENTRIES_MAX + 1)):
+            if len(keys) > OTHER_ENTRIES_MAX:
+                keys[-1] = "..."
+            text = f"the holder {holder!r} can still enter with "
+            yield naming(Coded(text, "holder_has_others", holder=holder), ", ".join(keys))
+
+
+def _allows(periods: Sequence[Ticket], holder: str, since_ms: int) -> bool:
+    """Whether one of these periods allows this holder at or after this time."""
+    return any(
+        not it.is_denied and it.end > since_ms and holder_key(it.holder) == holder_key(holder)
+        for it in effective(periods)
+    )
+
+
+def dates_in_words(periods: Sequence[Ticket], now_ms: int, zone: str) -> str:
+    """When these periods allow and deny a plate: ``valid until the end of 2027-01-09``."""
+    bare = [Ticket(it.is_denied, it.until_ms, from_ms=it.from_ms) for it in periods]
+    phrases = []
+    for period in effective(bare):
+        words = ["denied" if period.is_denied else "valid"]
+        if period.start > now_ms:
+            words.append(f"from {local_text(zone, period.start)}")
+        words.append(_end_in_words(period.until_ms, zone))
+        phrases.append(" ".join(words))
+    return ", then ".join(phrases)
+
+
+def _end_in_words(until_ms: int | None, zone: str) -> str:
+    if until_ms is None:
+        return "without an end"
+    last_minute = local_text(zone, until_ms - 1)
+    if " 23:59" in last_minute:
+        return f"until the end of {last_minute.replace(' 23:59', '')}"
+    return f"until {local_text(zone, until_ms)}"
 
 
 def _keeps_earlier(write: PlateWrite, now_ms: int) -> bool:

@@ -7,12 +7,13 @@ skipped. So importing a file is idempotent, also if it has several periods of a 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
-from functools import cached_property
+from collections.abc import Iterator, Sequence
+from functools import cached_property, partial
+from itertools import islice
 from typing import Final
 
 from parkingd.core.cars import tickets
-from parkingd.core.cars.plate_list import is_over, ticket_of
+from parkingd.core.cars.plate_list import ticket_of
 from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
@@ -23,7 +24,13 @@ from parkingd.core.time.ids import Dot
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.operator.list_warnings import PlateWrite, kept_periods, naming
+from parkingd.protocol.operator.list_warnings import (
+    PlateWrite,
+    dates_in_words,
+    kept_periods,
+    naming,
+    other_entries,
+)
 from parkingd.protocol.readings.imports import NOT_A_PLATE
 from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
 
@@ -41,7 +48,7 @@ GAVE_WAY: Final = Coded(
 
 DETAILED_MAX: Final = 5
 """If more plates than this lose something, the warnings name only the lost fields, and not their
-values."""
+values or dates."""
 
 
 class ListWrite:
@@ -56,6 +63,8 @@ class ListWrite:
         self._named: defaultdict[str, dict[str, None]] = defaultdict(dict)
         """The start of a warning -> the plates that follow it."""
         self._lost: dict[str, Losses] = {}
+        self._changed: dict[str, tuple[Sequence[Ticket], Sequence[Ticket]]] = {}
+        """The periods of each changed plate, before and after the request."""
         self.created: list[Dot] = []
         self.unchanged: list[int] = []
         self.failed: list[tuple[int, str]] = []
@@ -65,9 +74,14 @@ class ListWrite:
         """The periods of the plate that was written last."""
 
     def put(
-        self, rows: Sequence[ListRow], period_ms: int | None = None, *, replaces_all: bool = False
+        self,
+        rows: Sequence[ListRow],
+        period_ms: int | None = None,
+        *,
+        replaces_all: bool = False,
+        keeps_rest: bool = False,
     ) -> None:
-        """Store these rows. For the other arguments, see `tickets.written`."""
+        """Store these rows. For the other arguments, see `commands.ListPlate`."""
         for row in rows:
             key = normalise_plate(row.plate)
             if key is None or key in UNREAD_WORDS:
@@ -75,20 +89,23 @@ class ListWrite:
             else:
                 self._rows[key].append(row)
         for key in self._rows:
-            self._put_plate(key, period_ms, replaces_all=replaces_all)
+            self._put_plate(key, period_ms, replaces_all=replaces_all, keeps_rest=keeps_rest)
 
-    def _put_plate(self, key: str, period_ms: int | None, *, replaces_all: bool) -> None:
+    def _put_plate(
+        self, key: str, period_ms: int | None, *, replaces_all: bool, keeps_rest: bool
+    ) -> None:
+        apply = (
+            tickets.inserted if keeps_rest else partial(tickets.written, replaces_all=replaces_all)
+        )
         now_ms = self._now_ms
         lines: list[int] = []
         repeats: list[int] = []
-        before = after = list(map(ticket_of, self._plates.periods(key, now_ms)))
+        before = after = self._plates.tickets(key, now_ms)
         last: Ticket | None = None
         for row in self._rows[key]:
             new = row.ticket
             try:
-                after = tickets.written(
-                    after, new, row.keeps, now_ms, period_ms, replaces_all=replaces_all
-                )
+                after = apply(after, new, row.keeps, now_ms, period_ms)
             except ValueError as error:
                 self.failed.append((row.line, str(error)))
                 continue
@@ -105,37 +122,60 @@ class ListWrite:
             self.failed += [(line, refusal) for line in lines + repeats]
             return
         self.periods = after
-        has_changed = self.store(key, after)
+        has_changed = self._store(key, after)
         if not has_changed:
             self.unchanged += lines
         self.unchanged += repeats
         if after[-1].end <= now_ms:
             self.expired.append(key)
-        rows = self._rows[key] if period_ms is None else []  # An edit adds no period.
-        merges = any(it.keeps for it in rows)
-        self.warn_of_kept(PlateWrite(key, before, after, [it.ticket for it in rows], merges))
-        self._warn_of_losses(key, before, after)
+        if period_ms is not None or not keeps_rest:
+            rows = self._rows[key] if period_ms is None else []  # An edit adds no period.
+            merges = any(it.keeps for it in rows)
+            self._warn_of_kept(PlateWrite(key, before, after, [it.ticket for it in rows], merges))
+        self._warn_of_losses(key, before, after, is_temporary=keeps_rest and period_ms is None)
+        if has_changed:
+            self._changed[key] = before, after
+
+    def remove_period(self, key: str, period: Ticket) -> None:
+        """Remove one of a plate's several periods."""
+        before = self._plates.tickets(key, self._now_ms)
+        self.periods = after = [it for it in before if it != period]
+        self._store(key, after)
+        self._warn_of_kept(PlateWrite(key, before, after, (), merges=False))
+        self._changed[key] = before, after
+
+    def remove_plate(self, key: str) -> None:
+        """Remove every entry that may be of this plate."""
+        entries = self._plates.entries_matching(key)
+        for entry in entries:
+            self._changed[entry[PLATE]] = self._plates.tickets(entry[PLATE], self._now_ms), ()
+        self._mint(Listing(key, ACCESS_NONE), entries)
 
     def move(self, old: str, new: str) -> None:
         """Give the periods of one key to another."""
-        periods = list(map(ticket_of, self._plates.periods(old, self._now_ms)))
-        self.store(new, periods)
-        self.remove(old, self._plates.of(old))
+        periods = self._plates.tickets(old, self._now_ms)
+        self._store(new, periods)
+        self.discard(old)
         self._warn_of_losses(new, [], periods)
         if tickets.losses(periods, [], self._now_ms).denial_ms:
             self._named[LIFTS_DENIAL][old] = None
 
-    def warn_of_kept(self, write: PlateWrite) -> None:
+    def _warn_of_kept(self, write: PlateWrite) -> None:
         """Note the periods that stay in effect, although the request does not mention them."""
         zone = self._replica.state.metadata.time_zone
         for start, named in kept_periods(write, self._now_ms, zone):
             self._named[start][named] = None
 
-    def _warn_of_losses(self, key: str, before: list[Ticket], after: list[Ticket]) -> None:
+    def _warn_of_losses(
+        self, key: str, before: list[Ticket], after: list[Ticket], *, is_temporary: bool = False
+    ) -> None:
+        """A temporary period takes no field away, because the old values return after it."""
         if self._replica.state.is_erasure_ahead(key):
             self._named[STILL_ERASED][key] = None
         if before and before != after:
             lost = tickets.losses(before, after, self._now_ms)
+            if is_temporary:
+                lost.fields.clear()
             if lost.denial_ms:
                 self._named[LIFTS_DENIAL][key] = None
             if lost.access_ms or lost.fields:
@@ -153,7 +193,7 @@ class ListWrite:
                 if not self._dispensable:
                     return LIST_FULL
                 key = self._dispensable.pop()
-                self.remove(key, self._plates.of(key))
+                self.discard(key)
                 self._named[GAVE_WAY][key] = None
         return None
 
@@ -161,11 +201,11 @@ class ListWrite:
     def _dispensable(self) -> list[str]:
         """The expired plates that may be removed to make room. The one that expired first is at the
         end."""
-        over = (it for it in self._plates.counting(self._now_ms) if is_over(it, self._now_ms))
+        over = self._plates.expired(self._now_ms)
         ordered = sorted(over, key=lambda it: it[UNTIL] or 0, reverse=True)
         return [it[PLATE] for it in ordered if it[PLATE] not in self._rows]
 
-    def store(self, key: str, periods: Sequence[Ticket]) -> bool:
+    def _store(self, key: str, periods: Sequence[Ticket]) -> bool:
         """Give a plate these periods, at least one. Returns whether that has changed anything.
 
         Every period after a changed one is written again, because the later of two entries may
@@ -187,9 +227,9 @@ class ListWrite:
             covered = []
         return True
 
-    def remove(self, key: str, entries: Sequence[Listed]) -> None:
-        """Take a plate with these entries off the list."""
-        self._mint(Listing(key, ACCESS_NONE), entries)
+    def discard(self, key: str) -> None:
+        """Take exactly this key off the list, without a warning."""
+        self._mint(Listing(key, ACCESS_NONE), self._plates.of(key))
 
     def _mint(self, body: Listing, covered: Sequence[Listed]) -> None:
         """Create the event that replaces these entries. One event can replace only a limited number
@@ -206,7 +246,28 @@ class ListWrite:
             text = f"the request takes away {what} from "
             start = Coded(text, "access_shortened" if lost.access_ms else "details_replaced")
             named.setdefault(start, []).append(key)
-        return [naming(start, ", ".join(keys)) for start, keys in named.items()]
+        warnings = [naming(start, ", ".join(keys)) for start, keys in named.items()]
+        if len(self._lost) <= DETAILED_MAX:
+            warnings += [self._new_dates(key) for key, it in self._lost.items() if it.access_ms]
+        of_holders = (
+            warning
+            for before, after in self._changed.values()
+            for warning in other_entries(before, after, self._entries_of, self._now_ms)
+        )
+        return [*warnings, *dict.fromkeys(islice(of_holders, DETAILED_MAX))]
+
+    def in_words(self, periods: Sequence[Ticket]) -> str:
+        """The dates of these periods, in the time zone of the lot."""
+        return dates_in_words(periods, self._now_ms, self._replica.state.metadata.time_zone)
+
+    def _new_dates(self, key: str) -> str:
+        before, after = map(self.in_words, self._changed[key])
+        return Coded(f"{key} is now {after}; it was {before}", "dates_changed", plate=key)
+
+    def _entries_of(self, holder: str) -> Iterator[tuple[str, list[Ticket]]]:
+        """The holder's keys that the request has not changed, with their periods."""
+        entries = self._plates.of_holder(holder, self._now_ms)
+        return ((key, periods) for key, periods in entries if key not in self._changed)
 
 
 def _in_words(lost: Losses, *, has_values: bool) -> str:

@@ -60,8 +60,19 @@ def check(desk: Desk, name: str) -> None:
         assert desk.flaws(name) == []
 
 
+def check_filled(desk: Desk, name: str) -> None:
+    """Like `check`, but in English only, because a change of the language empties a form."""
+    for size in ((390, 844), (1366, 768)):
+        desk.look_like(*size)
+        assert desk.flaws(name) == []
+
+
 def set_date(desk: Desk, name: str, day: object) -> None:
-    desk.until(f"document.querySelector('[name={name}]').value = '{day}'", "the date is set")
+    script = f"""((it) => {{
+        it.value = "{day}";
+        return it.dispatchEvent(new Event("input", {{bubbles: true}}));
+    }})(document.querySelector("[name={name}]"))"""
+    desk.until(script, "the date is set")
 
 
 def test_a_file_with_names_is_renewed_and_replaced(
@@ -126,13 +137,18 @@ def test_the_form_changes_only_what_was_edited(lot: AttendedLot, desk: Desk) -> 
     desk.sees("Then: staff, from Jan 1, 2091, until Dec 31, 2091, 08:00-18:00")
     desk.click("Change: QF1")
     check(desk, "form")
+    desk.click("Change")
     desk.click("Block this plate")
     desk.sees("The block applies only to the dates")
     desk.click("Save")
     desk.sees("Then: blocked")
     for label in ("Change: QF1", "Change", "Remove this period", "Remove"):
         desk.click(label)
-    until(lambda: not listed(lot, "staff")["QF1"]["later"], "the period is removed")
+    desk.sees("Now in effect: staff, until Dec 31, 2090.")
+    for label in ("Change: QF1", "Block this plate", "Save"):
+        desk.click(label)
+    desk.sees("Now in effect: blocked, no end.")
+    assert "shorter time" not in desk.text()
 
     desk.click("Add a plate")
     desk.type("plate", "qf-1")
@@ -226,3 +242,102 @@ def test_a_second_column_of_plates_can_be_chosen(
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]
+
+
+def admits(lot: AttendedLot, plate: str) -> bool:
+    """Whether the barrier opens for this car, if only known plates may enter."""
+    node = lot.daemons[0]
+    node.read("set", "admit", "known")
+    until(lambda: node.ctl("digest").status == 0, "all nodes have the list")
+    is_admitted = node.ctl("enter", plate, 1).status == 0
+    if is_admitted:
+        node.read("exit", plate, 2)
+    node.read("set", "admit", "all")
+    return is_admitted
+
+
+def test_an_extra_period_leaves_the_rest_of_the_ticket(lot: AttendedLot, desk: Desk) -> None:
+    add = ("list", "add", "QX31", "--group", "firm", "--until", "2090-12-31", "--days", "mon-fri")
+    lot.daemons[0].read(*add)
+    desk.go_to("plates")
+    desk.click("Change: QX31")
+    desk.click("Add a later period")
+    for name in ("valid_from", "until"):
+        set_date(desk, name, "2090-01-07")
+    desk.fill("[name=days]", "sat")
+    desk.click("Save")
+    desk.sees("until Jan 6, 2090, Mon", "table")
+    desk.sees("Then: firm, from Jan 8, 2090, until Dec 31, 2090, Mon", "table")
+    check(desk, "extra-day")
+
+    desk.click("Change: QX31")
+    desk.click("Change")
+    for name in ("valid_from", "until"):
+        set_date(desk, name, "2090-01-14")
+    desk.sees("the days that become free")
+    desk.click("Save")
+    desk.sees("Now in effect: firm, until Jan 13, 2090, Mon")
+    desk.sees("until Jan 13, 2090, Mon", "table")
+    desk.sees("Then: firm, from Jan 15, 2090, until Dec 31, 2090, Mon", "table")
+    for label in ("Change: QX31", "Change", "Remove this period", "Remove"):
+        desk.click(label)
+    desk.sees("Now in effect: firm, until Dec 31, 2090, Mon")
+
+    desk.click("Add a plate")
+    desk.type("plate", "qx-31")
+    desk.fill("[name=group]", "visitors")
+    set_date(desk, "until", SOON)
+    desk.click("Save")
+    desk.sees("The rest of this entry stays")
+    desk.click("Change")
+    desk.sees("Now in effect: visitors")
+    visit = listed(lot, "firm")["QX31"]
+    assert [it["days"] for it in (visit, *visit["later"])] == ["", "mon-fri"]
+
+
+def test_a_resident_departs_with_all_plates_and_tags(lot: AttendedLot, desk: Desk) -> None:
+    node, (car, second, tag) = lot.daemons[0], ("QD41", "QD42", "RFID10045874")
+    for plate, holder in ((car, "Flat 4"), (second, "flat  4"), (tag, "Flat 4"), ("QD5", "Flat 5")):
+        node.read("list", "add", plate, "--group", "flats", "--holder", holder, "--until", END)
+    node.read("list", "add", tag, "--merge", "--from", "2090-01-01", "--until", "2090-12-31")
+    desk.go_to("plates")
+    desk.click(f"Change: {car}")
+    set_date(desk, "until", SOON)
+    desk.sees(f"The holder can also enter with {second}, {tag}.")
+    desk.click("End these too")
+    check_filled(desk, "end-these-too")
+    desk.click("Save")
+    desk.sees(f"The same was done for {second}, {tag}.")
+    assert "can still enter" not in desk.text()
+    ends = {plate: it["ticket_ends"] for plate, it in listed(lot, "flats").items()}
+    assert ends[car] == ends[second] == ends[tag] < ends["QD5"]
+
+    for label in (f"Change: {car}", "Block this plate", "Block these too", second):
+        desk.click(label)
+    check_filled(desk, "block-these-too")
+    desk.click("Save")
+    desk.sees(f"Flat 4 can still enter with {second}.")
+    check(desk, "blocked")
+    assert [admits(lot, it) for it in (car, second, tag)] == [False, True, False]
+
+    for label in (f"Change: {car}", "Take off the list", "Remove these too"):
+        desk.click(label)
+    check_filled(desk, "remove-these-too")
+    desk.press("Enter")
+    desk.sees(f"The same was done for {second}.")
+    assert list(listed(lot, "flats")) == ["QD5", tag]
+
+
+def test_expired_entries_are_removed_together(lot: AttendedLot, desk: Desk) -> None:
+    for plate, group in (("QE1", "left"), ("QE2", "left"), ("QE3", "due")):
+        lot.daemons[0].read("list", "add", plate, "--group", group, "--until", "2020-01-01")
+    desk.go_to("plates")
+    desk.click("Expired")
+    desk.click("Remove expired entries")
+    desk.fill("[name=group]", "left")
+    desk.sees("2 entries will be removed")
+    check_filled(desk, "expired")
+    lot.daemons[0].read("list", "add", "QE2", "--merge", "--until", END)
+    desk.click("Remove")
+    desk.sees("One expired entry has been removed")
+    assert [*listed(lot, "left"), *listed(lot, "due")] == ["QE2", "QE3"]

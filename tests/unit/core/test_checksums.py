@@ -57,6 +57,8 @@ def test_the_checksums_of_level_5_do_not_depend_on_the_version_of_python():
 
 
 def other(value):
+    if value == ():
+        return (0,)
     if isinstance(value, bool):
         return not value
     return value + 1 if isinstance(value, int) else value[::-1]

@@ -10,7 +10,7 @@ const PATIENT_MS = 20_000;
 const TRANSIENT = ["no_answer", "not_ready", "draining", "timed_out", "overloaded", "no_majority"];
 
 /** These verbs take no key, because a repeat changes nothing. */
-const WITHOUT_KEY = ["list_add", "list_remove"];
+const WITHOUT_KEY = ["list_add", "list_remove", "list_remove_expired"];
 
 /** An `Error` document of the API, or the code `no_answer`. */
 export class RequestError extends Error {

@@ -9,7 +9,7 @@
  * @typedef {[string, number]} Dot
  * @typedef {{code: string, text: string, values?: Record<string, string | number>}} Remark
  * @typedef {{reason: string, remark?: Remark}} Reason
- * @typedef {{warnings?: string[], remarks?: Remark[]}} Change
+ * @typedef {{warnings?: string[], remarks?: Remark[], created?: Dot[]}} Change
  * @typedef {{title: string, name: string | null, role: string | null, has_accounts: boolean,
  *   has_ca: boolean}} Session
  */
@@ -88,7 +88,7 @@
  *   valid_from: string | null, days: string, hours: string, zone: string,
  *   permit: string, holder: string}} Ticket
  * @typedef {Ticket & {plate: string, ticket_ends?: string | null,
- *   parts?: {valid_from: string | null}[],
+ *   parts?: Ticket[],
  *   later: Ticket[], state?: string,
  *   is_inside?: boolean}} ListedPlate
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,

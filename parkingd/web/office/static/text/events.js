@@ -1,7 +1,7 @@
 /** Events of the journal in plain words. */
 
 import { office, session } from "../api/queries.js";
-import { clock, date, duration, moment, translatedDays } from "./format.js";
+import { dayOrMoment, duration, moment, translatedDays } from "./format.js";
 import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
@@ -147,16 +147,6 @@ export function entryText(entry) {
   };
   const inside = entry.is_inside && t("entry.inside");
   return joined(lookUp(`entry.${state}`, values), inside, entry.holder, entry.reason);
-}
-
-/**
- * @param {string} time
- * @param {number} shiftMs An end at midnight belongs to the day before.
- */
-function dayOrMoment(time, shiftMs) {
-  return clock(time) === "00:00"
-    ? date(Date.parse(time) + shiftMs)
-    : `${date(time)}, ${clock(time)}`;
 }
 
 /**

@@ -79,6 +79,16 @@ export function date(time) {
 }
 
 /**
+ * @param {string} time
+ * @param {number} shiftMs An end at midnight belongs to the day before.
+ */
+export function dayOrMoment(time, shiftMs) {
+  return clock(time) === "00:00"
+    ? date(Date.parse(time) + shiftMs)
+    : `${date(time)}, ${clock(time)}`;
+}
+
+/**
  * The local time as `2026-12-24 18:30:00`.
  * @param {Time} time
  */

@@ -7,6 +7,7 @@ import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { moment } from "../text/format.js";
+import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import {
   actionButton,
@@ -20,7 +21,8 @@ import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 import { carImage } from "./car-picture.js";
 import { isWaiting, letInButton, letInTyped } from "./gate-actions.js";
-import { listingText, openPlateDialog } from "./plate-form.js";
+import { otherEntries, othersBanner } from "./other-entries.js";
+import { openPlateDialog } from "./plate-form.js";
 
 /**
  * @typedef {object} Car
@@ -91,13 +93,14 @@ export function carActions(car) {
 function openEraseDialog({ plate, stays, listed }) {
   const title = t("car.erase.title", { plate });
   if (stays.length > 0) return openDialog({ title, body: () => h("p", {}, t("car.erase.inside")) });
-  const entry = listed && [listed.holder, listingText(listed)].filter(Boolean).join(" · ");
+  const entry = listed && [listed.holder, periodsText(listed)].filter(Boolean).join(" · ");
   openDialog({
     title,
     style: "danger",
     body: () => [
       h("p", { tabindex: -1, autofocus: true }, t("car.erase.hint")),
       entry && banner("warn", t("car.erase.entry", { entry })),
+      listed && othersBanner(otherEntries(listed)),
       h("p.soft", {}, t("car.erase.rest")),
     ],
     confirm: t("car.erase.confirm"),

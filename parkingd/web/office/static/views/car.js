@@ -14,20 +14,15 @@ import {
   moment,
   secondsSince,
 } from "../text/format.js";
+import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { mayChange, plateLink, shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
 import { carPicture } from "./car-picture.js";
-import { listingText } from "./plate-form.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
-
-/** @param {import("../api/documents.js").ListedPlate} listed */
-export function periodsText(listed) {
-  return [listed, ...listed.later].map(listingText).join("; ");
-}
 
 export function backLink() {
   return h("a.button.quiet.wide", { href: href("gates") }, icon("back"), t("car.back"));

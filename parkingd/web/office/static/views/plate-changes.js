@@ -2,10 +2,10 @@
 
 import { h } from "../app/dom.js";
 import { number } from "../text/format.js";
+import { validityText } from "../text/periods.js";
 import { remarkOf, remarks } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { banner, table } from "../widgets/panels.js";
-import { validityText } from "./plate-form.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
 /** @typedef {ListPreview["changes"][number]} Change */

@@ -6,12 +6,14 @@ import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
 import { DAY_MS, number } from "../text/format.js";
+import { hasExpired, listingText, validityText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { button, download, pills, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, heading, loaded, table } from "../widgets/panels.js";
-import { hasExpired, listingText, openPlateDialog, validityText } from "./plate-form.js";
+import { openPlateDialog } from "./plate-form.js";
 import { openImportDialog } from "./plate-import.js";
+import { openRemoveExpiredDialog } from "./plate-removal.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 
@@ -21,6 +23,7 @@ const BLOCKED = "!";
 /** Selects the tickets that end soon and are not renewed. */
 const ENDING = "!ending";
 const ENDING_DAYS = 30;
+const EXPIRED = "!expired";
 
 /** @param {string} group */
 export function platesView(group) {
@@ -59,7 +62,9 @@ function ticketEndMs(entry) {
 function groupsOf(entry) {
   const groups = [entry, ...entry.later].map((it) => (it.access === "deny" ? BLOCKED : it.group));
   const days = (ticketEndMs(entry) - nowMs()) / DAY_MS;
-  return [...new Set(groups), days > 0 && days <= ENDING_DAYS ? ENDING : ""].filter(Boolean);
+  if (days > 0 && days <= ENDING_DAYS) groups.push(ENDING);
+  if (hasExpired(entry)) groups.push(EXPIRED);
+  return [...new Set(groups)].filter(Boolean);
 }
 
 /** @returns {import("../widgets/panels.js").Column<ListedPlate>[]} */
@@ -68,7 +73,10 @@ function entryColumns() {
     { title: t("plates.plate"), cell: (it) => [plateLink(it), h("small", {}, it.holder)] },
     {
       title: t("plates.group"),
-      cell: (it) => (it.access === "deny" ? h("b.bad", {}, t("plates.blocked")) : it.group),
+      cell: (it) => [
+        it.access === "deny" ? h("b.bad", {}, t("plates.blocked")) : it.group,
+        it.permit && h("p.soft.small", {}, t("plates.with_permit", { permit: it.permit })),
+      ],
     },
     {
       title: t("plates.validity"),
@@ -93,6 +101,7 @@ function filters(entries, current) {
   const names = new Map([
     ["", t("plates.all")],
     [ENDING, t("plates.ending", { days: ENDING_DAYS })],
+    [EXPIRED, t("plates.expired")],
     [BLOCKED, t("plates.blocked")],
   ]);
   const links = [...counts].map(([group, count]) => ({
@@ -137,7 +146,9 @@ function list(entries, group) {
       "aria-label": `${t("form.change")}: ${entry.plate}`,
     });
   const more = { type: "button", onclick: () => update({ plates: { filter, pages: pages + 1 } }) };
+  const removeAll = button(t("plates.expired.remove"), () => openRemoveExpiredDialog(matching));
   return [
+    group === EXPIRED && !wanted && h("div.buttons", { key: "expired" }, removeAll),
     table(
       [...entryColumns(), { title: t("form.change"), cell: edit, style: "actions" }],
       shown,

@@ -7,11 +7,11 @@ import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
 import { passage } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
+import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
-import { periodsText } from "./car.js";
 
 /** @typedef {import("../api/documents.js").Found} Found */
 

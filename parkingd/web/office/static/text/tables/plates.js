@@ -17,7 +17,7 @@ export const PLATES = {
   "plates.add": { en: "Add a plate", de: "Kennzeichen eintragen" },
   "plates.import": { en: "Import", de: "Importieren" },
   "plates.export": { en: "Download", de: "Herunterladen" },
-  "plates.filter": { en: "Plate, holder or note", de: "Kennzeichen, Inhaber, Notiz" },
+  "plates.filter": { en: "Plate, holder, permit, note", de: "Kennzeichen, Inhaber, Ausweis" },
   "plates.more": { en: "Show more ({count})", de: "Weitere anzeigen ({count})" },
   "plates.none": { en: "No known plates yet", de: "Noch keine Kennzeichen" },
   "plates.none.hint": {
@@ -65,7 +65,45 @@ export const PLATES = {
     de: "{plate} hat jetzt den Eintrag von {old}.",
   },
   "plates.renew": { en: "Add a later period", de: "Zeitraum anfügen" },
-  "plates.renew.hint": { en: "Before it: {period}.", de: "Davor gilt: {period}." },
+  "plates.renew.hint": {
+    en: "Before and after the new period, the entry stays as it is: {periods}.",
+    de: "Vor und nach dem neuen Zeitraum bleibt der Eintrag, wie er ist: {periods}.",
+  },
+  "plates.restore": {
+    en: "The previous period applies on the days that become free",
+    de: "An den frei werdenden Tagen gilt der vorige Zeitraum",
+  },
+  "plates.now": { en: "Now in effect: {periods}.", de: "Jetzt gilt: {periods}." },
+  "plates.with_permit": { en: "Permit {permit}", de: "Ausweis {permit}" },
+  "plates.others": {
+    en: "The holder can also enter with {plates}.",
+    de: "Der Inhaber kann auch mit {plates} einfahren.",
+  },
+  "plates.others.block": { en: "Block these too", de: "Diese auch sperren" },
+  "plates.others.end": { en: "End these too", de: "Diese auch beenden" },
+  "plates.others.remove": { en: "Remove these too", de: "Diese auch entfernen" },
+  "plates.others.done": {
+    en: "The same was done for {plates}.",
+    de: "Dasselbe gilt für {plates}.",
+  },
+  "plates.expired": { en: "Expired", de: "Abgelaufen" },
+  "plates.expired.remove": { en: "Remove expired entries", de: "Abgelaufene Einträge entfernen" },
+  "plates.expired.question": {
+    en: "One entry will be removed, with its holder and note.|{count} entries will be removed, with their holders and notes.",
+    de: "Ein Eintrag wird samt Inhaber und Notiz entfernt.|{count} Einträge werden samt Inhabern und Notizen entfernt.",
+  },
+  "plates.expired.removed": {
+    en: "One expired entry has been removed.|{count} expired entries have been removed.",
+    de: "Ein abgelaufener Eintrag wurde entfernt.|{count} abgelaufene Einträge wurden entfernt.",
+  },
+  "plates.exists.rest": {
+    en: "What you have filled in applies only to your dates. The rest of this entry stays.",
+    de: "Ihre Angaben gelten nur für Ihren Zeitraum. Der Rest dieses Eintrags bleibt.",
+  },
+  "plates.block.hint": {
+    en: "The block replaces the entry ({periods}). If you give the block a last day, the entry applies again afterwards.",
+    de: "Die Sperre ersetzt den Eintrag ({periods}). Hat die Sperre einen letzten Tag, gilt der Eintrag danach wieder.",
+  },
   "plates.block.limited": {
     en: "The block applies only to the dates, days and hours in this form.",
     de: "Die Sperre gilt nur für den Zeitraum, die Tage und die Zeiten in diesem Formular.",

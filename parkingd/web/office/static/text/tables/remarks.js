@@ -46,6 +46,14 @@ export const REMARKS = {
     en: "A machine is unreachable. Set the count again when it is back.",
     de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
   },
+  "remark.dates_changed": {
+    en: "The dates of {plate} have changed.",
+    de: "Die Gültigkeit von {plate} hat sich geändert.",
+  },
+  "remark.days_outside_period": {
+    en: "The period has no effect, because its days and hours do not occur between its dates.",
+    de: "Der Zeitraum ist wirkungslos, weil seine Tage und Zeiten darin nicht vorkommen.",
+  },
   "remark.denial_lifted": {
     en: "No longer blocked: {plates}.",
     de: "Nicht mehr gesperrt: {plates}.",
@@ -72,8 +80,8 @@ export const REMARKS = {
     de: "Zertifikat unbekannt",
   },
   "remark.earlier_kept": {
-    en: "An earlier period stays in effect for {plates}.",
-    de: "Ein früherer Zeitraum gilt weiter für {plates}.",
+    en: "An earlier period stays in effect until the time shown: {plates}.",
+    de: "Ein früherer Zeitraum gilt bis zur genannten Zeit weiter: {plates}.",
   },
   "remark.ends_before_start": {
     en: "It ends before it begins.",
@@ -110,6 +118,14 @@ export const REMARKS = {
   "remark.just_read": {
     en: "{plate} was just read here. If it is the same car, remove that plate.",
     de: "Hier wurde eben {plate} gelesen. Entfernen Sie es, falls es dasselbe Fahrzeug ist.",
+  },
+  "remark.holder_has_others": {
+    en: "{holder} can still enter with {plates}.",
+    de: "{holder} kann weiter mit {plates} einfahren.",
+  },
+  "remark.rest_dropped": {
+    en: "The earlier entry does not apply again after this period.",
+    de: "Der frühere Eintrag gilt nach diesem Zeitraum nicht wieder.",
   },
   "remark.later_kept": {
     en: "A later period allows the plate again: {plates}.",

@@ -1,0 +1,104 @@
+/** The form fields for one period of a known plate. */
+
+import { HOLDER_LENGTH_MAX, REASON_LENGTH_MAX } from "../api/choices.js";
+import { nowMs, office, query } from "../api/queries.js";
+import { h } from "../app/dom.js";
+import { addDays, localDate, localMs, translatedDays, zoneName } from "../text/format.js";
+import { t } from "../text/translate.js";
+import { choice, field } from "../widgets/controls.js";
+import { banner } from "../widgets/panels.js";
+
+/** @typedef {import("../text/periods.js").Period} Period */
+/** @typedef {import("../app/state.js").Values} Values */
+
+/**
+ * The end of a period with this last valid day.
+ * @param {string | undefined} day
+ */
+export function endOfDayMs(day) {
+  return day ? localMs(addDays(day, 1)) : Infinity;
+}
+
+/**
+ * The fields of the form for a period.
+ * @param {Partial<Period>} period
+ * @returns {Values}
+ */
+export function valuesOf({ access = "allow", until, valid_from: from, days, ...texts }) {
+  const { holder = "", group = "", reason = "", hours = "", permit = "" } = texts;
+  return {
+    ...{ access, holder, group, reason, hours, permit, days: translatedDays(days) },
+    until: until ? localDate(Date.parse(until) - 1) : "", // Midnight ends the day before.
+    valid_from: from ? localDate(from) : "",
+  };
+}
+
+/**
+ * @param {Values} initial
+ * @param {Values} typed
+ * @param {string} [zone]
+ */
+export function periodFields(initial, typed, zone, needsStart = false) {
+  const input = (/** @type {string} */ name, more = {}) => ({
+    name,
+    value: initial[name],
+    ...more,
+  });
+  const day = { type: "date", max: "9999-12-30" };
+  const start = needsStart && { required: true, min: localDate(nowMs()) };
+  const group = { list: "groups", placeholder: t("plates.group.example") };
+  const zoneHint = t("plates.zone", { zone: zone || zoneName() });
+  const isLimited = typed.access && (typed.until || typed.days || typed.hours);
+  const groups = groupNames().map((value) => h("option", { value }));
+  return [
+    field(t("plates.holder"), input("holder", { maxlength: HOLDER_LENGTH_MAX })),
+    h(
+      "div.pair",
+      {},
+      field(t("plates.group"), input("group", { ...group, autofocus: Boolean(initial.plate) })),
+      field(t("plates.note"), input("reason", { maxlength: REASON_LENGTH_MAX })),
+      field(t("plates.first_day"), input("valid_from", { ...day, ...start })),
+      field(
+        t("plates.last_day"),
+        input("until", { ...day, autofocus: needsStart, required: needsStart }),
+      ),
+    ),
+    h("datalist", { id: "groups" }, groups),
+    choice(t("plates.block"), {
+      name: "access",
+      value: "deny",
+      checked: initial.access === "deny",
+    }),
+    isLimited && banner("warn", t("plates.block.limited")),
+    h(
+      "details",
+      { open: Boolean(initial.days || initial.hours || initial.permit) },
+      h("summary", {}, t("plates.terms")),
+      h(
+        "div.pair",
+        {},
+        field(t("plates.days"), input("days", { placeholder: translatedDays("mon-fri") })),
+        field(t("plates.hours"), input("hours", { placeholder: "08:00-18:00" }), zoneHint),
+        field(t("plates.permit"), input("permit")),
+      ),
+    ),
+  ];
+}
+
+/**
+ * The fields that were edited. Only those are sent, so that two people do not undo each other.
+ * @param {Values} initial
+ * @param {Values} typed
+ */
+export function edits(initial, typed) {
+  const fields = Object.entries({ access: "allow", ...typed });
+  return Object.fromEntries(fields.filter(([name, value]) => value !== initial[name]));
+}
+
+function groupNames() {
+  const used = [
+    ...(office().value?.lot?.groups ?? []),
+    ...(query("list", {}, 30_000).value?.items ?? []),
+  ];
+  return [...new Set(used.map((each) => each.group))].filter(Boolean).sort();
+}
