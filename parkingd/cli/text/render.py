@@ -33,7 +33,8 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "Office": "gate name mode mode_by entries_today exits_today time type plate reason",
     "UnmatchedList": "time plate gate node dot alike since settle",
     "GateList": "gate owner epoch state claims target mode mode_reason name",
-    "PlateList": "plate access group until reason by time valid_from days hours zone permit holder",
+    "PlateList": "plate access group until reason by time valid_from days hours zone permit holder "
+    "ticket_ends",
     "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
     "ReplicaList": "name member_state state lacks age_s root replica vector missing",
     "CameraList": "name state nodes last_heard heard_by sender last_car plate heartbeat_s "

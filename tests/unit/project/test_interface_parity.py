@@ -38,6 +38,8 @@ COUNTERPARTS = {
     "import --gate": "import_rows.rows import_cars.cars",
     "invite --valid": "invite.valid_s invite.valid",
     "list --deny": "list_add.access list_plate.deny",
+    "list --expired": "list_remove_expired unlist_expired",
+    "list --keep-rest": "list_add.keep_rest list_plate.keep_rest",
     "list --from": "list_add.valid_from list_plate.valid_from",
     **{
         f"list --{it}": f"list_add.{it} list_plate.{it}"
