@@ -35,7 +35,9 @@ def add_let_in(parser: argparse.ArgumentParser) -> None:
 
 def add_search(parser: argparse.ArgumentParser) -> None:
     """The arguments of `search`."""
-    parser.add_argument("text", metavar="TEXT", help="a part of a plate, a holder or a note")
+    parser.add_argument(
+        "text", metavar="TEXT", help="a part of a plate, a holder or a note; or a permit"
+    )
     parser.add_argument("--limit", metavar="N", type=int, help="show at most N plates; default: 8")
 
 

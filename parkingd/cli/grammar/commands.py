@@ -124,7 +124,7 @@ _EVERYDAY: Final = {
     ),
     "search": CommandHelp(
         "TEXT",
-        "Find cars by a part of their plate, holder or note.",
+        "Find cars by plate, holder, note or permit.",
         ("search 'LM 48'", "search 'Example Ltd'", "search 314 --limit 20 --json"),
         car_arguments.add_search,
         verb="search",

@@ -63,7 +63,8 @@ _TIMES: Final = frozenset(
 
 _TABLE_COLUMNS: Final[Mapping[str, str]] = {
     **_COLUMNS,
-    **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle", "SearchResult")},
+    **{it: f"{_COLUMNS[it]} probably_gone" for it in ("VehicleList", "Vehicle")},
+    "SearchResult": f"{_COLUMNS['SearchResult']} permit probably_gone",
     "GateList": "gate owner epoch state note",
     "PlateList": "plate holder access group permit valid_from until days hours zone reason by time",
     "CameraList": "camera state node heard car plate clock",
@@ -486,7 +487,7 @@ def _pairs(item: Document, field: str) -> Document:
 
 
 def _access(listed: Document | None) -> Document:
-    keys = {"access": "access", "group": "group", "holder": "holder", "note": "reason"}
+    keys = {it: it for it in ("access", "group", "holder", "permit")} | {"note": "reason"}
     return {name: listed.get(key) for name, key in keys.items()} if listed else {}
 
 

@@ -62,8 +62,8 @@ class Rights(NamedTuple):
 
     @property
     def group(self) -> str | None:
-        """The group of the entry in effect, which may be empty; None without such an entry."""
-        return None if (entry := self.in_effect) is None else entry[GROUP]
+        """The group of the entry that allows the car now, which may be empty; otherwise None."""
+        return self.entry[GROUP] if self.entry and self.standing is Standing.VALID else None
 
     @property
     def permit(self) -> str:

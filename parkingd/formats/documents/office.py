@@ -119,6 +119,8 @@ def _with_plate(
     more: Document = {"text": facts.text, "listed": listed, "group": listed and listed["group"]}
     if event.get("reason") == Denial.ALREADY_INSIDE:
         more["inside_since"] = _time(facts.since_ms)
+    if "used_by" in event:
+        more["used_since"] = _used_since(queries, event)
     if event["type"] == "denied":
         passed_at = [rfc3339(facts.passed_ms)]
         if listed is None:  # A listed plate is no misreading, however similar those of a fleet are.
@@ -134,6 +136,13 @@ def _with_plate(
             passed_at += [it["time"] for it in by_hand if plate_distance(reading, it["plate"])]
         more["has_passed"] = max(passed_at) > event["time"]
     return {name: value for name, value in more.items() if value or name == "alike"} | event
+
+
+def _used_since(queries: OfficeQueries, denial: Document) -> str | None:
+    """When the car that had the permit came in; None if that stay no longer counts."""
+    user = queries.plate(denial["used_by"])
+    since = None if user.is_gone else _time(user.since_ms)
+    return since if since and since <= denial["time"] else None
 
 
 def _listed(queries: OfficeQueries, plate: str, now: Now) -> Document | None:

@@ -23,7 +23,7 @@ from functools import partial
 from typing import Final
 
 from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
-from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_MISSED_EXIT, Claim
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_BLOCKED, FLAG_MISSED_EXIT, Claim
 from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
 from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
 from parkingd.core.plates.normalization import UNREADABLE, misread_key, partial_key, unreadable_key
@@ -62,6 +62,7 @@ from parkingd.protocol.readings.car_events.near_matches import (
 )
 from parkingd.protocol.readings.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.values.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
+from parkingd.protocol.values.lines import Detail
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
 
 ADMITTED: Final = "admitted"
@@ -399,18 +400,19 @@ class Entering:
         if car.waiting is not None:
             warnings = arrivals.record_again(car, now, is_denied=refusal is not None)
         if refusal is not None:
-            return self._deny(car, refusal.reason, now, refusal.hint, warnings, refusal.cause)
+            return self._deny(car, refusal.reason, now, refusal.hint, warnings, refusal.detail)
         if car.waiting is not None:
             warnings += self._list_warnings(car, now, is_new=WARNING_CORRECTED in warnings)
             self._admit(car, state.metadata.claim(car.gate), warnings)
             return True
         verdict = mode.decide(car, now)
         if isinstance(verdict, Denial):
-            return self._deny(car, verdict, now, mode.hint(verdict))
+            return self._deny_space(car, verdict, mode.hint(verdict), now)
         if verdict is ModeResult.WAIT:
             return self._expire(car, Denial.NOT_READY, now)
         earlier = end_earlier_stay(self._shared, car, now)
         flags = FLAG_ADMITTED | (FLAG_MISSED_EXIT if WARNING_MISSED_EXIT in earlier else 0)
+        flags |= FLAG_BLOCKED if car.is_blocked else 0
         mode.admitted(self._record(car, flags, now))
         warnings = self._list_warnings(car, now, is_new=True) + arrivals.admitted(car, now)
         warnings += earlier
@@ -513,6 +515,13 @@ class Entering:
         )
         self._shared.replies.when_durable(decision, partial(self._respond, car))
 
+    def _deny_space(self, car: PendingEnter, reason: Denial, hint: str, now: Now) -> bool:
+        """Deny a car for which no space is free. If its permit is in use, the denial says so,
+        because the permit might have given it a reserved space."""
+        if car.lapse is None or car.lapse.reason is not Denial.PERMIT_IN_USE:
+            return self._deny(car, reason, now, hint)
+        return self._deny(car, reason, now, hint, (car.lapse.hint,), car.lapse.detail)
+
     def _deny_in_unknown_mode(self, car: PendingEnter, now: Now) -> bool:
         """Deny a car because this version does not know the lot's admission mode, and no other node
         serves the gate: see `NodeContext.knows_admission`."""
@@ -531,12 +540,12 @@ class Entering:
         now: Now,
         hint: str = "",
         warnings: tuple[str, ...] = (),
-        cause: str = "",
+        detail: Detail = (),
     ) -> bool:
         shared = self._shared
         plate = None if reason is Denial.INVALID_PLATE else car.key
         note = partial(
-            shared.journal.note_denied, plate, car.plate, car.gate, reason, cause, car.request, now
+            shared.journal.note_denied, plate, car.plate, car.gate, reason, detail, car.request, now
         )
         is_judged = reason in READ_FROM_STATE
         is_new = not is_judged or self._arrivals.is_new_denial(car, reason, now)

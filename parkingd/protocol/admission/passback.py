@@ -33,22 +33,16 @@ PASSBACK_MS: Final = 300_000
 ticket can be handed back sooner. If doubled, more short visits with a missed exit are denied."""
 
 
-def is_inside(state: LotState, plate: str) -> bool:
-    """Whether this car is listed as inside, and the anti-passback policy accepts no evidence that
-    it has left."""
-    if state.metadata.policy == STRICT:
-        return bool(state.stays.visible(plate))
-    inside = state.count.counted(plate)
-    return bool(inside) and likely_exit(state.stays.requests, inside) is None
-
-
 def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
     """Whether this car is denied as `already_inside`."""
+    if state.metadata.policy == STRICT:
+        return bool(state.stays.visible(car.key))
+    counted = state.count.counted(car.key)
     if state.metadata.policy != FORGIVING:
-        return is_inside(state, car.key)
+        return bool(counted) and likely_exit(state.stays.requests, counted) is None
     return any(
         stay[GATE] != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
-        for stay in state.count.counted(car.key)
+        for stay in counted
     )
 
 

@@ -5,12 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from parkingd.core.cars.plate_list import is_denied
 from parkingd.core.events.records import GROUP, Listed, Stay
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.readings.car_events.passages import Placed
+from parkingd.protocol.values.lines import Detail
 from parkingd.protocol.wire.messages import NEW_CAR, Address, Earlier, Passage, Route
 
 
@@ -19,8 +21,8 @@ class Refusal(NamedTuple):
 
     reason: Denial
     hint: str = ""
-    cause: str = ""
-    """Why the plate counts as unknown, such as ``expired``. The journal shows it."""
+    detail: Detail = ()
+    """What the journal shows besides the reason."""
 
 
 @dataclass(slots=True)
@@ -110,3 +112,8 @@ class PendingEnter:
     def group(self) -> str:
         """The car's group, or the empty string."""
         return "" if self.listed is None else self.listed[GROUP]
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the list of known plates denies the car."""
+        return self.listed is not None and is_denied(self.listed)

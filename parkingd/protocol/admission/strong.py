@@ -13,7 +13,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.admission.rules import is_permit_drafted
+from parkingd.protocol.admission.permits import is_permit_drafted
 from parkingd.protocol.api.denials import Denial, kept_for_groups
 from parkingd.protocol.consensus.rounds import drafted_entries
 from parkingd.protocol.context.node_context import NodeContext

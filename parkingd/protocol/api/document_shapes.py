@@ -293,6 +293,11 @@ class PastEvent:
     """In the type ``entered``, the token or account. The other types have it in ``by``."""
     cause: Omitted[str]
     """Why a plate was denied as ``unknown_plate``."""
+    permit: Omitted[str]
+    used_by: Omitted[str]
+    """In a denial: the plate of the car that was using the ``permit``."""
+    blocked: Omitted[bool]
+    """True if a gate that was held open admitted a denied plate."""
     matched: Omitted[str]
     stay_s: Omitted[int]
     was: Omitted[str]
@@ -424,6 +429,8 @@ class GateEvent(PastEvent):
 
     inside_since: Omitted[WallMs]
     """For the denial ``already_inside``: when the recorded stay began."""
+    used_since: Omitted[WallMs]
+    """When the car in ``used_by`` came in, if that stay still counts."""
     barrier: Omitted[str]
     """``failed`` if the barrier has not opened."""
     listed: Omitted[ListedPlate]
@@ -522,7 +529,7 @@ class FoundPlate:
     text: str | None
     """The plate as it was typed, if that is known and differs from ``plate``."""
     match: str
-    """``exact``, ``holder``, ``part``, ``note`` or ``similar``."""
+    """``exact``, ``permit``, ``holder``, ``part``, ``note`` or ``similar``."""
     inside_since: WallMs | None
     listed: ListedPlate | None
     last: GateEvent | None

@@ -26,6 +26,7 @@ from parkingd.core.events.kinds import (
     ACCESS_DENIED,
     ACCESS_NONE,
     FLAG_ADMITTED,
+    FLAG_BLOCKED,
     FLAG_IMPORTED,
     FLAG_MERGED,
     FLAG_MISSED_EXIT,
@@ -110,6 +111,7 @@ AHEAD_MS_MAX: Final = 60_000
 arrival time, because it would otherwise outlive the retention period."""
 
 _ENTERED_FLAGS: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
+_SHOWN_FLAGS: Final = ((FLAG_MISSED_EXIT, "missed_exit"), (FLAG_BLOCKED, "blocked"))
 _RECORDED_AGAIN: Final = FLAG_REDATED | FLAG_REREAD
 
 
@@ -265,7 +267,7 @@ class Journal:
         text: str,
         gate: int,
         reason: str,
-        cause: str,
+        details: Detail,
         request: bytes,
         now: Now,
     ) -> None:
@@ -273,8 +275,7 @@ class Journal:
         detail = _text(text, plate)
         if plate and not detail and not text.isalnum():  # No stay keeps this spelling.
             detail = ((TEXT, text),)
-        if cause:
-            detail += (("cause", cause),)
+        detail += details
         known = gate if 1 <= gate <= self._replica.state.metadata.gates else None
         if not self._denial_budget.spend(known, now.mono_ms):
             detail += ((LOCAL, True),)
@@ -380,8 +381,8 @@ class Journal:
             type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
             if later and body.by:  # In the line `entered`, ``by`` has another meaning.
                 detail += (("author" if detail else "by", body.by),)
-            if flags & FLAG_MISSED_EXIT:
-                detail += (("missed_exit", True),)
+            if flags > _ENTERED_FLAGS:
+                detail += tuple((name, True) for flag, name in _SHOWN_FLAGS if flags & flag)
         elif isinstance(body, Setting) and body.key == ACTION and body.value == "":
             self._announced[origin, seq + 1] = body.by
             return None

@@ -39,6 +39,16 @@ LIKE: Final = "like"
 SECOND_PLATES: Final = (WAS, READ_AS, LIKE)
 """The detail keys that may hold another plate than the line's: the plate before a correction, the
 reading of a near match, and a listed plate that a reading is like."""
+USED_BY: Final = LIKE
+"""In a denial, the detail key for the car that uses the permit. Version 0.5.0 stores copies of the
+line, and would not erase a plate under a new key."""
+LIKE_SHOWN_AS: Final = {"denied": "used_by"}
+"""Line type -> the name under which readers get the detail `LIKE`."""
+PERMIT: Final = "permit"
+"""The detail key for the name of that permit. It may identify either car, so it is erased with
+`USED_BY`."""
+CAUSE: Final = "cause"
+"""The detail key for why a plate counts as unknown, such as ``expired``."""
 AFTER: Final = "after_ms"
 """The detail key for the time from an entry to the correction of its plate, in milliseconds."""
 TEXT: Final = "text"
@@ -148,13 +158,14 @@ def _earliest_ms(line: Occurrence) -> int:
 
 def without_detail(line: Occurrence, name: str) -> Occurrence:
     """The line without the detail of this name."""
-    return line._replace(detail=tuple((key, value) for key, value in line.detail if key != name))
+    names = (name, PERMIT) if name == USED_BY else (name,)
+    return line._replace(detail=tuple(it for it in line.detail if it[0] not in names))
 
 
 def without_plate(line: Occurrence) -> Occurrence:
     """The line without its plate, and without anything else that may identify the car."""
     reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
-    detail = tuple((key, value) for key, value in line.detail if key not in (TEXT, READ_AS, LIKE))
+    detail = tuple(it for it in line.detail if it[0] not in (TEXT, READ_AS, LIKE, PERMIT))
     return line._replace(plate=None, request=None, reason=reason, detail=detail)
 
 
@@ -172,4 +183,5 @@ class LineFilter(NamedTuple):
     types: tuple[str, ...] = ()
     """The types of the wanted lines; empty for all types."""
     plate: str | None = None
-    """The normalised plate. It also matches the old plate of a correction."""
+    """The normalised plate. It also matches `SECOND_PLATES`, except `USED_BY`: that line is the
+    passage of another car."""

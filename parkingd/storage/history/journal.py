@@ -30,11 +30,16 @@ from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, dot_document, rfc3339
 from parkingd.protocol.api.commands import ReadJournal
+from parkingd.protocol.api.event_types import DENIED
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.values.lines import (
     AHEAD,
+    LIKE,
+    LIKE_SHOWN_AS,
     MOVED,
+    PERMIT,
     SECOND_PLATES,
+    USED_BY,
     ErasedLines,
     LineFilter,
     MovedLines,
@@ -235,7 +240,8 @@ class JournalReader:
             return False
         if types and line.type not in types:
             return False
-        if plate is None or any((key, plate) in line.detail for key in SECOND_PLATES):
+        keys = (it for it in SECOND_PLATES if (line.type, it) != (DENIED, USED_BY))
+        if plate is None or any((key, plate) in line.detail for key in keys):
             return True
         return line.plate is not None and may_be_same_car(line.plate, plate)
 
@@ -321,4 +327,8 @@ def line_document(line: Occurrence) -> Document:
     item.update(
         (key, value) for key, value in detail if value is not None and key not in (MOVED, AHEAD)
     )
+    if LIKE not in item:
+        item.pop(PERMIT, None)  # Version 0.5.0 leaves it when it erases the plates.
+    elif type_ in LIKE_SHOWN_AS:
+        item[LIKE_SHOWN_AS[type_]] = item.pop(LIKE)
     return item

@@ -15,12 +15,13 @@ from typing import Final, TypeAlias
 
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car, without_region
-from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 from parkingd.protocol.history.past.merging import LAST_MOVES, LAST_MS, MOVES, NAMED_LATER
 from parkingd.protocol.history.past.verdicts import VERDICT, placeholder_name
 from parkingd.protocol.values.lines import (
     MOVED,
     SECOND_PLATES,
+    USED_BY,
     Detail,
     ErasedLines,
     LineFilter,
@@ -56,6 +57,11 @@ JOURNAL_SCHEMA: Final = (
 )
 
 _HAS_SECOND_PLATE: Final = " OR ".join(f"instr(detail, '\"{key}\"')" for key in SECOND_PLATES)
+_IS_SECOND_PLATE: Final = " OR ".join(
+    f"instr(detail, ?) AND type != '{DENIED}'" if key == USED_BY else "instr(detail, ?)"
+    for key in SECOND_PLATES
+)
+"""The condition of `LineFilter.plate`, with one parameter for each of `SECOND_PLATES`."""
 _NON_ASCII: Final = "*[^\x01-\x7f]*"
 """Matches a non-ASCII letter. Only a plate with one can have several keys."""
 
@@ -154,7 +160,7 @@ def filter_conditions(
         connection.create_function("may_be_same_car", 2, may_be_same_car, deterministic=True)
         is_other_key = "plate GLOB ? AND may_be_same_car(plate, ?)"
         details = [_detail_text(((key, wanted.plate),))[1:-1] for key in SECOND_PLATES]
-        where.append(f"(plate = ? OR {'instr(detail, ?) OR ' * len(details)}({is_other_key}))")
+        where.append(f"(plate = ? OR {_IS_SECOND_PLATE} OR ({is_other_key}))")
         parameters += (wanted.plate, *details, _NON_ASCII, wanted.plate)
     return where, parameters
 

@@ -32,7 +32,8 @@ class Manager:
 
     def __init__(self, seed, folder):
         self.rng, self.file = Random(seed), folder / "list.csv"
-        (self.box,) = lot_with("a", admit="known", count="likely", policy="strict")
+        policy = ("forgiving", "soft", "strict")[seed % 3]
+        (self.box,) = lot_with("a", admit="known", count="likely", policy=policy)
         self.node, self.calendar = Entrances(self.box), Calendar()
         self.node.http("set_stay_hours", stay_hours=720)
         for group in FACTS["group"]:
@@ -91,6 +92,16 @@ class Manager:
         assert ("expired" in said) == (end <= self.today)
         pages[plate] = {}
         self.calendar.write(plate, first, end, facts)
+
+    def share(self, plate):
+        """Sell one permit for two cars, and drive the first."""
+        facts = {"group": "staff", "permit": "P2", "hours": "", "holder": "Example Ltd"}
+        first, end = self.today, self.today + 4
+        for car in (plate, self.rng.choice([it for it in PLATES if it != plate])):
+            self.write(self.rng.choice(FORMS), car, "replace", first=first, end=end, **facts)
+            self.calendar.pages[car] = {}
+            self.calendar.write(car, first, end, facts)
+        self.drive(plate)
 
     def renew(self, plate):
         rng, calendar = self.rng, self.calendar
@@ -174,10 +185,35 @@ class Manager:
         assert reason == calendar.decision(plate)
         if reason == "unknown_plate" and self.is_customer(plate):
             assert self.node.cars_at(1, self.box.lines())[0]["cause"] == calendar.standing(plate)
+        if reason == "permit_in_use":
+            shown = self.node.cars_at(1, self.box.lines())[0]
+            assert shown["permit"] == calendar.today(plate)["permit"]
+            assert shown["used_by"] == calendar.sharing(plate)[0]
         if reason == "ok" or (
             self.rng.random() < 0.5 and self.node.http("let_in", plate=plate, gate=1)
         ):
             calendar.inside.append(plate)
+
+    def visit_unread(self, _):
+        """A visitor comes and goes, and no camera reads the plate."""
+        for verb, gate in (("track", 1), ("exit", 2)):
+            self.box.stage.pass_ms(1_500)
+            self.node.http(verb, plate="NO_PLATE", gate=gate)
+
+    def leave_unread(self, _):
+        """A car with a permit leaves unreadable. It has the permit until its stay is removed."""
+        calendar = self.calendar
+        if not (users := [it for it in calendar.inside if calendar.sharing(it)]):
+            return
+        plate = self.rng.choice(users)
+        self.box.stage.pass_ms(1_500)
+        self.node.http("exit", plate="NO_PLATE", gate=2)
+        for other in PLATES:
+            if other not in calendar.inside and calendar.sharing(other):
+                self.drive(other)
+        self.box.stage.pass_ms(1_500)
+        self.node.http("remove", plate=plate)
+        calendar.inside.remove(plate)
 
     # --- readers -------------------------------------------------------------------------
 
@@ -214,7 +250,7 @@ class Manager:
 def play(seed, folder):
     manager = Manager(seed, folder)
     jobs = {"sell": 4, "renew": 5, "shorten": 3, "edit": 2, "block": 1, "move": 1, "remove": 1}
-    jobs |= {"pass_time": 3, "drive": 8}
+    jobs |= {"pass_time": 3, "drive": 8, "share": 1, "visit_unread": 1, "leave_unread": 2}
     for job in manager.rng.choices(list(jobs), list(jobs.values()), k=100):
         plate = manager.rng.choice(PLATES)
         print(rfc3339(manager.box.now.wall_ms), job, plate)

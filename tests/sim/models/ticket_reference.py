@@ -11,7 +11,7 @@ class Calendar:
     def __init__(self):
         self.pages = {}
         self.inside = []
-        """The plates, in the order of their arrival."""
+        """The plates that count, in the order of their arrival."""
         self.hour = 0
 
     def ahead(self, plate):

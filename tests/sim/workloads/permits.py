@@ -12,9 +12,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
-from parkingd.core.cars.unmatched import likely_exit
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
-from parkingd.core.events.records import RequestEffect, effect_dot
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.hybrid import physical_ms
@@ -190,7 +188,7 @@ class Permits:
             outcome = line.reason
         else:
             return
-        model = _Model(self._workload, machine, line, batches)
+        model = _Model(self._workload, machine, line)
         keys = model.keys(str(dict(line.detail).get("read_as", line.plate)))
         # The time of an event may be ahead of the clock by which the node decided.
         now_ms = machine.node._shared.clock.cluster_time_ms(
@@ -225,11 +223,9 @@ class Permits:
 class _Model:
     """The list, the settings and the cars inside that a node had when it made a decision."""
 
-    def __init__(
-        self, workload: Workload, machine: Machine, line: Occurrence, batches: tuple[Persist, ...]
-    ) -> None:
+    def __init__(self, workload: Workload, machine: Machine, line: Occurrence) -> None:
         assert machine.node is not None
-        self._state, self._line, self._batches = machine.node.state, line, batches
+        self._state, self._line = machine.node.state, line
         self._history = history = workload.cluster.checkers.history
         self._entries: dict[str, list[Listing]] = {}
         self._settings: dict[str, int | str] = {}
@@ -294,9 +290,6 @@ class _Model:
         ]
         if not users:
             return by_space
-        requests, visible = self._earlier_requests(), self._state.stays.visible
-        if all(likely_exit(requests, visible(it)) for it in users):
-            return by_space  # They have probably left under a misread plate.
         if self._arrival(plate) < min(map(self._arrival, users)):
             # This car holds the permit, unless the node takes its earlier stay for ended.
             return by_space | {"permit_in_use"}
@@ -309,15 +302,3 @@ class _Model:
         if plate == self._line.plate and own in events:
             dots |= set(covers_of(events[own]))
         return min((events[dot].time for dot in dots), default=float("inf"))
-
-    def _earlier_requests(self) -> dict[bytes, RequestEffect]:
-        """The remembered requests, without those that took effect after the decision: their line
-        follows its line, or their event follows its event."""
-        own = self._line
-        lines = (it for batch in self._batches for it in batch.journal if it.seq > own.seq)
-        later = {(it.replica, it.event) for it in lines}
-        if own.type == "admitted" and own.replica is not None and own.event is not None:
-            last = self._history.highest[own.replica]
-            later.update((own.replica, seq) for seq in range(own.event + 1, last + 1))
-        requests = self._state.stays.requests
-        return {request: it for request, it in requests.items() if effect_dot(it) not in later}

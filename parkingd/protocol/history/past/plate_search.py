@@ -18,9 +18,10 @@ PART: Final = "part"
 SIMILAR: Final = "similar"
 MATCHES: Final = (EXACT, PART, SIMILAR)
 """How a plate can match, the best first."""
+PERMIT: Final = "permit"
 HOLDER: Final = "holder"
 NOTE: Final = "note"
-_RANKS: Final = (EXACT, HOLDER, PART, NOTE, SIMILAR)
+_RANKS: Final = (EXACT, PERMIT, HOLDER, PART, NOTE, SIMILAR)
 _ACCENTS: Final = re.compile("[\u0300-\u036f]")
 
 SIMILAR_LENGTH_MIN: Final = 4
@@ -77,15 +78,18 @@ def _edits(form: str) -> list[str]:
 class TextSearch:
     """Finds the words of ``text``, in any order, in the holder and the note of a list entry. A text
     of only one or two Latin letters or digits is part of too many names, so it must match a whole
-    word."""
+    word. A permit matches only as a whole, so that ``P1`` does not find the cars of ``P17``."""
 
     def __init__(self, text: str) -> None:
         form = _searched_form(text).replace(",", " ").strip()
         self._words = set(form.split())
+        self._permit = _permit_form(text)
         self._is_short = form.isascii() and len(form) <= 2
 
-    def match(self, holder: str, note: str) -> str | None:
+    def match(self, holder: str, note: str, permit: str) -> str | None:
         """How an entry of the list matches, if it does."""
+        if permit and self._permit and _permit_form(permit) == self._permit:
+            return PERMIT
         if not (self._words and self._is_in(f"{holder} {note}")):
             return None
         return HOLDER if self._is_in(holder) else NOTE
@@ -101,6 +105,11 @@ def _searched_form(text: str) -> str:
     if text.isascii():
         return text.lower()
     return _ACCENTS.sub("", unicodedata.normalize("NFKD", text)).upper().casefold()
+
+
+def _permit_form(text: str) -> str:
+    """The name of a permit without case, accents and separators."""
+    return "".join(filter(str.isalnum, _searched_form(text)))
 
 
 def ranked(found: Mapping[str, str], seen_ms: Mapping[str, int]) -> list[str]:

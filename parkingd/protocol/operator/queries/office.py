@@ -23,6 +23,8 @@ from parkingd.protocol.devices.overview import Overview
 from parkingd.protocol.devices.states import OfficeAddress
 from parkingd.protocol.history.past.plate_search import (
     MATCHES,
+    PART,
+    PERMIT,
     SIMILAR,
     PlateSearch,
     TextSearch,
@@ -139,13 +141,14 @@ class OfficeQueries:
         return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
 
     def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
-        """The listed plates whose holder and note have all words of ``text``, each with the kind of
+        """The listed plates whose holder, note or permit matches ``text``, each with the kind of
         its match. The search pauses between its steps."""
         match = TextSearch(text).match
         matches: dict[str, str] = {}
         entries = list(self._shared.replica.state.plate_list.entries.values())
         for count, entry in enumerate(entries, 1):
-            if how := match(terms_of(entry).holder, entry[DETAILS][REASON]):
+            terms = terms_of(entry)
+            if how := match(terms.holder, entry[DETAILS][REASON], terms.permit):
                 matches[entry[PLATE]] = how
             if len(matches) == FOUND_MAX:
                 break
@@ -173,7 +176,10 @@ class OfficeQueries:
         for key in matches:
             listed.pop(without_region(key), None)
         matches |= listed
-        matches |= {key: how for key, how in named.items() if matches.get(key, SIMILAR) == SIMILAR}
+        for key, how in named.items():
+            by_plate = matches.get(key, SIMILAR)
+            if by_plate == SIMILAR or (by_plate, how) == (PART, PERMIT):
+                matches[key] = how
         return [(key, matches[key]) for key in ranked(matches, times_ms)]
 
     def plate(self, key: str) -> PlateFacts:

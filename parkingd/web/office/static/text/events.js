@@ -29,10 +29,11 @@ export function isUnread(plate) {
 }
 
 /**
- * A plate as people know it.
- * @param {{plate?: string, text?: string | null}} car
+ * A plate as people know it. An event without one had no valid plate, or the plate was erased.
+ * @param {{plate?: string, text?: string | null, type?: string, reason?: unknown}} car
  */
-export function plateText({ plate, text }) {
+export function plateText({ plate, text, type, reason }) {
+  if (!plate && type && reason !== "invalid_plate") return t("car.erased");
   return !plate || isUnread(plate)
     ? t("car.no_plate")
     : (text ?? plate).replace(/[a-z]+/g, (it) => it.toUpperCase());
@@ -58,6 +59,7 @@ function decision(event) {
   switch (event.type) {
     case "admitted":
     case "entered": {
+      if (event.blocked) return blockedEntry(event);
       const title = t(event.type === "admitted" ? "event.admitted" : "event.entered");
       const detail = [
         event.listed?.holder && t("event.holder", { holder: event.listed.holder }),
@@ -101,8 +103,11 @@ function decision(event) {
         it.state === "blocked" ? `${it.plate} (${t("plates.blocked")})` : it.plate,
       );
       const entry = listed ?? (alike.length === 1 ? alike[0] : undefined);
+      const why =
+        lookUp(`${key}.since`, { since }) ?? lookUp(key) ?? (!event.alike && lookUp(`${key}.then`));
       const detail = joined(
-        lookUp(`${key}.since`, { since }) ?? lookUp(key) ?? (!event.alike && lookUp(`${key}.then`)),
+        !(cause === "permit_in_use" && event.used_by) && why,
+        permitText(event),
         plates.length > 0 && t("denied.like", { plates: entry?.plate ?? plates.join(", ") }),
         entry && entryText(entry),
       );
@@ -112,6 +117,27 @@ function decision(event) {
     default:
       return undefined;
   }
+}
+
+/**
+ * @param {JournalEvent} event
+ * @returns {Passage}
+ */
+function blockedEntry({ listed }) {
+  const title = t("event.blocked");
+  const detail = joined(t("event.blocked.why"), listed?.holder, listed?.reason);
+  return { icon: "warning", tone: "warn", title, detail, brief: title };
+}
+
+/**
+ * Which car had the permit of a denied car.
+ * @param {JournalEvent} denial
+ */
+function permitText({ permit, used_by: plate, used_since: since }) {
+  if (!plate) return undefined;
+  return since
+    ? t("denied.used_since", { permit, plate, since: moment(since) })
+    : t("denied.used_by", { permit, plate });
 }
 
 /** @param {(string | false | undefined)[]} parts */
@@ -168,7 +194,7 @@ export function changeText(event) {
     [it.replace("-", ""), it.split("-")[0]].includes(event.key),
   );
   const values = {
-    plate: plateText(event),
+    plate: event.plate ? plateText(event) : t("change.erased"),
     gate: gateName(event.gate ?? Number(event.name?.match(/^gate (\d+)$/)?.[1])),
     was: event.was && plateText({ plate: event.was }),
     like: event.like,

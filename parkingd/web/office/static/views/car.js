@@ -16,7 +16,7 @@ import {
 } from "../text/format.js";
 import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
-import { mayChange, plateLink, shownPlate } from "../widgets/controls.js";
+import { mayChange, plateLink, shownPlate, withPlateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
@@ -93,6 +93,7 @@ export function carView(text) {
             : t("car.not_inside"),
         ),
         listed?.holder && h("p", {}, t("car.holder"), " ", h("bdi", {}, listed.holder)),
+        listed?.permit && permitLine(listed),
         h("p.soft", {}, standing.filter(Boolean).join(" · ")),
         listed?.reason && h("p", {}, h("q", {}, listed.reason)),
       ),
@@ -131,6 +132,22 @@ export function carView(text) {
 }
 
 /**
+ * The permit of an entry, and its other cars.
+ * @param {import("../api/documents.js").ListedPlate} listed
+ */
+function permitLine({ plate, permit }) {
+  const found = query("search", { text: permit }, JOURNAL_MS).value?.items ?? [];
+  const others = found
+    .filter(({ listed }) => listed?.permit.toUpperCase() === permit.toUpperCase())
+    .filter(({ listed }) => listed?.plate !== plate)
+    .map((car, index) => [
+      index === 0 ? ` · ${t("car.permit.others")} ` : ", ",
+      plateLink(car, "in-text"),
+    ]);
+  return h("p", {}, t("car.permit"), " ", h("bdi", {}, permit), others);
+}
+
+/**
  * @param {JournalEvent[]} events The newest first.
  * @param {boolean} hasMore
  */
@@ -160,6 +177,12 @@ function step(event) {
     {},
     h("time.soft", { datetime: event.time }, clock(event.time)),
     icon(seen?.icon ?? "pen", seen?.tone ?? "soft"),
-    h("div", {}, text, detail && h("p.soft.small", {}, detail), carPicture(event)),
+    h(
+      "div",
+      {},
+      text,
+      detail && h("p.soft.small", {}, withPlateLink(detail, event.used_by)),
+      carPicture(event),
+    ),
   );
 }

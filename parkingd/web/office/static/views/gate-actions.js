@@ -146,6 +146,24 @@ export function letInButton(denial, ticket, label) {
 }
 
 /**
+ * Ends the stay of the car that has the permit, whose exit was missed, and lets the denied car in.
+ * @param {JournalEvent | undefined} denial
+ */
+export function missedExitButton(denial) {
+  if (!denial?.used_since || !isWaiting(denial)) return null;
+  const { gate = 0, listed, used_by: plate } = denial;
+  return actionButton(
+    `missed exit ${gate} ${plate} ${denial.plate}`,
+    t("gate.missed_exit", { plate }),
+    async () => {
+      await change("remove", { plate });
+      await letIn(plateText(denial), gate, [listed], denial);
+    },
+    { class: "missed-exit" },
+  );
+}
+
+/**
  * @param {number} gate
  * @param {Gate["mode"]} mode
  * @param {string} [reason]

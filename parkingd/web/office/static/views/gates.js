@@ -19,7 +19,7 @@ import {
 import { t } from "../text/translate.js";
 import { causeText, currentWarnings, laneDown } from "../text/warnings.js";
 import { occupancyChart } from "../widgets/chart.js";
-import { actionButton, button, plateLink } from "../widgets/controls.js";
+import { actionButton, button, plateLink, withPlateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carPicture } from "./car-picture.js";
@@ -29,6 +29,7 @@ import {
   isWaiting,
   letInButton,
   likelyTicket,
+  missedExitButton,
   openModeDialog,
   pulse,
   setMode,
@@ -95,7 +96,9 @@ function gateCard(gate) {
     office().value?.has_pictures &&
       (carPicture(last) ?? h("p.picture.soft.small", {}, t("picture.none"))),
     gate.mode === "auto"
-      ? (misreadAdvice(last) ?? h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar)))
+      ? (misreadAdvice(last) ??
+          permitAdvice(last) ??
+          h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar)))
       : modeNote(gate),
     h("footer.small", {}, down && !isLost() ? h("b.bad", {}, causeText(down)) : gateDevices(gate)),
   );
@@ -159,7 +162,11 @@ function lastCar(event) {
       h("small", {}, isLost() ? moment(event.time) : ago(event.time)),
     ),
     h("b", { class: seen.tone }, icon(seen.icon), ` ${seen.title}`),
-    h("p", { title: seen.detail }, event.has_passed ? t("denied.has_passed") : seen.detail),
+    h(
+      "p",
+      { title: seen.detail },
+      event.has_passed ? t("denied.has_passed") : withPlateLink(seen.detail, event.used_by),
+    ),
   );
 }
 
@@ -173,6 +180,12 @@ function misreadAdvice(last) {
   const value = settings?.find(({ key }) => key === "near-match")?.value;
   if (!settings || value === "damaged" || value === "on") return null;
   return h("p.advice.soft.small", {}, t("remark.misread_denied"));
+}
+
+/** @param {JournalEvent | undefined} last */
+function permitAdvice(last) {
+  const control = missedExitButton(last);
+  return control && h("div.advice", { key: "permit" }, control);
 }
 
 /** @param {JournalEvent} event */

@@ -9,7 +9,7 @@ import { csvFile } from "../text/csv.js";
 import { actor, gateName, passage, plateText } from "../text/events.js";
 import { addDays, localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
 import { lookUp, t } from "../text/translate.js";
-import { download, field, formValues, pills, select } from "../widgets/controls.js";
+import { download, field, formValues, pills, select, withPlateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, heading, loaded, table } from "../widgets/panels.js";
 import { holders, plateWithHolder } from "./holders.js";
@@ -162,14 +162,18 @@ function passageTable(rows, entryOf) {
       },
       {
         title: t("plates.plate"),
-        cell: ({ event, car }) => (car || event.plate ? plateWithHolder(event, entryOf) : "–"),
+        cell: ({ event }) => (passage(event) ? plateWithHolder(event, entryOf) : "–"),
       },
       {
         title: t("passages.what"),
-        cell: ({ car, what, person, detail }) => [
+        cell: ({ event, car, what, person, detail }) => [
           car && [icon(car.icon, car.tone), " "],
           [what, person].filter(Boolean).join(": "),
-          h("p.soft.small", { class: car && "wide" }, detail),
+          h(
+            "p.soft.small",
+            { class: car && !event.used_by && "wide" },
+            withPlateLink(detail ?? "", event.used_by),
+          ),
         ],
       },
     ],
@@ -192,7 +196,7 @@ async function save(args, entryOf) {
   }
   const rows = rowsOf(events, args).map(({ event, gate, what, person, detail }) => {
     const { holder, group } = entryOf(event) ?? {};
-    const plate = event.plate && plateText(event);
+    const plate = passage(event) && plateText(event);
     return [
       localTime(event.time),
       gate,

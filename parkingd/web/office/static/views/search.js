@@ -96,12 +96,17 @@ function results(text) {
     const anyway = { href: href("car", text), onclick: clear };
     const group = (/** @type {string} */ title, /** @type {Found[]} */ cars) =>
       cars.length > 0 && [h("p.soft.small", {}, title), cars.map(result)];
+    const matching = group(
+      t("search.matching", { text }),
+      items.filter((car) => car.match === "exact" || car.match === "part"),
+    );
+    const ofPermit = group(
+      t("search.permit", { text }),
+      items.filter((car) => car.match === "permit"),
+    );
     return [
       items.length === 0 && empty("search", t("search.none", { text }), t("search.none.hint")),
-      group(
-        t("search.matching", { text }),
-        items.filter((car) => car.match === "exact" || car.match === "part"),
-      ),
+      items[0]?.match === "permit" ? [ofPermit, matching] : [matching, ofPermit],
       group(t("search.named"), named),
       group(
         t("search.similar"),

@@ -55,13 +55,25 @@ export function shownPlate(car) {
  * @param {{plate?: string, text?: string | null}} car
  * @param {string} [style]
  */
-export function plateLink({ plate, text }, style = "plate") {
-  if (!plate) return h("span.soft", {}, t("car.no_plate"));
+export function plateLink(car, style = "plate") {
+  const { plate, text } = car;
+  if (!plate) return h("span.soft", {}, plateText(car));
   return h(
     "a",
     { key: plate, class: style, href: href("car", plate) },
     shownPlate({ plate, text }),
   );
+}
+
+/**
+ * A text in which this plate links to its car.
+ * @param {string} text
+ * @param {string | undefined} plate
+ */
+export function withPlateLink(text, plate) {
+  if (!plate || !text.includes(plate)) return text;
+  const [before, ...after] = text.split(plate);
+  return [before, plateLink({ plate }, "in-text"), after.join(plate)];
 }
 
 /**

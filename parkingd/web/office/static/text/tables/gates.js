@@ -29,6 +29,10 @@ export const GATES = {
     en: "{gate}: nobody is waiting now.",
     de: "{gate}: Es wartet niemand mehr.",
   },
+  "gate.missed_exit": {
+    en: "{plate} has left: let this car in",
+    de: "{plate} ist weg: dieses Fahrzeug einlassen",
+  },
   "gate.choose": { en: "Choose the plate…", de: "Kennzeichen wählen …" },
   "gate.passages": { en: "Passages at this gate", de: "Durchfahrten an dieser Schranke" },
   "block.title": { en: "Pass a block?", de: "Sperre übergehen?" },
@@ -76,6 +80,8 @@ export const GATES = {
 
   // What happened to a car
   "event.admitted": { en: "Admitted", de: "Eingelassen" },
+  "event.blocked": { en: "Blocked, but came in", de: "Trotz Sperre eingefahren" },
+  "event.blocked.why": { en: "The gate was held open.", de: "Die Schranke wurde offen gehalten." },
   "event.entered": { en: "Came in", de: "Eingefahren" },
   "event.exited": { en: "Left", de: "Ausgefahren" },
   "event.denied": { en: "Not let in", de: "Abgewiesen" },
@@ -144,6 +150,15 @@ export const GATES = {
   "entry.not_begun": { en: "Begins {from}", de: "Gilt ab {from}" },
   "entry.outside_hours": { en: "Valid only {times}", de: "Gilt nur {times}" },
   "entry.inside": { en: "Already inside", de: "Schon anwesend" },
+  "denied.used_by": {
+    en: "{plate} was using the permit {permit}.",
+    de: "{plate} nutzte den Ausweis {permit}.",
+  },
+  "denied.used_since": {
+    en: "{plate} has used the permit {permit} since {since}.",
+    de: "{plate} nutzt den Ausweis {permit} seit {since}.",
+  },
+  "denied.permit_in_use.brief": { en: "permit in use", de: "Ausweis belegt" },
   "denied.permit_in_use": {
     en: "Another car with its permit is inside.",
     de: "Ein anderes Fahrzeug mit diesem Ausweis parkt schon.",
@@ -175,6 +190,7 @@ export const GATES = {
   "change.exited": { en: "recorded the exit of {plate}", de: "trug die Ausfahrt von {plate} ein" },
   "change.corrected": { en: "corrected {was} to {plate}", de: "korrigierte {was} zu {plate}" },
   "change.removed": { en: "ended the stay of {plate}", de: "beendete den Aufenthalt von {plate}" },
+  "change.erased": { en: "(erased plate)", de: "(gelöschtes Kennzeichen)" },
   "change.listed": { en: "saved {plate} as a known plate", de: "speicherte {plate} als bekannt" },
   "change.blocked": { en: "blocked {plate}", de: "sperrte {plate}" },
   "change.unlisted": { en: "took {plate} off the known plates", de: "nahm {plate} von der Liste" },
@@ -280,7 +296,11 @@ export const GATES = {
 
   // Searching, and one car
   "search.label": { en: "Find a car", de: "Fahrzeug suchen" },
-  "search.placeholder": { en: "Find a plate, holder or note", de: "Kennzeichen, Name, Notiz" },
+  "search.placeholder": { en: "Find a plate, holder or permit", de: "Kennzeichen, Name, Ausweis" },
+  "search.permit": {
+    en: "Cars with the permit “{text}”",
+    de: "Fahrzeuge mit dem Ausweis „{text}“",
+  },
   "search.named": { en: "Holders and notes", de: "Inhaber und Notizen" },
   "search.matching": { en: "Plates with “{text}”", de: "Kennzeichen mit „{text}“" },
   "search.similar": { en: "Similar plates", de: "Ähnliche Kennzeichen" },
@@ -296,6 +316,9 @@ export const GATES = {
   "search.anyway": { en: "Let in or add {text}", de: "{text} einlassen oder eintragen" },
   "car.back": { en: "Back to the gates", de: "Zurück zu den Schranken" },
   "car.no_plate": { en: "No plate", de: "Ohne Kennz." },
+  "car.erased": { en: "Erased", de: "Gelöscht" },
+  "car.permit": { en: "Shared permit:", de: "Gemeinsamer Ausweis:" },
+  "car.permit.others": { en: "also for", de: "auch für" },
   "car.unread": { en: "The car", de: "Das Fahrzeug" },
   "car.holder": { en: "Holder:", de: "Inhaber:" },
   "car.let_in_as_read": { en: "Let in as read: {plate}", de: "Wie gelesen einlassen: {plate}" },
