@@ -8,10 +8,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable
+from functools import partial
 from typing import TypeVar
 
 from parkingd.errors import StorageError
-from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.protocol.api.arguments import past_cursor
 from parkingd.protocol.api.commands import LINES_MAX, ReadCounts
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
@@ -30,11 +31,16 @@ class PastReader:
     once, when the store's thread has read the disk."""
 
     def __init__(
-        self, loop: asyncio.AbstractEventLoop, store: CurrentStore, oldest_ms: Callable[[], int]
+        self,
+        loop: asyncio.AbstractEventLoop,
+        store: CurrentStore,
+        oldest_ms: Callable[[], int],
+        is_copying: Callable[[], bool],
     ) -> None:
         """``oldest_ms`` returns the time before which journal lines are not shown. A node deletes
         expired lines only once its clock is confirmed, so without this limit nodes would show
-        different lines."""
+        different lines. ``is_copying`` says whether lines of other nodes are still awaited."""
+        self._is_copying = is_copying
         self._oldest_ms = oldest_ms
         self._loop = loop
         self._store = store
@@ -46,9 +52,11 @@ class PastReader:
 
     def lines(self, handle: int, asked: ReadPast, sink: ReplySink) -> None:
         """Serve the verb ``past``."""
-        since_ms = max(asked.filter.since_ms or 0, self._oldest_ms())
+        oldest_ms = self._oldest_ms()
+        since_ms = max(asked.filter.since_ms or 0, oldest_ms)
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
-        self._store.store.query_past(query, self._replier(handle, sink, "PastList", _page))
+        body_of = partial(_page, asked.filter, oldest_ms, is_copying=self._is_copying())
+        self._store.store.query_past(query, self._replier(handle, sink, "PastList", body_of))
 
     def count_lines(self, plate: str, timeout_s: float, then: Callable[[int | None], None]) -> None:
         """Count the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None
@@ -87,12 +95,18 @@ class PastReader:
         return on_done
 
 
-def _page(found: PastAnswer) -> Document:
+def _page(wanted: LineFilter, oldest_ms: int, found: PastAnswer, *, is_copying: bool) -> Document:
     assert isinstance(found, PastSlice)
-    return {
+    body: Document = {
         "items": list(map(past_item, found.lines)),
         "next": found.next and past_cursor(found.next),
     }
+    begins_ms = max(oldest_ms, found.begins_ms)
+    if wanted.begins_before(begins_ms):
+        body["known_since"] = rfc3339(begins_ms)
+    if is_copying:
+        body["is_copying"] = True
+    return body
 
 
 def past_item(line: Occurrence) -> Document:

@@ -110,3 +110,11 @@ def test_search_finds_holders_and_notes(cluster: Cluster) -> None:
         items = page.ask(f"/v1/search?text={quote(text)}").body["items"]
         assert [(it["plate"], it["match"]) for it in items] == expected
     assert "Li Ltd" in gary.ctl("search", "ltd").out
+    for plate, permit in {"A1": "Li-4", "A2": "LI 47", "LI49": "li4"}.items():
+        gary.read("list", "add", plate, "--merge", "--permit", permit)
+    items = gary.read("search", "li 4")["items"]
+    assert [(it["plate"], it["match"]) for it in items] == [
+        ("LI4", "exact"),
+        ("A1", "permit"),
+        ("LI49", "permit"),
+    ]

@@ -7,22 +7,23 @@ The events come from:
 - for one plate, the node's own journal plus the events that only other nodes have recorded.
 
 Pages are streamed, so memory holds only one page, the newest `--limit` events, or the events of one
-plate.
+plate. A note on standard error says if the journal does not cover the selected period.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from operator import itemgetter
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.watching import follow_lines, gap_message
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
-from parkingd.cli.text.times import parse_time
+from parkingd.cli.text.times import local_time, parse_time
 from parkingd.client.control.client import Trouble
-from parkingd.client.operations.journal_pages import JournalPages, Selection
+from parkingd.client.operations.asking import Ask
+from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
 from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
@@ -30,6 +31,45 @@ from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.clock import wall_ms
 
 _Pages: TypeAlias = Iterable[list[Document] | Trouble]
+
+
+class _Coverage:
+    """Learns from the responses whether the result is partial."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._known_since: str | None = None
+        self._hint = ""
+        self._is_copying = False
+
+    def take_own(self, page: Page) -> None:
+        """Take a page of the node's own journal."""
+        if page.known_since:
+            self._known_since = page.known_since
+            self._hint = "if this node has joined later, `log --shared` has earlier events"
+
+    def ask_shared(
+        self,
+        verb: str,
+        args: dict[str, Any],
+        take_items: Callable[[list[Document]], None] | None = None,
+    ) -> Document | Trouble:
+        """Read a page of the combined journal, which reaches back at least as far as the own."""
+        page = self._session.call_batch(verb, args, take_items)
+        if not isinstance(page, Trouble):
+            self._known_since, self._hint = page.get("known_since"), ""
+            self._is_copying |= page.get("is_copying", False)
+        return page
+
+    def note(self) -> None:
+        """Say what the result may lack."""
+        if self._known_since:
+            since = self._known_since if self._session.wants_json else local_time(self._known_since)
+            text = f"the journal begins at {since}, after the start of the selected period"
+            self._session.note("known_since", text, self._hint)
+        if self._is_copying:
+            text = "events may be missing, because this node is still copying the journal"
+            self._session.note("copying", text, "`wait --for past` waits for the copy")
 
 
 def run_log(session: Session) -> int:
@@ -52,7 +92,8 @@ def run_log(session: Session) -> int:
     lines = EventLines(form, session.wants_colour, has_seq=not args.shared)
     try:
         if args.shared:
-            return _write(session, lines, _shared_pages(session, chosen))
+            coverage = _Coverage(session)
+            return _write(session, lines, _shared_pages(session, chosen, coverage), coverage)
         return _list_journal(session, lines, chosen)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
@@ -65,17 +106,18 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
     if isinstance(last, Trouble):
         return session.fail(last)
     journal.corrects_times = lines.form != "jsonl"
-    pages: _Pages = _own_pages(session, journal, last)
+    coverage = _Coverage(session)
+    pages: _Pages = _own_pages(session, journal, last, coverage)
     is_story = chosen.plate is not None and not (args.local or args.follow)
     if is_story:
-        pages = [_with_copies(session, chosen, pages, is_table=lines.form == "table")]
-    if (status := _write(session, lines, pages)) != EXIT_DONE:
+        pages = [_with_copies(session, chosen, pages, coverage, is_table=lines.form == "table")]
+    if (status := _write(session, lines, pages, coverage)) != EXIT_DONE:
         return status
     if args.follow:
         journal.corrects_times = False
         return follow_lines(session, journal, last, lines)
     if not (is_story or args.local) and lines.form == "table" and session.out.isatty():
-        copies = _copies(session, chosen, 1)
+        copies = _copies(session.call_batch, chosen, 1)
         if copies and not isinstance(copies, Trouble):
             hint = "`log --shared` lists the events of all nodes"
             session.note("shared", "other nodes have recorded events that this journal lacks", hint)
@@ -83,7 +125,7 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
 
 
 def _own_pages(
-    session: Session, journal: JournalPages, last: int
+    session: Session, journal: JournalPages, last: int, coverage: _Coverage
 ) -> Iterator[list[Document] | Trouble]:
     """The events up to sequence number ``last``."""
     limit: int | None = session.args.limit
@@ -93,28 +135,29 @@ def _own_pages(
             return
         if page.missed and page.after:  # A gap before the first page is normal expiry.
             session.note("missed", *gap_message(page))
+        coverage.take_own(page)
         yield page.events
 
 
-def _shared_pages(session: Session, chosen: Selection) -> _Pages:
+def _shared_pages(session: Session, chosen: Selection, coverage: _Coverage) -> _Pages:
     limit = session.args.limit
     only = {"gate": session.args.gate, "manual": session.args.manual or None}
     if limit is None:
-        return past_pages(session.call_batch, chosen, None, order="oldest", **only)
-    return [newest_past(session.call_batch, chosen, limit, **only)]
+        return past_pages(coverage.ask_shared, chosen, None, order="oldest", **only)
+    return [newest_past(coverage.ask_shared, chosen, limit, **only)]
 
 
-def _copies(session: Session, chosen: Selection, limit: int | None) -> list[Document] | Trouble:
+def _copies(ask: Ask, chosen: Selection, limit: int | None) -> list[Document] | Trouble:
     """The events that this node has only as copies from the journals of other nodes. Empty for an
     older or ephemeral node."""
-    found = newest_past(session.call_batch, chosen, limit, only_copies=True)
+    found = newest_past(ask, chosen, limit, only_copies=True)
     if isinstance(found, Trouble) and found.code in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
         return []
     return found
 
 
 def _with_copies(
-    session: Session, chosen: Selection, pages: _Pages, *, is_table: bool
+    session: Session, chosen: Selection, pages: _Pages, coverage: _Coverage, *, is_table: bool
 ) -> list[Document] | Trouble:
     """Merge this node's journal with the events that only other nodes have recorded (``seq`` 0).
     A table is ordered by time. Programs rely on a ``seq`` that never falls, so they get the events
@@ -125,7 +168,7 @@ def _with_copies(
             return page
         own += page
     limit: int | None = session.args.limit
-    if isinstance(copies := _copies(session, chosen, limit), Trouble):
+    if isinstance(copies := _copies(coverage.ask_shared, chosen, limit), Trouble):
         return copies
     requests = {(it["type"], it["request"]) for it in own if "request" in it}
     copies = [
@@ -139,7 +182,7 @@ def _with_copies(
     return newest if is_table else sorted(newest, key=itemgetter("seq"))
 
 
-def _write(session: Session, lines: EventLines, pages: _Pages) -> int:
+def _write(session: Session, lines: EventLines, pages: _Pages, coverage: _Coverage) -> int:
     """Write the events, and return the exit status."""
     has_header = False
     for events in pages:
@@ -152,4 +195,5 @@ def _write(session: Session, lines: EventLines, pages: _Pages) -> int:
         session.write(lines.lines(events))
     if not has_header:
         session.write(lines.header() if session.args.follow else ["(none)"])
+    coverage.note()
     return EXIT_DONE

@@ -92,6 +92,8 @@ class Page(NamedTuple):
     node: str | None = None
     at: str = ""
     """The node that answered, and when."""
+    known_since: str | None = None
+    """On the first page: where the journal begins, if the selected period begins earlier."""
 
 
 class Reader(Protocol):
@@ -153,13 +155,17 @@ class JournalScan:
         while True:
             found: deque[Document] = deque(maxlen=count)
             after = max(0, last - window)
+            known_since = None
             for page in self.pages(after, last):
                 if isinstance(page, Trouble):
                     yield page
                     return
                 found.extend(page.events)
+                known_since = known_since or page.known_since
             if len(found) == count or after == 0:
-                yield Page(list(found), 0, last, 0, last, self._followed or "")
+                yield Page(
+                    list(found), 0, last, 0, last, self._followed or "", known_since=known_since
+                )
                 return
             window *= WINDOW_GROWTH
 
@@ -313,7 +319,9 @@ def _page_of(reply: Reply, items: Iterable[Document], after: int) -> Page:
     events = [shared | item for item in items]
     next_after = max(after, int(body["next"]))
     missed, last, journal = int(body["missed"]), int(body["last"]), str(body.get("journal", ""))
-    return Page(events, after, next_after, missed, last, journal, reply.node, at)
+    return Page(
+        events, after, next_after, missed, last, journal, reply.node, at, body.get("known_since")
+    )
 
 
 def missed_event(page: Page) -> Document:

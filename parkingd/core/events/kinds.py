@@ -31,6 +31,10 @@ FLAG_MISSED_EXIT: Final = 32
 FLAG_BLOCKED: Final = 64
 """A gate that was held open admitted a denied plate. Only the journal reads this flag."""
 
+REASON_MOVED: Final = "moved"
+"""The reason of a `Listing` that removes a plate whose entry the origin's previous event has given
+to another plate. It names no plate, so that either can be erased alone."""
+
 LaterFields: TypeAlias = tuple[object, ...]
 """Fields that a later version has appended to an entry. This version stores them with the stay and
 forwards them unchanged."""

@@ -296,6 +296,8 @@ class PastEvent:
     permit: Omitted[str]
     used_by: Omitted[str]
     """In a denial: the plate of the car that was using the ``permit``."""
+    moved_to: Omitted[str]
+    """In the type ``unlisted``: the plate that has got the entry."""
     blocked: Omitted[bool]
     """True if a gate that was held open admitted a denied plate."""
     matched: Omitted[str]
@@ -421,6 +423,10 @@ class PastList:
     items: tuple[PastEvent, ...]
     next: str | None
     """The ``after`` of the next request; None: this is the last page."""
+    known_since: Omitted[WallMs] = None
+    """Where the journal begins, if the period of the request begins earlier."""
+    is_copying: Omitted[bool] = None
+    """True while the node copies the journal of another node, so that events may be missing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -563,3 +569,5 @@ class EventList:
     """The id of this journal."""
     moved: Omitted[tuple[tuple[int, ...], ...]]
     """``[seq, milliseconds]`` for each item that happened that much later than its ``time``."""
+    known_since: Omitted[WallMs] = None
+    """With ``after`` 0: where the journal begins, if the period of the request begins earlier."""

@@ -35,6 +35,7 @@ from parkingd.core.events.kinds import (
     KIND_NAMES,
     MATCHED_CONFLICT,
     MATCHED_NONE,
+    REASON_MOVED,
     WITH_AUTHOR,
     WITHDRAWN_ENTRY,
     Body,
@@ -52,7 +53,7 @@ from parkingd.core.events.kinds import (
     Setting,
     Unknown,
 )
-from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, Stay, effect_dot
+from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, Stay, effect_dot
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
@@ -82,6 +83,7 @@ from parkingd.protocol.values.lines import (
     COUNT,
     DENIAL_SUMMARY,
     LOCAL,
+    MOVED_TO,
     READ_AS,
     SECOND_PLATES,
     TEXT,
@@ -397,7 +399,7 @@ class Journal:
             if isinstance(body, Correction) and body.made is not None:
                 detail += ((AFTER, max(0, body.made - at_ms)),)
                 at_ms = body.made  # The event has the time of its stay.
-            detail += self._author_detail(event)
+            detail += self._move_detail(event) + self._author_detail(event)
             reason = _reason_of(body)
         state = self._replica.state
         if state.stays.erased:
@@ -412,6 +414,18 @@ class Journal:
         name = state.metadata.name_of(origin)
         fields = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
         return Occurrence(*fields)
+
+    def _move_detail(self, event: Event) -> Detail:
+        """For the removal of a moved entry: the detail that names the new plate. It is empty if a
+        later change of that plate has arrived together with the event."""
+        body = event.body
+        if not isinstance(body, Listing) or (body.access, body.reason) != (
+            ACCESS_NONE,
+            REASON_MOVED,
+        ):
+            return ()
+        entry = self._replica.state.plate_list.entries.get((event.origin, event.seq - 1))
+        return () if entry is None else ((MOVED_TO, entry[PLATE]),)
 
     def _author_detail(self, event: Event) -> Detail:
         """The detail that names who asked for this event; empty if that is not known."""

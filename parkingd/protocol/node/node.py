@@ -348,6 +348,11 @@ class Node:
         return self._past.oldest_ms(now)
 
     @property
+    def is_copying_past(self) -> bool:
+        """Whether this node still waits for the journal of a member that it can reach."""
+        return bool(self._past.copying.awaited())
+
+    @property
     def awaits_first_contact(self) -> bool:
         """Whether this node still waits for its first contact with a configured peer: see
         `FirstContact.is_awaited`."""

@@ -42,7 +42,9 @@ reading of a near match, and a listed plate that a reading is like."""
 USED_BY: Final = LIKE
 """In a denial, the detail key for the car that uses the permit. Version 0.5.0 stores copies of the
 line, and would not erase a plate under a new key."""
-LIKE_SHOWN_AS: Final = {"denied": "used_by"}
+MOVED_TO: Final = LIKE
+"""In the type ``unlisted``, the detail key for the plate that has got the entry."""
+LIKE_SHOWN_AS: Final = {"denied": "used_by", "unlisted": "moved_to"}
 """Line type -> the name under which readers get the detail `LIKE`."""
 PERMIT: Final = "permit"
 """The detail key for the name of that permit. It may identify either car, so it is erased with
@@ -185,3 +187,12 @@ class LineFilter(NamedTuple):
     plate: str | None = None
     """The normalised plate. It also matches `SECOND_PLATES`, except `USED_BY`: that line is the
     passage of another car."""
+
+    @property
+    def has_period(self) -> bool:
+        """Whether a start or an end is given."""
+        return self.since_ms is not None or self.until_ms is not None
+
+    def begins_before(self, at_ms: int) -> bool:
+        """Whether a period is given, and begins before this wall time."""
+        return self.has_period and (self.since_ms or 0) < at_ms

@@ -174,6 +174,8 @@ class PastSlice(NamedTuple):
     lines: tuple[Occurrence, ...]
     next: PastKey | None
     """Where the next slice begins; None if no further line matches."""
+    begins_ms: int = 0
+    """For `ReadPast`: the wall time at which the stored lines begin."""
 
 
 class FindPlates(NamedTuple):

@@ -272,7 +272,7 @@ class Quarters:
         first = first_kept(lines_before_ms)
         for table in COUNT_TABLES:
             self._connection.execute(f"DELETE FROM {table} WHERE quarter < ?", (first,))
-        since_ms = _since_ms(self._connection)
+        since_ms = counted_since_ms(self._connection)
         if since_ms is not None and since_ms < lines_before_ms:
             progress = counted_seq(self._connection), max(since_ms, first * QUARTER_MS)
             if progress != _progress(self._connection):
@@ -319,7 +319,7 @@ class Quarters:
         not prove that a node ran, because they may come from an import."""
         sql = f"SELECT quarter FROM quarter WHERE lines > {_CARS} ORDER BY quarter LIMIT 1"
         quarters = [quarter for (quarter,) in self._connection.execute(sql)]
-        if (since_ms := _since_ms(self._connection)) is not None:
+        if (since_ms := counted_since_ms(self._connection)) is not None:
             quarters.append(since_ms // QUARTER_MS)
         return min(quarters) * QUARTER_MS if quarters else None
 
@@ -375,7 +375,7 @@ def _put_progress(connection: sqlite3.Connection, seq: int, since_ms: int | None
     insert_rows(connection, "meta", [(META_COUNTED, json.dumps((seq, since_ms)).encode())])
 
 
-def _since_ms(connection: sqlite3.Connection) -> int | None:
+def counted_since_ms(connection: sqlite3.Connection) -> int | None:
     """The time from which this node has counted; None if it has not begun."""
     since_ms = _progress(connection)[1]
     if since_ms is not None:

@@ -26,6 +26,7 @@ from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import journal_table, shared_lines
+from parkingd.storage.history.beginnings import shared_beginning_ms
 from parkingd.storage.history.copies import Copies
 from parkingd.storage.history.counter import UNJUDGED_SCHEMA, Counter, Steps
 from parkingd.storage.history.counts_table import (
@@ -259,7 +260,8 @@ class History:
             case values.ReadPage():
                 return (yield from self._read_page(query))
             case values.ReadPast():
-                return (yield from read_past(self.connection, query))
+                found = yield from read_past(self.connection, query)
+                return found._replace(begins_ms=shared_beginning_ms(self.connection))
             case values.FindPlates():
                 return (yield from find_plates(self.connection, query))
             case values.ReadLatest():

@@ -93,6 +93,8 @@ class _Reader:
     found: list[Occurrence]
     missed: int | None = None
     """How many lines the reader has missed; None: not known yet."""
+    begins_ms: int | None = None
+    """The wall time at which the journal begins, if the disk has reported it."""
     until: asyncio.TimerHandle | None = None
     begun_s: float = 0.0
     """When the request arrived, by the clock of the event loop."""
@@ -265,6 +267,7 @@ class JournalReader:
         oldest = self._first if found.oldest is None else found.oldest
         if reader.missed is None:
             reader.missed = max(0, oldest - 1 - reader.position)
+            reader.begins_ms = found.begins_ms
         reader.found += (line for line in found.lines if line.at_ms >= self._before_ms)
         reader.position = max(reader.position, found.upto)
         is_late = self._loop.time() - reader.begun_s >= READ_S_MAX
@@ -300,7 +303,16 @@ class JournalReader:
         }
         if moved:
             body["moved"] = moved
+        begins_ms = self._beginning_ms(reader)
+        if reader.request.after == 0 and reader.request.filter.begins_before(begins_ms):
+            body["known_since"] = rfc3339(begins_ms)
         self._sink.reply_document(reader.handle, "EventList", body)
+
+    def _beginning_ms(self, reader: _Reader) -> int:
+        """The wall time at which the journal begins, for a reader that has started at 0. Unless the
+        disk has reported it, memory has all lines."""
+        in_memory_ms = self._ring[0].at_ms if self._ring else 0
+        return max(self._before_ms, reader.begins_ms or in_memory_ms)
 
 
 def _moved_ms(line: Occurrence) -> int:

@@ -31,6 +31,7 @@ from parkingd.protocol.values.lines import (
 from parkingd.storage.disk.columns import SIGN, signed
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value, insert_rows
+from parkingd.storage.history.beginnings import own_beginning_ms
 from parkingd.storage.history.shared_lines import DUPLICATE, FIRST_COPY, UNINDEXED_SUFFIX
 
 LINES_READ_MAX: Final = 10_000
@@ -93,6 +94,8 @@ class LineSlice:
     lines: tuple[Occurrence, ...]
     upto: int
     oldest: int | None
+    begins_ms: int | None = None
+    """The wall time at which the journal begins. Only the first slice of a period has it."""
 
 
 def _row(line: Occurrence, suffix: str) -> LineRow:
@@ -127,8 +130,10 @@ def insert_lines(
 def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
     """Read one slice of the journal, `LINES_READ_MAX` numbers at most. Raises sqlite3.Error."""
     (oldest,) = connection.execute("SELECT min(seq) FROM journal WHERE seq > 0").fetchone()
+    is_first = query.after == 0 and query.filter.has_period
+    begins_ms = own_beginning_ms(connection) if is_first else None
     if oldest is None or oldest > query.upto:
-        return LineSlice((), query.upto, oldest)
+        return LineSlice((), query.upto, oldest, begins_ms)
     first = max(query.after + 1, oldest)
     last = min(query.upto, first + LINES_READ_MAX - 1)
     where, parameters = filter_conditions(connection, query.filter)
@@ -138,7 +143,7 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
         rows = connection.execute(sql, [*parameters, first, last, query.limit])
         lines = tuple(map(_published, map(_line, rows)))
     upto = lines[-1].seq if len(lines) == query.limit else last
-    return LineSlice(lines, upto, oldest)
+    return LineSlice(lines, upto, oldest, begins_ms)
 
 
 def filter_conditions(

@@ -36,8 +36,12 @@ class LongPolls:
             return await self._page(args)  # The daemon refuses a time that is out of range.
         loop = asyncio.get_running_loop()
         until_s, missed = loop.time() + wait_s, 0
+        beginning: Document = {}
         while not isinstance(page := await self._page(args | {"wait": 0}), Trouble):
             page["missed"] = missed = missed + page["missed"]
+            if "known_since" in page:
+                beginning["known_since"] = page["known_since"]
+            page |= beginning
             if page["items"] or page["next"] != page["last"] or loop.time() >= until_s:
                 break
             if isinstance(after := args.get("after"), int) and after > page["last"]:

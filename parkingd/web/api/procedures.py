@@ -126,7 +126,8 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
     def fetch(after: int | None, limit: int, wait_s: int) -> Page | Trouble:
         if isinstance(it := ask("journal", chosen.arguments(after, limit, wait_s)), Trouble):
             return it
-        return Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
+        page = Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
+        return page._replace(known_since=it.get("known_since"))
 
     journal = JournalScan(fetch)
     last = journal.end()
@@ -136,6 +137,8 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
     if isinstance(page, Trouble):
         return page
     body = {"items": page.events, "next": last, "last": last, "missed": 0, "journal": page.journal}
+    if page.known_since:
+        body["known_since"] = page.known_since
     return answers.wrap("EventList", body)
 
 

@@ -9,6 +9,7 @@ from itertools import count
 
 import pytest
 
+from tests.support.harness import agree
 from tests.support.http import fetch, json_headers
 from tests.support.office_client import Page, signed_in
 from tests.support.polling import until
@@ -197,3 +198,49 @@ def test_a_partial_reading_offers_its_ticket_and_the_setting(lot: AttendedLot, d
     lot.daemons[0].read("set", "near-match", "damaged")
     until(lambda: "To deny fewer" not in desk.text(), "the advice is gone")
     lot.daemons[0].read("set", "near-match", "off")
+
+
+def test_a_denial_leads_to_the_car_with_the_permit_and_ends_its_missed_stay(
+    lot: AttendedLot, desk: Desk
+) -> None:
+    node = lot.daemons[0]
+    for plate in ("QPM1100", "QWK8214"):
+        node.read("list", "add", plate, "--permit", "<b>C-1", "--holder", "Example Ltd")
+    node.read("track", "QPM1100", 1)
+    node.read("exit", "UNREADABLE", 2)
+    agree(lot.daemons)
+    gate = 3 if node.read("gates")["items"][0]["owner"] == node.name else 1
+    arrive(lot, desk, "QWK8214", gate)
+    desk.sees("QPM1100 has used the permit <b>C-1 since")
+    check(desk, "permit")
+    desk.evaluate("document.querySelector('.last-car p a').click()")
+    desk.sees("Shared permit: <b>C-1 · also for QWK8214", "header.car")
+    desk.sees("Came in", ".story")
+    assert "Not let in" not in desk.evaluate("document.querySelector('.story').innerText")
+    desk.fill(".search input", "<b>c1")
+    desk.sees("Cars with the permit", ".results")
+    desk.sees("QWK8214", ".results")
+    check(desk, "permit-car")
+    desk.press("Escape")
+    desk.go_to("gates")
+    pulses = lot.pulses_at(gate)
+    desk.click("End its stay")
+    until(lambda: lot.pulses_at(gate) > pulses, "the barrier opens")
+    assert {"QPM1100", "QWK8214"}.intersection(node.plates()) == {"QWK8214"}
+
+    node.read("list", "add", "QRS9035", "--deny")
+    node.read("gate", "open", 1)
+    agree(lot.daemons)
+    arrive(lot, desk, "QRS9035")
+    node.read("gate", "auto", 1)
+    desk.sees("Blocked, but came in")
+    check(desk, "blocked-entry")
+    desk.go_to("passages=from%3D")
+    desk.sees("QPM1100 was using the permit <b>C-1.", "tbody")
+    desk.sees("Blocked, but came in", "tbody")
+    check(desk, "permit-passages")
+    node.read("forget", "QPM1100")
+    desk.go_to("passages=from%3D2020-01-01T00:00")
+    desk.sees("Another car with its permit", "tbody")
+    desk.sees("Erased", "tbody")
+    assert "QPM1100" not in desk.text()

@@ -53,6 +53,7 @@ def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
             fetch(running.last.address("api"), f"/v1/{verb}", args, headers).checked()
         running.last.read("gate", "auto", 3)
         until(lambda: running.last.ctl("digest").status == 0, "all nodes agree")
+        running.daemons[0].wait_for("past")
         yield running
 
 
@@ -112,12 +113,20 @@ def test_the_download_has_every_page(desk: Desk, tmp_path: Path) -> None:
     desk.go_to(_passages(f"from={DAY}T00:00&until={DAY}T23:59&kind=out"))
     desk.click("Earlier passages")
     desk.sees(f"QA{CARS - 100}", "tbody tr")
+    desk.sees("at 04:00. Earlier ones", "main .banner")
+    for size in ((390, 844), (1366, 768)):
+        desk.look_like(*size)
+        assert desk.flaws("partial") == []
     desk.click("CSV")
-    file = tmp_path / f"passages-{DAY}.csv"
+    file = tmp_path / f"passages-{DAY}-only-from-{DAY}-0400.csv"
     text = until(lambda: file.exists() and file.read_text("utf-8"), "the file is saved")
     titles, *rows = csv.reader(str(text).splitlines())
     assert (titles[0], len(rows)) == (f"\ufeffTime ({ZONE})", CARS)
     assert (rows[-1][0], rows[-1][3]) == (f"{DAY} 04:01:00", escape_formula(FORMULA))
+    desk.go_to(_passages(f"from={DAY}T04:00&until={DAY}T04:05&kind=out"))
+    desk.click("CSV")
+    until((tmp_path / f"passages-{DAY}.csv").exists, "a complete file has the plain name")
+    assert "Passages begin" not in desk.text()
 
 
 def test_long_stays_show_their_holders(desk: Desk) -> None:

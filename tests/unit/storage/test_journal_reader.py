@@ -287,3 +287,14 @@ def test_an_event_document_contains_only_the_fields_that_are_set() -> None:
         "matched": "exact",
         "claims": ("a", "b"),
     }
+
+
+def test_without_a_disk_the_journal_begins_with_the_oldest_line_in_memory() -> None:
+    async def act() -> None:
+        harness = Harness(EphemeralStore(on_fact=lambda _: None))
+        harness.reader.publish([line(seq) for seq in range(1, RING + 5)])
+        found = await harness.answer(harness.ask(0, since_ms=line(4).at_ms))
+        assert found["known_since"] == line_document(line(5))["time"]
+        assert "known_since" not in await harness.answer(harness.ask(0, since_ms=line(5).at_ms))
+
+    asyncio.run(act())

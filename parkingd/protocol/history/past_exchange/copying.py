@@ -141,7 +141,7 @@ class Copying:
             if self._of(it).copied_ms < max(it.alive_since_ms, self._missed_ms)
         ]
 
-    def _awaited(self) -> list[Member]:
+    def awaited(self) -> list[Member]:
         """The members whose journal this node still waits for. These are the `unread` neighbours,
         or else the neighbours whose own journal was incomplete when this node copied it."""
         return self.unread() or [it for it in self._access.neighbours() if self._of(it).is_filling]
@@ -154,7 +154,7 @@ class Copying:
         shared = self._shared
         if shared.settings.ephemeral or shared.replica.failing:
             return PastState(False, "this node has no working disk")
-        if awaited := self._awaited():
+        if awaited := self.awaited():
             return PastState(False, f"copying from {_names(awaited)}")
         peers = shared.peers_in_lot()
         if neighbours := self._access.neighbours():
@@ -228,7 +228,7 @@ class Copying:
         """Begin a round with the member that has waited longest, if one is due."""
         delay_ms = POSTPONED_MS_MAX if now.mono_ms < self._busy_until_ms else 0
         is_routine = now.mono_ms >= self._next_round_ms + delay_ms
-        due = self._access.sources() if is_routine else self._awaited()
+        due = self._access.sources() if is_routine else self.awaited()
         due = [it for it in due if not self._is_catching_up(it, now)]
         if not (due and self._access.is_usable(now)):
             return

@@ -8,6 +8,7 @@
 /**
  * @typedef {[string, number]} Dot
  * @typedef {{code: string, text: string, values?: Record<string, string | number>}} Remark
+ * @typedef {{known_since?: string, is_copying?: boolean}} Coverage
  * @typedef {{reason: string, remark?: Remark}} Reason
  * @typedef {{warnings?: string[], remarks?: Remark[], created?: Dot[]}} Change
  * @typedef {{title: string, name: string | null, role: string | null, has_accounts: boolean,
@@ -31,6 +32,7 @@
  * @property {string} [permit]
  * @property {string} [used_by]
  * @property {string} [used_since]
+ * @property {string} [moved_to]
  * @property {boolean} [blocked]
  * @property {string} [access]
  * @property {string} [group]
@@ -141,7 +143,7 @@
  * @property {Session} session
  * @property {Office} office
  * @property {List<Found> & {more: boolean}} search
- * @property {List<JournalEvent> & {next: string | null}} past
+ * @property {List<JournalEvent> & Coverage & {next: string | null}} past
  * @property {List<Stay> & {plate: string}} where
  * @property {List<Stay>} vehicles
  * @property {List<UnmatchedExit>} unmatched

@@ -203,6 +203,7 @@ export function changeText(event) {
     key: lookUp(`setting.${setting}`),
     value: lookUp(`choice.${setting}.${event.new}`) ?? event.new ?? "",
   };
+  if (event.moved_to) return t("change.moved", { ...values, to: event.moved_to });
   const gateOfMode = event.key?.match(/^gate-?(\d+)$/)?.[1];
   if (gateOfMode) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(gateOfMode)) });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
@@ -215,10 +216,19 @@ export function changeText(event) {
 }
 
 /**
+ * The reason that a person gave for a change. That of some types is a code for programs.
+ * @param {JournalEvent} event
+ */
+export function givenReason(event) {
+  const isCode = ["barrier_failed", "unlisted"].includes(event.type) || tableChange(event);
+  return isCode ? undefined : event.reason;
+}
+
+/**
  * The change of a device or a recipient. The event's reason lists keys, which is not for people.
  * @param {JournalEvent} event
  */
-export function tableChange({ key = "" }) {
+function tableChange({ key = "" }) {
   const [table, ...parts] = key.split(".");
   const name = parts.join(".");
   if (!name && table !== "mqtt") return undefined;

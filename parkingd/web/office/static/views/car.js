@@ -3,7 +3,15 @@
 import { office, query, refresh } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
-import { actor, changeText, gateName, isUnread, passage, plateText } from "../text/events.js";
+import {
+  actor,
+  changeText,
+  gateName,
+  givenReason,
+  isUnread,
+  passage,
+  plateText,
+} from "../text/events.js";
 import {
   clock,
   duration,
@@ -170,8 +178,11 @@ function step(event) {
   const seen = passage(event);
   const text = seen
     ? [h("b", {}, seen.title), ` · ${gateName(event.gate)}`]
-    : [h("b", {}, actor(event)), ` ${changeText(event)}`];
-  const detail = seen ? seen.detail : event.type !== "barrier_failed" && event.reason;
+    : [
+        h("b", {}, actor(event)),
+        withPlateLink(` ${changeText(event)}`, event.moved_to && event.plate),
+      ];
+  const detail = seen ? seen.detail : givenReason(event);
   return h(
     "li",
     {},

@@ -154,7 +154,7 @@ export function missedExitButton(denial) {
   const { gate = 0, listed, used_by: plate } = denial;
   return actionButton(
     `missed exit ${gate} ${plate} ${denial.plate}`,
-    t("gate.missed_exit", { plate }),
+    t("gate.missed_exit.end"),
     async () => {
       await change("remove", { plate });
       await letIn(plateText(denial), gate, [listed], denial);

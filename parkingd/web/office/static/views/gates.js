@@ -4,7 +4,7 @@ import { isLost, office, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { deviceHealth, devicesOf, roleName } from "../setup/device-health.js";
-import { changeText, gateName, passage, tableChange } from "../text/events.js";
+import { changeText, gateName, givenReason, passage } from "../text/events.js";
 import {
   ago,
   clock,
@@ -185,7 +185,8 @@ function misreadAdvice(last) {
 /** @param {JournalEvent | undefined} last */
 function permitAdvice(last) {
   const control = missedExitButton(last);
-  return control && h("div.advice", { key: "permit" }, control);
+  const question = h("p.small", {}, t("gate.missed_exit", { plate: last?.used_by }));
+  return control && h("div.advice", { key: "permit" }, question, control);
 }
 
 /** @param {JournalEvent} event */
@@ -265,7 +266,7 @@ function changesCard(changes) {
     .filter(changeText)
     .slice(0, 6)
     .map((event) => {
-      const reason = event.reason && !tableChange(event) && [": ", h("q", {}, event.reason)];
+      const reason = givenReason(event) && [": ", h("q", {}, event.reason)];
       return h(
         "li",
         {},

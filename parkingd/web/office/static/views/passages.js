@@ -7,14 +7,24 @@ import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { csvFile } from "../text/csv.js";
 import { actor, gateName, passage, plateText } from "../text/events.js";
-import { addDays, localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
+import {
+  addDays,
+  clock,
+  date,
+  localDate,
+  localMs,
+  localTime,
+  moment,
+  zoneName,
+} from "../text/format.js";
 import { lookUp, t } from "../text/translate.js";
 import { download, field, formValues, pills, select, withPlateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
-import { empty, heading, loaded, table } from "../widgets/panels.js";
+import { banner, empty, heading, loaded, table } from "../widgets/panels.js";
 import { holders, plateWithHolder } from "./holders.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/documents.js").Coverage} Coverage */
 /** @typedef {import("../app/state.js").Values} Values */
 /** @typedef {import("./holders.js").EntryOf} EntryOf */
 
@@ -61,16 +71,20 @@ export function passagesView(argument) {
   const list =
     since && until && since >= until
       ? empty("warning", t("passages.backwards"))
-      : loaded(query("past", { ...args, ...(after && { after }) }, 30_000), ({ items, next }) => [
-          loaded(known, (entryOf) => passageTable(rowsOf(items, args), entryOf)),
-          (after || next) &&
-            h(
-              "div.buttons",
-              {},
-              after && h("a.button", { href: link({}) }, t("passages.newest")),
-              next && h("a.button", { href: link({ after: next }) }, t("passages.older")),
-            ),
-        ]);
+      : loaded(
+          query("past", { ...args, ...(after && { after }) }, 30_000),
+          ({ items, next, ...coverage }) => [
+            coverageNote(coverage),
+            loaded(known, (entryOf) => passageTable(rowsOf(items, args), entryOf)),
+            (after || next) &&
+              h(
+                "div.buttons",
+                {},
+                after && h("a.button", { href: link({}) }, t("passages.newest")),
+                next && h("a.button", { href: link({ after: next }) }, t("passages.older")),
+              ),
+          ],
+        );
   return [
     heading(
       t("tab.passages"),
@@ -80,6 +94,15 @@ export function passagesView(argument) {
     filterForm(filter, link),
     h("div.card.stack", {}, list),
   ];
+}
+
+/** @param {Coverage} coverage */
+function coverageNote({ known_since: since, is_copying: isCopying }) {
+  const texts = [
+    since && t("passages.known_since", { date: date(since), time: clock(since) }),
+    isCopying && t("passages.copying"),
+  ].filter(Boolean);
+  return texts.length > 0 && banner("warn", texts.join(" "));
 }
 
 /** The value of a field as a time for the API. Empty if it is no time, which the field also is. */
@@ -190,6 +213,7 @@ function passageTable(rows, entryOf) {
 async function save(args, entryOf) {
   let page = await get("past", { ...args, limit: "1000" });
   const events = page.items;
+  const name = fileName(args, page);
   while (page.next) {
     page = await get("past", { ...args, limit: "1000", after: page.next });
     events.push(...page.items);
@@ -209,5 +233,20 @@ async function save(args, entryOf) {
     ];
   });
   const titles = t("passages.columns", { zone: zoneName() }).split(",");
-  download(`passages-${localDate(args.since ?? nowMs())}.csv`, csvFile([titles, ...rows]));
+  download(name, csvFile([titles, ...rows]));
+}
+
+/**
+ * The name says if the file is partial, because a row with a note would count as a passage.
+ * @param {Values} args
+ * @param {Coverage} coverage
+ */
+function fileName(args, { known_since: since, is_copying: isCopying }) {
+  const parts = [
+    `passages-${localDate(args.since ?? nowMs())}`,
+    since &&
+      t("passages.file.since", { date: localDate(since), time: clock(since).replace(/\D/g, "") }),
+    isCopying && t("passages.file.copying"),
+  ];
+  return `${parts.filter(Boolean).join("-")}.csv`;
 }

@@ -29,10 +29,8 @@ export const GATES = {
     en: "{gate}: nobody is waiting now.",
     de: "{gate}: Es wartet niemand mehr.",
   },
-  "gate.missed_exit": {
-    en: "{plate} has left: let this car in",
-    de: "{plate} ist weg: dieses Fahrzeug einlassen",
-  },
+  "gate.missed_exit": { en: "Has {plate} left unseen?", de: "Ist {plate} unbemerkt ausgefahren?" },
+  "gate.missed_exit.end": { en: "End its stay and let in", de: "Austragen und einlassen" },
   "gate.choose": { en: "Choose the plate…", de: "Kennzeichen wählen …" },
   "gate.passages": { en: "Passages at this gate", de: "Durchfahrten an dieser Schranke" },
   "block.title": { en: "Pass a block?", de: "Sperre übergehen?" },
@@ -194,6 +192,10 @@ export const GATES = {
   "change.listed": { en: "saved {plate} as a known plate", de: "speicherte {plate} als bekannt" },
   "change.blocked": { en: "blocked {plate}", de: "sperrte {plate}" },
   "change.unlisted": { en: "took {plate} off the known plates", de: "nahm {plate} von der Liste" },
+  "change.moved": {
+    en: "moved the entry of {plate} to {to}",
+    de: "übertrug den Eintrag von {plate} auf {to}",
+  },
   "change.estimate": { en: "updated the count", de: "aktualisierte den Zähler" },
   "change.recounted": { en: "set the count to {inside}", de: "setzte den Zähler auf {inside}" },
   "change.gate_pulsed": { en: "opened {gate}", de: "öffnete {gate}" },

@@ -48,10 +48,20 @@ export const REPORTS = {
   "passages.older": { en: "Earlier passages", de: "Frühere Einträge" },
   "passages.newest": { en: "Back to the latest", de: "Zu den neuesten" },
   "passages.backwards": { en: "“To” is earlier than “From”", de: "„Bis“ liegt vor „Von“" },
+  "passages.known_since": {
+    en: "Passages begin on {date} at {time}. Earlier ones have been deleted, or were not recorded.",
+    de: "Die Einträge beginnen am {date} um {time}. Frühere wurden gelöscht oder nicht erfasst.",
+  },
+  "passages.copying": {
+    en: "Passages may be missing, because this machine is still copying them from another.",
+    de: "Es können Einträge fehlen, weil dieser Rechner sie noch von einem anderen kopiert.",
+  },
+  "passages.file.since": { en: "only-from-{date}-{time}", de: "erst-ab-{date}-{time}" },
+  "passages.file.copying": { en: "incomplete", de: "unvollständig" },
   "passages.none": { en: "Nothing matches", de: "Nichts gefunden" },
   "passages.none.hint": {
-    en: "Try a longer period, or another gate or kind. Old passages are deleted automatically.",
-    de: "Ändern Sie Zeitraum, Schranke oder Art. Alte Einträge werden automatisch gelöscht.",
+    en: "Try a longer period, or another gate or kind.",
+    de: "Ändern Sie Zeitraum, Schranke oder Art.",
   },
   "passages.columns": {
     en: "Time ({zone}),Gate,Plate,Holder,Group,Event,Details,By",
