@@ -943,6 +943,10 @@ class GateEvent:
     by: str | None = None
     author: str | None = None
     cause: str | None = None
+    permit: str | None = None
+    used_by: str | None = None
+    moved_to: str | None = None
+    blocked: bool | None = None
     matched: str | None = None
     stay_s: int | None = None
     was: str | None = None
@@ -975,6 +979,7 @@ class GateEvent:
     first: int | None = None
     count: int | None = None
     inside_since: datetime | None = None
+    used_since: datetime | None = None
     barrier: str | None = None
     listed: ListedPlate | None = None
     alike: tuple[ListedPlate, ...] | None = None
@@ -1036,6 +1041,10 @@ class PastEvent:
     by: str | None = None
     author: str | None = None
     cause: str | None = None
+    permit: str | None = None
+    used_by: str | None = None
+    moved_to: str | None = None
+    blocked: bool | None = None
     matched: str | None = None
     stay_s: int | None = None
     was: str | None = None
