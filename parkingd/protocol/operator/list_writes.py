@@ -15,7 +15,13 @@ from typing import Final
 from parkingd.core.cars import tickets
 from parkingd.core.cars.plate_list import ticket_of
 from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
-from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
+from parkingd.core.events.kinds import (
+    ACCESS_ALLOWED,
+    ACCESS_DENIED,
+    ACCESS_NONE,
+    REASON_MOVED,
+    Listing,
+)
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.remarks import Coded
@@ -154,8 +160,8 @@ class ListWrite:
     def move(self, old: str, new: str) -> None:
         """Give the periods of one key to another."""
         periods = self._plates.tickets(old, self._now_ms)
-        self._store(new, periods)
-        self.discard(old)
+        reason = REASON_MOVED if self._store(new, periods) else ""
+        self._mint(Listing(old, ACCESS_NONE, reason=reason), self._plates.of(old))
         self._warn_of_losses(new, [], periods)
         if tickets.losses(periods, [], self._now_ms).denial_ms:
             self._named[LIFTS_DENIAL][old] = None

@@ -294,6 +294,7 @@ def _body_of(state: LotState, event: Event) -> Body | None:
         case Listing(plate=plate, access=access) as body if access == ACCESS_NONE:
             earlier = (it for it in state.plate_list.of(plate) if it[TIME] < event.time)
             covers = tuple(map(dot_of, earlier))
-            return body._replace(covers=covers) if covers else None
+            # `REASON_MOVED` refers to the previous event, which is another one now.
+            return body._replace(covers=covers, reason="") if covers else None
         case _:
             return None

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import csv
 from base64 import b64encode
 from random import Random
 
 import pytest
 
+from parkingd.client.operations.export import export_list
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.office import search_item
@@ -38,6 +40,7 @@ class Manager:
         self.node.http("set_stay_hours", stay_hours=720)
         for group in FACTS["group"]:
             self.node.http("set_group_spaces", group=group, spaces=5)
+        self.cut_days = set()
         self.midnight_ms = (self.box.now.wall_ms // DAY_MS + 1) * DAY_MS
         self.pass_time()
 
@@ -64,7 +67,8 @@ class Manager:
         elif entrance == "command":
             switches += ("deny",) if fields.pop("access", None) else ()
             flags = [f"{name.removeprefix('valid_')}={it}" for name, it in fields.items()]
-            answer = self.node.ctl("list", "add", plate, *(f"--{it}" for it in (*flags, *switches)))
+            flags += [it.replace("_", "-") for it in switches]
+            answer = self.node.ctl("list", "add", plate, *(f"--{it}" for it in flags))
         else:
             answer = self.node.http(
                 "list_add", plate=plate, **fields, **dict.fromkeys(switches, True)
@@ -140,6 +144,34 @@ class Manager:
                 calendar.erase(plate, end, old_end)
         later = [day for day in calendar.ahead(plate) if day >= end]
         assert self.stamp(later[0])[:10] in said if later else "later period" not in said
+
+    def interrupt(self, plate):
+        """Give a ticket other terms for one day, and keep its rest."""
+        if self.is_customer(plate):
+            day = self.rng.choice(list(self.calendar.ahead(plate))[:4])
+            if day not in self.cut_days:  # That would restore the rest, as in `cut`.
+                self.extra_day(plate, day, self.rng.choice(FORMS), "keep_rest")
+
+    def cut(self, plate):
+        """The same without keeping the rest. The warning gives the new end."""
+        calendar, day = self.calendar, self.today + 1
+        is_running = self.is_customer(plate) and calendar.today(plate)
+        if is_running and len(calendar.periods(plate)) == 1 and day + 1 in calendar.ahead(plate):
+            if self.starts(plate):  # A renewal that begins with the next day would stay.
+                return
+            said = self.extra_day(plate, day, self.rng.choice(FORMS + FILES))
+            assert f"now valid until the end of {self.stamp(day)[:10]}" in said
+            if "rest, repeat this request with --keep-rest" in said and self.rng.random() < 0.5:
+                self.extra_day(plate, day, "command", "keep_rest")
+            else:
+                calendar.erase(plate, day + 1)
+                self.cut_days.add(day)
+
+    def extra_day(self, plate, day, entrance, *switches):
+        cell = self.calendar.pages[plate][day] | {"group": self.rng.choice(FACTS["group"])}
+        self.calendar.write(plate, day, day + 1, cell)
+        period = {"first": day, "end": day + 1, "group": cell["group"]}
+        return self.write(entrance, plate, "merge", *switches, **period)
 
     def edit(self, plate):
         if self.is_customer(plate):
@@ -226,8 +258,18 @@ class Manager:
         soon = {it: self.stamp(end) for it, end in ends.items() if end <= self.today + 3}
         ending = self.node.ctl("list", "--ending", self.stamp(self.today + 3))["items"]
         assert {it["plate"]: it["ticket_ends"] for it in ending} == soon
+        pages = []
+        export_list(self.node.call, pages.append, None)
+        rows = list(csv.DictReader("".join(pages).splitlines()))
         for plate in PLATES:
             self.check_plate(plate)
+            self.check_dates(plate, [it for it in rows if it["plate"] == plate])
+
+    def check_dates(self, plate, shown):
+        today, never = self.stamp(self.today), self.stamp(LAST_DAY)
+        spans = [(max(it["valid_from"] or "", today), it["until"] or never) for it in shown]
+        expected = [(self.stamp(a), self.stamp(b)) for a, b, _ in self.calendar.periods(plate)]
+        assert [(start, end) for start, end in spans if end > today] == expected, plate
 
     def check_plate(self, plate):
         node, now, calendar = self.box.node, self.box.now, self.calendar
@@ -238,6 +280,7 @@ class Manager:
             ticket = node.state.count._table.tickets.get(plate)
             assert bool(ticket and ticket.applies) == (standing in ("valid", "outside_hours"))
         if cells:
+            self.check_dates(plate, (listed, *listed["later"]))
             periods = [{name: it[name] for name in FACTS} for it in (listed, *listed["later"])]
             expected = (cell for _, _, cell in calendar.periods(plate))
             assert periods == [{name: it.get(name, "") for name in FACTS} for it in expected]
@@ -251,6 +294,7 @@ def play(seed, folder):
     manager = Manager(seed, folder)
     jobs = {"sell": 4, "renew": 5, "shorten": 3, "edit": 2, "block": 1, "move": 1, "remove": 1}
     jobs |= {"pass_time": 3, "drive": 8, "share": 1, "visit_unread": 1, "leave_unread": 2}
+    jobs |= {"interrupt": 2, "cut": 2}
     for job in manager.rng.choices(list(jobs), list(jobs.values()), k=100):
         plate = manager.rng.choice(PLATES)
         print(rfc3339(manager.box.now.wall_ms), job, plate)

@@ -244,3 +244,16 @@ def test_a_denial_leads_to_the_car_with_the_permit_and_ends_its_missed_stay(
     desk.sees("Another car with its permit", "tbody")
     desk.sees("Erased", "tbody")
     assert "QPM1100" not in desk.text()
+
+
+def test_a_new_plate_names_the_old_one_until_either_is_erased(lot: AttendedLot, desk: Desk) -> None:
+    node = lot.daemons[0]
+    node.read("list", "add", "QMA417")
+    node.read("list", "move", "QMA417", "QNB528")
+    node.read("list", "move", "QNB528", "QPC639")
+    desk.go_to("car=QPC639")
+    desk.sees("moved the entry of QNB528 to QPC639", ".story")
+    desk.click("QNB528")
+    desk.sees("moved the entry of QMA417 to QNB528", ".story")
+    node.read("forget", "QNB528")
+    until(lambda: "QNB528" not in node.ctl("log", "--shared").out, "both links are erased")
