@@ -1,0 +1,17 @@
+from __future__ import annotations
+
+import pytest
+
+from tests.sim.lists.trial import USERS, play
+
+SEEDS = range(60)
+
+
+@pytest.mark.parametrize("user", USERS)
+def test_a_user_who_follows_the_advice_gets_the_true_list(user, tmp_path):
+    refusals = 0
+    for seed in SEEDS:
+        faults, is_refused, story = play(seed, user, tmp_path)
+        assert not faults, f"python -m tests.sim.lists --seeds {seed}:{seed + 1} --trace\n{story}"
+        refusals += is_refused
+    assert 0 < refusals <= len(SEEDS) / 5
