@@ -189,6 +189,8 @@ def _print_format(session: Session, known: KnownList) -> None:
     count = "1 row" if len(rows) == 1 else f"{len(rows)} rows"
     if denied := sum(1 for row in rows if isinstance(row, PlateRow) and row.is_denied):
         count += f" ({denied} denied)"
+    if known.without_car:
+        count += f", {len(known.without_car)} without a car"
     lines = [f"{session.args.file}: {count}, {known.form}"]
     if known.columns:
         lines.append(", ".join(f"{what} from {name!r}" for what, name in known.columns.items()))

@@ -16,13 +16,17 @@ from parkingd.formats.lists.column_names import names_of, plain, words_of
 
 
 class Access(Enum):
-    """What one cell says about its plate. The first three values are those of ``--word``."""
+    """What one cell says about its plate."""
 
     ALLOW = "allow"
+    TAUGHT_ALLOW = "taught allow"
+    """The car may come in by the user's explanation of a word or column. That lifts no block."""
     DENY = "deny"
     IGNORE = "ignore"
     NOTHING = "nothing"
     UNCLEAR = "unclear"
+    DOUBTFUL = "doubtful"
+    """A text with a word of denial, in a column that the user has chosen as a name or a note."""
 
 
 _ALLOWED: Final = names_of(

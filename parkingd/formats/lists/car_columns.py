@@ -11,7 +11,14 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import DAY_FIRST, IGNORE, Choices, column_flag, unclear_column
+from parkingd.formats.lists.choices import (
+    DAY_FIRST,
+    IGNORE,
+    Choices,
+    column_flag,
+    references,
+    unclear_column,
+)
 from parkingd.formats.lists.column_names import Name, name_of, names_of, words_of
 from parkingd.formats.lists.column_values import ColumnValues, is_moment
 from parkingd.formats.lists.directions import Column, DirectionFinder
@@ -52,9 +59,9 @@ class ColumnChooser:
         if names is None and "plate" not in chosen.values():
             suggested[: len(_POSITIONS)] = _POSITIONS
         self._free = [
-            Column(place, label or str(place + 1), name, column)
+            Column(place, label, name, column)
             for place, (label, name, column) in enumerate(
-                zip(labels, suggested, values, strict=False)
+                zip(references(labels), suggested, values, strict=False)
             )
         ]
         self._width = len(labels)
@@ -137,7 +144,7 @@ class ColumnChooser:
     def _take_direction(self, cells: Callable[[int], Iterable[str]]) -> None:
         finder = DirectionFinder(self._choices, cells, self._fields["plate"].place)
         if "direction" in self._fields:
-            finder.require_words(self._fields["direction"])
+            finder.require_words(self._fields["direction"], is_chosen=True)
             return
         columns = self._named(Name.DIRECTION, Name.EVENT, Name.STATE, *_GATE_NAMES, None)
         if "gate" in self._fields:

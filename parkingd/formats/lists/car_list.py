@@ -25,13 +25,13 @@ from parkingd.formats.lists.choices import CARS, NO_CHOICES, Choices, column_fla
 from parkingd.formats.lists.column_names import TOTALS, is_total, plain
 from parkingd.formats.lists.column_values import VALUES_MAX, ListValues, is_dated
 from parkingd.formats.lists.directions import OUT, direction_of
-from parkingd.formats.lists.headerless import is_header, require_positions, unknown_header
+from parkingd.formats.lists.headerless import require_positions, unknown_header, with_first_car
 from parkingd.formats.lists.import_rows import LeftRow, Row
 from parkingd.formats.lists.moments import DateOrders, zoned_ms
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import BadPlate, read_plate
 from parkingd.formats.lists.records import BadRow, Block, Record, SkippedRow, Table, records_of
-from parkingd.formats.lists.separated import TITLE_LINES_MAX, SeparatedText
+from parkingd.formats.lists.separated import SeparatedText
 from parkingd.formats.lists.shapes import shapes_of
 
 LINES_SHOWN_MAX: Final = 5
@@ -91,9 +91,8 @@ class CarList:
         self._options = options = options or ListOptions()
         self._records, self._text = open_records(source, options.encoding, options.choices)
         self._is_table = self._text is None or isinstance(self._records, SeparatedText)
+        self._records = with_first_car(self._records, self._gate)
         self._count = 0
-        self._beginning: list[Sequence[str]] = []
-        """The first rows of a list without a header."""
         self._remarks: set[int] = set()
         """The lines that are not cars."""
         self._warnings: dict[str, tuple[int, list[str]]] = {}
@@ -135,16 +134,13 @@ class CarList:
                     yield table
 
     def _without_remarks(self, table: Table) -> Table:
-        names, lines, _, columns = table
-        is_beginning = names is None and len(self._beginning) < TITLE_LINES_MAX
+        _, lines, _, columns = table
         is_filled = len(columns) > 1 and all(columns[1])
-        if is_filled and not is_beginning and all(map(_VALUE.match, shapes_of(columns[0]))):
+        if is_filled and all(map(_VALUE.match, shapes_of(columns[0]))):
             return table
         for record in table.records():
             if self._is_remark(record):
                 self._remarks.add(record.line)
-            elif names is None and len(self._beginning) < TITLE_LINES_MAX:
-                self._beginning.append(record.cells)
         return table.where([line not in self._remarks for line in lines])
 
     def _choose_columns(self) -> dict[tuple[str, ...] | None, CarColumns]:
@@ -157,7 +153,7 @@ class CarList:
         labels = [[str(n + 1) for n in range(shapes[it])] if it is None else it for it in shapes]
         every = labels[0] if self._is_table else list({it: 0 for each in labels for it in each})
         if None in shapes and "plate" not in dict(choices.columns):
-            require_positions(self._beginning, self._values.of(None), self._gate, choices)
+            require_positions(self._values.of(None), self._gate, choices)
         choices.require_columns(every)
         found = {}
         for names in shapes:
@@ -301,11 +297,7 @@ class CarList:
             return True
         if is_total(filled[0]) and not any(map(is_dated, filled)):
             return True
-        if names is None:
-            choices = self._options.choices
-            is_first = not self._beginning and "plate" in dict(choices.columns)
-            return is_first and is_header(cells, self._gate, choices)
-        if len(names) == 1 or len(filled) > 1:
+        if names is None or len(names) == 1 or len(filled) > 1:
             return False
         (text,) = filled
         return (

@@ -44,11 +44,11 @@ CARS: Final = Vocabulary(
 )
 KNOWN_PLATES: Final = Vocabulary(
     (
-        *("plate", "tag", "region", "access", "group", "reason"),
+        *("plate", "tag", "region", "access", "blocked", "group", "reason"),
         *("from", "until", "days", "hours", "zone", "permit", "holder"),
     ),
     ("allow", "deny"),
-    ("plate", "tag", *JOINED),
+    ("plate", "tag", "region", "access", "blocked", "from", "until", *JOINED),
 )
 
 
@@ -133,6 +133,17 @@ def _index_of(column: str, names: Sequence[str]) -> int | None:
     return known.index(folded(column)) if folded(column) in known else None
 
 
+def references(names: Sequence[str]) -> list[str]:
+    """How ``--column`` names each column: by its number, if its name would mean another or none."""
+    first_places = {folded(name): place for place, name in reversed(list(enumerate(names)))}
+    return [
+        name
+        if name and first_places[folded(name)] == place and not name.isdecimal()
+        else str(place + 1)
+        for place, name in enumerate(names)
+    ]
+
+
 def column_flag(field: str, column: str) -> str:
     """The flag that reads this column as this field."""
     return f"--column {field}={_quoted(column)}"
@@ -160,48 +171,61 @@ class Answer(NamedTuple):
     """A sample cell, to identify a column that has no name."""
 
 
+class ShownColumn(NamedTuple):
+    """A column of a file, for a user who may give it another meaning."""
+
+    column: str
+    """The column as ``--column`` names it."""
+    name: str
+    meaning: str
+    example: str
+
+
 class UnclearList(UsageError):
     """A refusal with the possible answers, for a caller that can ask its user."""
 
-    def __init__(self, message: str, hint: str, answers: Iterable[Answer]) -> None:
+    def __init__(
+        self, message: str, hint: str, answers: Iterable[Answer], column: str | None = None
+    ) -> None:
         super().__init__(message, hint)
         self.answers = tuple(answers)
+        self.column = column
+        """The column of the unclear word, if the question is about one."""
+        self.header: Sequence[ShownColumn] = ()
+        """All columns of the file, as far as they are understood."""
 
 
-def unclear_column(column: str, why: str, *fields: str) -> UsageError:
+def unclear_column(column: str, why: str, *fields: str) -> UnclearList:
     """The refusal of a list with a column that may be one of these fields. ``why`` continues a
     sentence about the column."""
     flags = " or ".join(column_flag(field, column) for field in fields)
+    reading = f"{flags} to read it, or " if fields else ""
     return UnclearList(
         f"the column {column!r} {why}",
-        f"add {flags} to read it, or {column_flag(IGNORE, column)} to leave it out",
+        f"add {reading}{column_flag(IGNORE, column)} to leave it out",
         (Answer(column, None, field) for field in (*fields, IGNORE)),
     )
 
 
-def unclear_words(column: str, lines: dict[str, int], known: Vocabulary) -> UsageError:
+def unclear_words(
+    column: str, lines: dict[str, int], known: Vocabulary, *, is_chosen: bool = False
+) -> UnclearList:
     """The refusal of a list with unknown words in a decisive column. ``lines``: the first line of
-    each word."""
+    each word. ``is_chosen``: the column has a flag, so it cannot get another."""
     words = list(lines)[:WORDS_SHOWN_MAX]
     shown = ", ".join(f"{word[:60]!r} (line {lines[word]})" for word in words)
     shown += " and more" if len(lines) > len(words) else ""
     flags = " or ".join(word_flag(words[0], meaning) for meaning in known.meanings)
     answers = [Answer(None, words[0], meaning) for meaning in (*known.meanings, IGNORE)]
-    return UnclearList(
-        f"the column {column!r} has words that are neither {' nor '.join(known.meanings)}: {shown}",
-        f"say what each word means, as in {flags} (={IGNORE} skips its rows), or leave the column"
-        f" out with {column_flag(IGNORE, column)}",
-        (*answers, Answer(column, None, IGNORE)),
-    )
+    hint = f"say what each word means, as in {flags} (={IGNORE} skips its rows)"
+    if not is_chosen:
+        hint += f", or leave the column out with {column_flag(IGNORE, column)}"
+        answers.append(Answer(column, None, IGNORE))
+    meanings = " nor ".join(known.meanings)
+    reason = f"the column {column!r} has words that are neither {meanings}: {shown}"
+    return UnclearList(reason, hint, answers, column)
 
 
-def unclear_header(cells: Sequence[str], plate: str) -> UsageError:
-    """The refusal of a list with several columns and no known header. ``cells``: its first line.
-    ``plate``: the name or number of the column that most likely has the plates."""
-    numbered = (Answer(str(index + 1), None, "plate", cell) for index, cell in enumerate(cells))
-    named = (Answer(cell, None, "plate") for cell in cells if cell)
-    return UnclearList(
-        f"no plate column among: {', '.join(filter(None, cells))[:300]}",
-        f"name it, as in {column_flag('plate', plate)}; a list without a header has column numbers",
-        numbered if plate.isdecimal() else named,
-    )
+def no_plate_column(cells: Sequence[str]) -> str:
+    """The reason for refusing a list whose cars are not found. ``cells``: its first line."""
+    return f"no plate column among: {', '.join(filter(None, cells))[:300]}"

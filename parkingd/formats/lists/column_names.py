@@ -15,7 +15,7 @@ from enum import Enum, auto
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from parkingd.formats.lists.choices import NO_CHOICES, Choices, folded
+from parkingd.formats.lists.choices import NO_CHOICES, Choices
 
 
 def plain(name: str) -> str:
@@ -289,14 +289,6 @@ def is_total(cell: str) -> bool:
     return letters in TOTALS or word in TOTALS
 
 
-def count_known_names(cells: Sequence[str]) -> int:
-    """The number of cells that name a known column other than the plate; 0 if any cell has a digit,
-    because the line is then data."""
-    if any(letter.isdecimal() for cell in cells for letter in cell):
-        return 0
-    return sum(1 for cell in cells if name_of(cell) not in (None, Name.PLATE, Name.PLATE_VARIANT))
-
-
 class Columns(NamedTuple):
     """The indexes of the columns that every kind of list has, from 0."""
 
@@ -322,11 +314,6 @@ class Columns(NamedTuple):
         return None if plate is None else cls(plate, find("region", Name.REGION))
 
 
-def header_rank(cells: Sequence[str], choices: Choices = NO_CHOICES) -> int:
-    """How many of these cells name a column; 0 if they are not a header."""
-    named = {folded(column) for _, column in choices.columns if not column.isdecimal()}
-    count = sum(1 for cell in cells if folded(cell) in named)
-    if count or Columns.of(cells):
-        return count + sum(1 for cell in cells if name_of(cell) is not None)
-    known = count_known_names(cells) if Columns.of(cells, choices) else 0
-    return known if known > 1 else 0  # One such word may be a direction.
+def header_rank(cells: Sequence[str]) -> int:
+    """How many of these cells name a column; 0 if none names the plates."""
+    return sum(1 for cell in cells if name_of(cell) is not None) if Columns.of(cells) else 0

@@ -100,10 +100,10 @@ class DirectionFinder:
             self._require_agreement(understood[0], other)
         return understood[0] if understood else None
 
-    def require_words(self, column: Column) -> None:
+    def require_words(self, column: Column, *, is_chosen: bool = False) -> None:
         """Raises UsageError if a word of this column is not understood."""
         if unknown := self._unknown(column):
-            raise unclear_words(column.label, unknown, CARS)
+            raise unclear_words(column.label, unknown, CARS, is_chosen=is_chosen)
 
     def _unknown(self, column: Column) -> dict[str, int]:
         """The first line of each word that is not understood."""

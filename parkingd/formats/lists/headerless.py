@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import Choices, column_flag, unclear_header
-from parkingd.formats.lists.column_names import count_known_names
+from parkingd.formats.lists.choices import Choices, column_flag, no_plate_column, references
+from parkingd.formats.lists.column_names import Columns
 from parkingd.formats.lists.column_values import ColumnValues
 from parkingd.formats.lists.directions import direction_of
 from parkingd.formats.lists.plate_cells import looks_like_plate
+from parkingd.formats.lists.records import Block, Records, Table
 
 
 def likely_plate(values: Sequence[ColumnValues]) -> int | None:
@@ -19,30 +20,36 @@ def likely_plate(values: Sequence[ColumnValues]) -> int | None:
 
 def unknown_header(names: Sequence[str], values: Sequence[ColumnValues]) -> UsageError:
     """The refusal of a list with these names, of which none means the plate."""
-    place = likely_plate(values[: len(names)])
-    return unclear_header(names, "NAME" if place is None else names[place] or str(place + 1))
+    columns = zip(references(names), values, strict=False)
+    likely = [name for name, it in columns if it.share(looks_like_plate) >= 0.5] or ["NAME"]
+    flags = " or ".join(column_flag("plate", it) for it in likely)
+    return UsageError(no_plate_column(names), f"name the column with the plates: {flags}")
 
 
-def is_header(cells: Sequence[str], is_gate: Callable[[str], object], choices: Choices) -> bool:
-    """Whether this first row has the names of columns, although none of them is known."""
-    words = [cell for cell in cells if len(cell) > 1]
-    if len(words) < 2 or any(map(str.isdecimal, "".join(cells))):
-        return False
-    return not any(is_gate(word) or direction_of(word, choices) for word in words)
+def with_first_car(records: Records, is_gate: Callable[[str], object]) -> Records:
+    """The list without a header, if its supposed header is a plate without digits and the name of a
+    gate, as in ``ZOE,North``. Only the car park's gates tell that from two names of columns."""
+    names = records.names or ()
+    may_be_car = len(names) > 1 and not names[0].istitle() and Columns.of(names) is None
+    return _WithoutHeader(records) if may_be_car and is_gate(names[1]) else records
+
+
+class _WithoutHeader(Records):
+    def __init__(self, records: Records) -> None:
+        self._records, self.form = records, records.form
+
+    def blocks(self) -> Iterator[Block]:
+        yield [Table.of(None, [self._records.header], [self._records.names or ()])]
+        for block in self._records.blocks():
+            yield [it._replace(names=None) if isinstance(it, Table) else it for it in block]
 
 
 def require_positions(
-    beginning: Sequence[Sequence[str]],
     values: Sequence[ColumnValues],
     is_gate: Callable[[str], object],
     choices: Choices,
 ) -> None:
-    """Raises UsageError unless the list is plate,gate[,time], apart from the user's choices.
-    ``beginning``: its first rows."""
-    for cells in beginning:
-        is_first = cells is beginning[0]
-        if count_known_names(cells) > 1 or (is_first and is_header(cells, is_gate, choices)):
-            raise unknown_header(cells, values)
+    """Raises UsageError unless the list is plate,gate[,time], apart from the user's choices."""
     chosen = choices.fields([""] * len(values))
     free = {place: column for place, column in enumerate(values) if place not in chosen}
     has_gates = 1 in chosen or (1 in free and free[1].share(is_gate))

@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator, Sequence
-from itertools import islice, zip_longest
+from itertools import islice
 from typing import IO, Final, NamedTuple
 
 from parkingd.core.cars.tickets import Ticket
@@ -28,25 +28,24 @@ from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
-from parkingd.formats.documents.spreadsheet import unescape_formula
 from parkingd.formats.lists.access_words import Access, denial_in
 from parkingd.formats.lists.choices import (
     DAY_FIRST,
     IGNORE,
-    JOINED,
     KNOWN_PLATES,
     MONTH_FIRST,
     NO_CHOICES,
     Answer,
     Choices,
+    ShownColumn,
     UnclearList,
     folded,
-    unclear_header,
     unclear_words,
     word_flag,
 )
-from parkingd.formats.lists.column_names import Columns, is_total, names_of, plain
+from parkingd.formats.lists.column_names import is_total, names_of, plain
 from parkingd.formats.lists.column_values import is_empty
+from parkingd.formats.lists.header import is_title
 from parkingd.formats.lists.json_objects import ObjectArray
 from parkingd.formats.lists.known_cells import (
     has_more_than_a_plate,
@@ -55,20 +54,25 @@ from parkingd.formats.lists.known_cells import (
     stands_for_no_plate,
     tags_in,
 )
-from parkingd.formats.lists.known_columns import Column, Layout, plate_example
-from parkingd.formats.lists.known_names import names_tags
+from parkingd.formats.lists.known_columns import Layout
+from parkingd.formats.lists.known_names import is_known_name
+from parkingd.formats.lists.known_questions import advice, doubts, guesses, questions
 from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
-from parkingd.formats.lists.separated import TITLE_LINES_MAX
+from parkingd.formats.lists.separated import SeparatedText
+from parkingd.formats.lists.table_column import Column, columns_of, is_blank
 from parkingd.formats.lists.workbook import Workbook
 from parkingd.protocol.values.limits import LISTED_MAX, TEXT_LENGTH_MAX
 
 ROWS_MAX: Final = 3 * LISTED_MAX
 """The maximum number of rows in a file. A full list has two periods for each plate, and a file may
 also have rows to leave out."""
+NO_CAR: Final = Coded("the row has no car", "no_car")
+PLATE_MISSING: Final = Coded("the plate is missing", "plate_missing")
 
+_EXAMPLE_LENGTH_MAX: Final = 40
 _NO_LIMIT: Final = names_of(
     "unlimited permanent forever never always indefinite no_expiry no_limit open",
     "unbefristet unbegrenzt dauerhaft nie illimité jamais permanente indefinido nunca illimitato",
@@ -146,28 +150,62 @@ class KnownList:
         self.unmentioned: dict[int, tuple[str, ...]] = {}
         """By line, the fields of `Ticket` that have neither a column nor a flag."""
         self.rows: list[FileRow] = []
+        self.header: list[ShownColumn] = []
+        self.doubts: list[UnclearList] = []
+        """The questions that do not refuse the file. Each is also a warning."""
+        self.without_car: dict[int, list[str]] = {}
+        """By line, the holder and the cells of each row that has no car."""
+        self.taught_lines: set[int] = set()
+        """The lines that allow their cars only by the user's explanation."""
         self.remarks: dict[int, str] = {}
         """The comments, headings and totals, by line."""
         self.warnings: list[str] = []
         self._matched: set[str] = set()
         """The cells to which ``--word`` can apply."""
         self._zero_dates: dict[str, None] = {}
-        self._doubts: dict[str, None] = {}
+        self._guesses: dict[str, None] = {}
         self._broken: dict[tuple[int, str], str] = {}
         """(line, tidy cell) -> the cell with its line breaks."""
         self._split_cells: list[str] = []
         self._without_digits: list[str] = []
         self._keys: set[str | None] = set()
         tables = self._tables()
-        layouts = self._layouts(tables)
-        self._order = self._date_order(layouts)
-        for records, layout in layouts:
-            self._read(records, layout)
-        self.rows.sort(key=lambda row: row.line)
-        self._check_titles()
+        self._denying_titles = [
+            (line, title, word)
+            for line, title in (*((0, it) for it in self._titles()), *self.remarks.items())
+            if (word := denial_in(title))
+        ]
+        self._layouts = self._find_layouts(tables)
+        try:
+            self._read_all()
+        except UnclearList as question:
+            question.header = self.header
+            raise
         self._add_warnings()
         if options.is_denied:
             self._deny_all()
+
+    def unread_cells(self) -> Iterator[str]:
+        """The words of the columns that are not read as cars."""
+        for _, layout in self._layouts:
+            for column in layout.columns:
+                if column not in layout.cars:
+                    yield from column.words
+
+    def _read_all(self) -> None:
+        for _, layout in self._layouts:
+            for question in questions(layout, self._now_ms):
+                raise question
+        self._order = self._date_order()
+        for records, layout in self._layouts:
+            self._read(records, layout)
+        has_cars = bool(self.rows)
+        self.rows += [
+            SkippedRow(line, NO_CAR) if has_cars else BadRow(line, PLATE_MISSING)
+            for line in self.without_car
+        ]
+        self.rows.sort(key=lambda row: row.line)
+        self._check_titles()
 
     # --- columns -------------------------------------------------------------------------
 
@@ -186,79 +224,80 @@ class KnownList:
                 self.remarks[record.line] = " ".join(filter(None, cells))
             else:
                 tables.setdefault(record.names, []).append(record._replace(cells=cells))
-        if None in tables:
-            if names := self._take_header_of_tags(tables[None]):
-                tables[names] = tables.pop(None)
-            else:
-                self._drop_title(tables[None])
+        headerless = tables.get(None, [])
+        while len(headerless) > 1 and is_title(headerless[0].cells):
+            if not any(_DIGIT.search("".join(it.cells)) for it in islice(headerless, 1, None)):
+                break
+            title = headerless.pop(0)
+            self.remarks[title.line] = next(filter(None, title.cells))
         return tables
 
-    def _take_header_of_tags(self, records: list[Record]) -> tuple[str, ...]:
-        """Remove and return a header that names tags and no plates; empty if there is none."""
-        if any(field == "plate" for field, _ in self._options.choices.columns):
-            return ()
-        for place, header in enumerate(records[:TITLE_LINES_MAX]):
-            if any(map(names_tags, header.cells)):
-                if not any(it.has_tags for it in _columns(header.cells, records[place + 1 :])):
-                    break
-                self.remarks |= {it.line: " ".join(it.cells).strip() for it in records[:place]}
-                del records[: place + 1]
-                return tuple(header.cells)
-        return ()
-
-    def _drop_title(self, records: list[Record]) -> None:
-        """Remove the title above a list that has no known header. Raises UsageError if that first
-        row has several cells, because the row is then a header with unknown names."""
-        first, *below = records
-        title = " ".join(filter(None, first.cells))
-        with_digits = [_DIGIT.search("".join(record.cells)) for record in below]
-        if (
-            _DIGIT.search(title)
-            or not any(with_digits)
-            or (title.isupper() and not all(with_digits))
-        ):
-            return
-        if title not in first.cells and not self._options.choices.columns:
-            raise unclear_header(first.cells, plate_example(_columns(first.cells, below)))
-        self.remarks[records.pop(0).line] = title
-
-    def _layouts(
+    def _find_layouts(
         self, tables: dict[tuple[str, ...] | None, list[Record]]
     ) -> list[tuple[list[Record], Layout]]:
         choices = self._options.choices
-        columns = {names: _columns(names or (), records) for names, records in tables.items()}
+        columns = {names: columns_of(names or (), records) for names, records in tables.items()}
         if columns:
             choices.require_columns([it.label for table in columns.values() for it in table])
-        with_plate = [names for names in tables if names and Columns.of(names, choices)]
-        layouts = []
-        for names, records in tables.items():
-            if with_plate and names not in with_plate:
-                self.rows += [BadRow(it.line, "no plate: it has no such key") for it in records]
-                continue
-            layout = Layout(columns[names], choices, self._now_ms)
-            spare = [it for it in layout.unused if it.words]
-            if self._options.guesses_holder:
-                layout.guess_holder()
-            self.offered |= {it.label: IGNORE if it in layout.unused else "holder" for it in spare}
-            layouts.append((records, layout))
-            self.car_columns |= {it.label: "plate" for it in layout.plates}
-            self.car_columns |= {it.label: "tag" for it in layout.tags}
-            self.advice |= dict.fromkeys(layout.advice())
-            self._doubts |= dict.fromkeys(layout.doubts())
-            read = {field: [column] for field, column in layout.fields.items()}
-            read |= {"plate": layout.plates, "tag": layout.tags}
-            read |= {"access": list(layout.access), **layout.joined}
-            for field in filter(read.get, KNOWN_PLATES.fields):
-                self.columns[field] = ", ".join(column.label for column in read[field])
-            self.unused |= dict.fromkeys(column.label for column in layout.unused)
-        return layouts
+        title_words = {folded(word) for _, _, word in self._denying_titles}
+        is_table = isinstance(self._records, SeparatedText | Workbook)
+        layouts = {
+            names: Layout(it, choices, title_words, is_table=is_table)
+            for names, it in columns.items()
+        }
+        with_cars = {names: it for names, it in layouts.items() if it.cars} or layouts
+        usual_keys = {key for names in with_cars for key in names or ()}
+        for names in layouts.keys() - with_cars.keys():
+            for line, _, cells in tables[names]:
+                if usual_keys.issuperset(names or ()):
+                    self.without_car[line] = list(cells)
+                else:
+                    self.rows.append(BadRow(line, "no plate: it has no such key"))
+        for layout in with_cars.values():
+            self._describe(layout)
+        self.header = list({it.column: it for it in self.header}.values())
+        self.doubts = list({str(it): it for it in self.doubts}.values())
+        return [(tables[names], layout) for names, layout in with_cars.items()]
 
-    def _date_order(self, layouts: list[tuple[list[Record], Layout]]) -> str | None:
+    def _describe(self, layout: Layout) -> None:
+        """Record how the columns of one table are read."""
+        spare = [it for it in layout.unused if it.words]
+        if self._options.guesses_holder:
+            layout.guess_holder()
+        self.offered |= {it.label: layout.meaning(it) for it in spare}
+        self.car_columns |= {it.label: layout.fields[it] for it in layout.cars}
+        self.unused |= dict.fromkeys(it.label for it in layout.unused)
+        for field in KNOWN_PLATES.fields:
+            columns = layout.having(field)
+            if field == "access":
+                columns = [it for it in layout.access if layout.fields.get(it) != "blocked"]
+            if columns:
+                self.columns[field] = ", ".join(it.label for it in columns)
+        for it in layout.columns:
+            example = "".join(it.words[:1])[:_EXAMPLE_LENGTH_MAX]
+            self.header.append(ShownColumn(it.reference, it.name, layout.meaning(it), example))
+        self.advice |= dict.fromkeys(advice(layout))
+        self._guesses |= dict.fromkeys(guesses(layout))
+        self.doubts += doubts(layout, self._now_ms)
+        names = [it.name for it in layout.columns if it.name]
+        chosen = {folded(column) for _, column in self._options.choices.columns}
+        if self._records.names and not any(
+            is_known_name(it) or folded(it) in chosen for it in names
+        ):
+            self.remarks[self._records.header] = " ".join(names)  # It may be a vanity plate.
+        for it in layout.cars:
+            if word := denial_in(it.name):
+                self._denying_titles.append((0, it.name, word))
+
+    def _date_order(self) -> str | None:
         """Whether the day or the month comes first. Raises UsageError if that matters and neither
         the header nor the dates show it."""
         given = self._options.dates
-        found = (layout.fields.get(field) for _, layout in layouts for field in ("from", "until"))
-        columns = list(filter(None, found))
+        columns = [
+            column
+            for _, layout in self._layouts
+            for column in (*layout.having("from"), *layout.having("until"))
+        ]
         for order, form in _DATE_FORMATS.items():
             if given is None and any(re.search(form, it.name.lower()) for it in columns):
                 given = order
@@ -275,6 +314,10 @@ class KnownList:
                 ),
                 "add --dates day-first or --dates month-first",
             )
+        contrary = dates.month_first if given == DAY_FIRST else dates.day_first
+        if given and contrary and dates.is_ambiguous:
+            text = f"{dates.ambiguous} is read as {given}, although {contrary} has the other order"
+            self._guesses[Coded(text, "date_order_differs", cell=contrary)] = None
         return dates.order
 
     # --- rows ----------------------------------------------------------------------------
@@ -282,15 +325,15 @@ class KnownList:
     def _read(self, records: list[Record], layout: Layout) -> None:
         """Add the rows of one table. Raises UsageError if the access of any is unclear."""
         unclear: dict[str, dict[str, int]] = {}
+        doubtful: dict[str, dict[str, int]] = {}
         self._matched.update(folded(word) for words in layout.access.values() for word in words)
-        stated = {"is_denied", *layout.fields, *filter(layout.joined.get, JOINED)}
-        stated |= self._options.flagged
+        stated = {"is_denied", *layout.fields.values(), *self._options.flagged}
         unmentioned = tuple(
             name for name in Ticket._fields if name.removesuffix("_ms") not in stated
         )
         for record in records:
             self.unmentioned[record.line] = unmentioned
-            said = {column: words[_cell(record, column)] for column, words in layout.access.items()}
+            said = {column: words[column.cell(record)] for column, words in layout.access.items()}
             meanings = set(said.values())
             if Access.IGNORE in meanings:
                 self.rows.append(
@@ -302,25 +345,38 @@ class KnownList:
                 is_denied = True
             elif Access.ALLOW in meanings:
                 is_denied = False
+            elif Access.TAUGHT_ALLOW in meanings:
+                self.taught_lines.add(record.line)
             has_cars = self._add_cars(record, layout, is_denied)
+            if not has_cars or is_denied or self._options.is_denied:
+                continue
             for column, meaning in said.items():
-                if (
-                    meaning is Access.UNCLEAR
-                    and has_cars
-                    and not (is_denied or self._options.is_denied)
-                ):
-                    lines = unclear.setdefault(column.label, {})
-                    lines.setdefault(_cell(record, column), record.line)
-        for label, lines in unclear.items():
-            raise unclear_words(label, lines, KNOWN_PLATES)
+                if meaning in (Access.UNCLEAR, Access.DOUBTFUL):
+                    found = unclear if meaning is Access.UNCLEAR else doubtful
+                    lines = found.setdefault(column.reference, {})
+                    lines.setdefault(column.cell(record), record.line)
+        chosen = {it.reference for it in layout.chosen}
+        for name, lines in unclear.items():
+            raise unclear_words(name, lines, KNOWN_PLATES, is_chosen=name in chosen)
+        for name, lines in doubtful.items():
+            self.doubts.append(unclear_words(name, lines, KNOWN_PLATES, is_chosen=True))
+
+    def _add_without_car(self, record: Record, layout: Layout) -> None:
+        names = record.names or ()
+        if len(record.cells) <= layout.cars[-1].position or any(names[len(record.cells) :]):
+            self.rows.append(BadRow(record.line, PLATE_MISSING))  # The row may be cut off.
+            return
+        cells = [it.cell(record) for it in layout.columns if layout.fields.get(it) != IGNORE]
+        holder = layout.texts(record, layout.cars[0]).get("holder", "")
+        self.without_car[record.line] = [holder, *cells]
 
     def _add_cars(self, record: Record, layout: Layout, is_denied: bool | None) -> bool:
         """Add a row for each plate and tag of this record. Returns whether it has any."""
-        filled = [it for it in (*layout.plates, *layout.tags) if _cell(record, it)]
+        filled = [it for it in layout.cars if not is_blank(it.cell(record))]
         if not filled:
-            self.rows.append(self._row(record, layout, "", is_denied))
-        for column in [it for it in filled if not is_empty(_cell(record, it))] or filled:
-            cell = _cell(record, column)
+            self._add_without_car(record, layout)
+        for column in [it for it in filled if plain(it.cell(record))] or filled:
+            cell = column.cell(record)
             cars_in = tags_in if column in layout.tags else plates_in
             try:
                 cars = cars_in(self._broken.get((record.line, cell), cell))
@@ -329,19 +385,15 @@ class KnownList:
                 continue
             if len(cars) > 1:
                 self._split_cells.append(" + ".join(cars))
-            self.rows += [self._row(record, layout, it, is_denied) for it in cars]
+            self.rows += [self._row(record, layout, column, it, is_denied) for it in cars]
         if len(self._keys) > LISTED_MAX:
             raise _too_long(f"{LISTED_MAX:,} plates")
         return bool(filled)
 
     def _row(
-        self, record: Record, layout: Layout, cell: str, is_denied: bool | None
+        self, record: Record, layout: Layout, column: Column, cell: str, is_denied: bool | None
     ) -> PlateRow | BadRow:
-        texts = dict.fromkeys(KNOWN_PLATES.fields, "")
-        texts |= {field: unescape_formula(_cell(record, it)) for field, it in layout.fields.items()}
-        for field, columns in layout.joined.items():
-            cells = (unescape_formula(_cell(record, it)) for it in columns)
-            texts[field] = JOINED[field].join(filter(None, cells))
+        texts = dict.fromkeys(KNOWN_PLATES.fields, "") | layout.texts(record, column)
         holder = "".join(filter(str.isprintable, texts["holder"])).strip()
         group, reason = texts["group"], texts["reason"]
         permit = texts["permit"] if layout.is_export else _value(texts["permit"])
@@ -418,7 +470,6 @@ class KnownList:
     def _titles(self) -> Iterator[str]:
         """The texts that may say what kind of list this is."""
         yield os.path.basename(self._options.name)
-        yield self.columns.get("plate", "")
         if isinstance(self._records, Workbook):
             yield from self._records.titles()
         elif isinstance(self._records, ObjectArray):
@@ -428,27 +479,41 @@ class KnownList:
             yield from (line or "" for _, line in above)
 
     def _check_titles(self) -> None:
-        """Raises UsageError if a title announces denied plates, and no row below it is denied."""
-        rows = [row for row in self.rows if isinstance(row, PlateRow)]
-        file_titles = [(0, title) for title in self._titles()]
-        for line, title in (*file_titles, *self.remarks.items()):
-            if (word := denial_in(title)) is None:
-                continue
-            said = {row.is_denied for row in rows if row.line > line}
+        """Apply ``--word`` to each title that announces denied plates, if no row below it is
+        denied. Raises UsageError if there is no such flag."""
+        for line, title, word in self._denying_titles:
             self._matched.add(folded(word))
-            is_chosen = self._options.is_denied or self._options.choices.meaning(word) == "allow"
-            if None in said and True not in said and not is_chosen:
+            said = {it.is_denied for it in self.rows if isinstance(it, PlateRow) and it.line > line}
+            meaning = self._options.choices.meaning(word)
+            if None not in said or True in said or self._options.is_denied or meaning == "allow":
+                continue
+            if meaning != "deny":
+                is_heading = any(isinstance(it, PlateRow) and it.line < line for it in self.rows)
+                denying = "--deny to deny every plate"
+                if is_heading:
+                    denying = f"{word_flag(word, 'deny')} to deny all plates below it"
                 raise UnclearList(
                     f"{title.strip()[:60]!r} suggests denied plates, but no row is denied",
-                    f"add --deny to deny every plate, or {word_flag(word, 'allow')} to allow them",
-                    [Answer(None, word, "allow")],
+                    f"add {denying}, or {word_flag(word, 'allow')} to allow them",
+                    [Answer(None, word, it) for it in KNOWN_PLATES.meanings],
                 )
+            self._deny_below(line)
+
+    def _deny_below(self, line: int) -> None:
+        self.rows = [
+            it._replace(is_denied=True) if isinstance(it, PlateRow) and it.line > line else it
+            for it in self.rows
+        ]
 
     def _deny_all(self) -> None:
         """Apply ``--deny``. Raises UsageError for a file that has both kinds of rows."""
         rows = [row for row in self.rows if isinstance(row, PlateRow)]
         allowed = shortened(
-            [f"{row.plate} (line {row.line})" for row in rows if row.is_denied is False]
+            [
+                f"{row.plate} (line {row.line})"
+                for row in rows
+                if row.is_denied is False or row.line in self.taught_lines
+            ]
         )
         if allowed and any(row.is_denied for row in rows):
             raise UsageError(
@@ -457,16 +522,15 @@ class KnownList:
             )
         if allowed:
             self.warnings.append(f"--deny overrides the file, which allows {allowed}")
-        self.rows = [
-            row._replace(is_denied=True) if isinstance(row, PlateRow) else row for row in self.rows
-        ]
+        self._deny_below(0)
 
     def _add_warnings(self) -> None:
         if self.unused:
             self.warnings.append(
                 Coded(f"unused columns: {', '.join(self.unused)}", "unused_columns")
             )
-        self.warnings += self._doubts
+        self.warnings += self._guesses
+        self.warnings += [Coded(f"{it}; {it.hint}", "column_in_doubt") for it in self.doubts]
         if cells := shortened(self._split_cells):
             text = f"read as several cars of one holder: {cells}"
             self.warnings.append(Coded(text, "cells_split", cells=cells))
@@ -494,7 +558,8 @@ class KnownList:
             )
         for word, meaning in self._options.choices.words:
             if word not in self._matched:
-                self.warnings.append(f"{word_flag(word, meaning)} matches no cell")
+                text = f"{word_flag(word, meaning)} matches no cell"
+                self.warnings.append(Coded(text, "word_unused"))
 
 
 def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
@@ -509,19 +574,6 @@ def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
 def _too_long(limit: str) -> UsageError:
     reason = Coded(f"the file has more than {limit}", "list_too_long", count=LISTED_MAX)
     return UsageError(reason, f"the list holds {LISTED_MAX:,} plates; nothing was changed")
-
-
-def _columns(names: Sequence[str], records: Sequence[Record]) -> list[Column]:
-    """The columns of a table, including those beyond the end of its header."""
-    columns = zip_longest(names, *(record.cells for record in records), fillvalue="")
-    return [
-        Column(index, tidy(name).strip(), tuple(filter(None, dict.fromkeys(cells))))
-        for index, (name, *cells) in enumerate(columns)
-    ]
-
-
-def _cell(record: Record, column: Column) -> str:
-    return record.cells[column.position] if column.position < len(record.cells) else ""
 
 
 def _value(text: str) -> str:

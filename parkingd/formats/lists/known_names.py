@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Final
 
-from parkingd.formats.lists.column_names import names_of, plain, without_filler, words_of
+from parkingd.formats.lists.column_names import name_of, names_of, plain, without_filler, words_of
 
 _UNTIL: Final = names_of(
     "until valid_until valid_to valid_thru valid_through expires expires_on expiry expiry_date",
@@ -94,12 +95,35 @@ _STEMS: Final = {
 }
 """Parts of a name that suggest a decisive field."""
 _REMARK: Final = re.compile(r"[(\[\N{FULLWIDTH LEFT PARENTHESIS}]")
+_NUMBER: Final = re.compile(
+    r"\A(?:second|third|other|alternate|additional|\d(?:(?<=1)st|(?<=2)nd|(?<=3)rd)?)|\d+\Z"
+)
+"""What the name of a further column adds to that of the first."""
 
 
 def split_name(name: str) -> tuple[str, str]:
     """A column name, and the remark in brackets after it."""
     bare, remark, *_ = (*_REMARK.split(name, maxsplit=1), "")
     return bare, remark
+
+
+@lru_cache(maxsize=1_024)
+def split_number(name: str) -> tuple[str, str]:
+    """The `plain` name without its number, and that number: ``2`` for ``Plate #2`` and for ``Second
+    plate``. It is empty if the name has none."""
+    letters = plain(name)
+    if (found := _NUMBER.search(letters)) is None:
+        return letters, ""
+    digits = "".join(filter(str.isdecimal, found[0]))
+    return _NUMBER.sub("", letters), digits or ("3" if found[0] == "third" else "2")
+
+
+def is_known_name(name: str) -> bool:
+    """Whether a column with this name is recognised, in a list of cars or of known plates."""
+    bare = split_name(name)[0]
+    stem = split_number(bare)[0]
+    is_field = field_of(stem) or names_tags(stem) or stem in ("holder", "name")
+    return bool(is_field or name_of(bare) or name_of(stem))
 
 
 def field_of(name: str) -> str | None:

@@ -23,8 +23,9 @@ from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, period_item, periods_of
 from parkingd.formats.lists.known_conflicts import resolve
-from parkingd.formats.lists.known_list import KnownList, PlateRow
-from parkingd.formats.lists.records import BadRow, shortened
+from parkingd.formats.lists.known_list import NO_CAR, PLATE_MISSING, KnownList, PlateRow
+from parkingd.formats.lists.missing_cars import missing_cars
+from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 from parkingd.protocol.operator.list_warnings import EXPIRED, PlateWrite, kept_periods, naming
 from parkingd.protocol.operator.list_writes import LIST_FULL
 from parkingd.protocol.values.limits import LISTED_MAX
@@ -119,6 +120,15 @@ class ImportPlan:
         group = self._replaced
         return group is not None and not period.is_denied and is_same_group(period.group, group)
 
+    def _holders(self) -> dict[str, str]:
+        """The holder of each plate with an unexpired ticket in the replaced group."""
+        return {
+            key: period.holder
+            for key, periods in self._listed.items()
+            for period in periods
+            if self._is_replaced(period) and period.end > self._now_ms
+        }
+
     def _remove_missing(self) -> None:
         if any(isinstance(it, BadRow) for it in self.left_out):
             self.warnings.append(
@@ -130,6 +140,15 @@ class ImportPlan:
                 f"the file allows no plate of the group {self._replaced}", "group_not_in_file"
             )
             raise UsageError(reason, "nothing was removed; check the file and the group")
+        elif loss := missing_cars(self._file, self._holders()):
+            if not self._file.without_car:
+                raise UsageError(loss, "name that column with --column plate=COLUMN")
+            self.warnings.append(loss)
+            self.left_out = [
+                BadRow(it.line, PLATE_MISSING) if it.reason == NO_CAR else it
+                for it in self.left_out
+            ]
+            self._replaced = None
         for key, before in self._listed.items():
             gone = list(filter(self._is_replaced, before))
             if key in self._rows or not gone:
@@ -164,14 +183,12 @@ class ImportPlan:
         denial = next(filter(self._is_denied, self._same_car(key)), key if lifts else None)
         is_stated = not lifts and any(it.is_denied for it in rows)
         if denial and not is_stated and any(it.is_denied is None for it in rows):
-            raise ValueError(
-                Coded(
-                    f"{denial} stays denied: only a row that says allow, or `list remove`,"
-                    " ends that",
-                    "stays_denied",
-                    plate=denial,
-                )
-            )
+            text = f"{denial} stays denied: only a row that says allow, or `list remove`, ends that"
+            reason = Coded(text, "stays_denied", plate=denial)
+            for row in rows:
+                is_taught = row.line in self._file.taught_lines
+                self.left_out.append((SkippedRow if is_taught else BadRow)(row.line, reason))
+            return
         named = f"{key} (line {rows[0].line})"
         is_other_key_denied = denial not in (None, key)
         if lifts or (is_other_key_denied and not after[0].is_denied and before != after):

@@ -85,6 +85,8 @@ class Records(ABC):
     """The name of the format, for display."""
     header = 0
     """The line of the header; 0 if there is none."""
+    names: tuple[str, ...] | None = None
+    """The cells of the header."""
 
     @abstractmethod
     def blocks(self) -> Iterator[Block]:

@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice, repeat
 from typing import Final, cast
 
-from parkingd.formats.lists.choices import NO_CHOICES, Choices
 from parkingd.formats.lists.column_names import header_rank
+from parkingd.formats.lists.header import find_header
 from parkingd.formats.lists.records import (
     BadRow,
     Block,
@@ -39,33 +39,25 @@ _FENCE: Final = "```"
 
 def named_columns(text: str) -> int:
     """How many columns of a list of cars the first lines of this text name."""
-    found = _header(enumerate(text.splitlines()[:TITLE_LINES_MAX], 1), NO_CHOICES)
-    return header_rank(found[2]) if found is not None else 0
+    lines = text.splitlines()[:TITLE_LINES_MAX]
+    return max(_named_count(separator, lines) for separator in SEPARATORS)
 
 
 class SeparatedText(Records):
     """A table with one separator."""
 
-    def __init__(
-        self, source: TextSource, choices: Choices = NO_CHOICES, line_break: str = " "
-    ) -> None:
+    def __init__(self, source: TextSource, line_break: str = " ") -> None:
         self._source, self._line_break = source, line_break
         beginning = [(n, line) for n, line in islice(source.lines(), TITLE_LINES_MAX) if line]
-        found = _header(beginning, choices)
-        if found is not None:
-            self.header, self._separator, names = found
-            self._names: tuple[str, ...] | None = names
-        else:
-            self.header, self._names = 0, None
-            first = beginning[0][1] if beginning else ""
-            declared = (
-                first.removeprefix(_SEPARATOR_LINE) if first.startswith(_SEPARATOR_LINE) else ""
-            )
-            if declared in SEPARATORS:
-                self.header, self._separator = 1, declared
-            else:
-                texts = [line for _, line in beginning]
-                self._separator = max(SEPARATORS, key=lambda each: _rows_with(each, texts))
+        declared = ""
+        if beginning and beginning[0][1].startswith(_SEPARATOR_LINE):
+            self.header, first = beginning.pop(0)
+            declared = first.removeprefix(_SEPARATOR_LINE)
+        beginning = [(n, line) for n, line in beginning if not line.startswith(_FENCE)]
+        self._separator = _separator([line for _, line in beginning], declared)
+        rows = list(_first_rows(beginning, self._separator))
+        if (found := find_header(rows)) is not None:
+            self.header, self.names = found.line, found.names
         self.form = f"text with {SEPARATORS[self._separator]}"
 
     def blocks(self) -> Iterator[Block]:
@@ -98,9 +90,9 @@ class SeparatedText(Records):
         if _FENCE in text:
             return None
         if '"' not in text:
-            table = _split(self._names, numbers, lines, self._separator)
+            table = _split(self.names, numbers, lines, self._separator)
         elif (rows := _quoted_rows(lines, text, self._separator)) is not None:
-            table = Table.of(self._names, numbers, rows)
+            table = Table.of(self.names, numbers, rows)
         else:
             return None
         if text.split(maxsplit=1) != [text]:
@@ -133,7 +125,7 @@ class SeparatedText(Records):
         for _ in range(taken):
             ahead.popleft()
         is_row = any(cells) and not cells[0].startswith(_FENCE)
-        return Record(line, self._names, cells) if is_row else None, 1 + taken
+        return Record(line, self.names, cells) if is_row else None, 1 + taken
 
 
 def fields_of(text: str, separator: str, line_break: str = " ") -> list[str] | None:
@@ -172,19 +164,44 @@ def _quoted_rows(lines: Sequence[str], text: str, separator: str) -> list[list[s
     return rows if len(rows) == len(lines) else None
 
 
-def _header(
-    lines: Iterable[tuple[int, str]], choices: Choices
-) -> tuple[int, str, tuple[str, ...]] | None:
-    """(line, separator, names) of the line that names most columns."""
-    best, best_rank = None, 0
-    for line, text in lines:
-        for separator in SEPARATORS:
-            cells = fields_of(text, separator) or []
-            if len(cells) > 1 and cells[1].isdecimal():
-                continue  # A row with a plate such as REG, and its gate.
-            if (rank := header_rank(cells, choices)) > best_rank:
-                best, best_rank = (line, separator, tuple(cells)), rank
-    return best
+def _first_rows(
+    lines: Iterable[tuple[int, str]], separator: str
+) -> Iterator[tuple[int, list[str]]]:
+    """The rows of these lines, each with its last line. A line with broken quotes is left out."""
+    ahead = deque(lines)
+    while ahead:
+        text = ""
+        for count, (line, more) in enumerate(ahead, 1):
+            text += f"{more}\n"
+            if (cells := fields_of(text, separator)) is not None:
+                yield line, cells
+                ahead = deque(islice(ahead, count, None))
+                break
+        else:
+            ahead.popleft()
+
+
+def _separator(lines: Sequence[str], declared: str) -> str:
+    """The separator that gives a header with known names, or else the most rows with columns."""
+
+    def rank(separator: str) -> tuple[int, ...]:
+        widths = [len(cells) for _, cells in _first_rows(enumerate(lines), separator)]
+        return (
+            _named_count(separator, lines),
+            separator == declared,
+            sum(width > 1 for width in widths),
+            _rows_with(separator, lines),
+        )
+
+    best = max(SEPARATORS, key=rank)
+    header = find_header(_first_rows(enumerate(lines), best))
+    # Below the lone name Plate, a semicolon stands between the plates of one cell.
+    return "," if header and len(header.names) == header_rank(header.names) == 1 else best
+
+
+def _named_count(separator: str, lines: Sequence[str]) -> int:
+    """The most known names that this separator gives to a line that names the plates."""
+    return max((header_rank(fields_of(line, separator) or []) for line in lines), default=0)
 
 
 def _rows_with(separator: str, lines: Sequence[str]) -> int:

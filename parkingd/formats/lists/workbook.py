@@ -20,8 +20,8 @@ from pathlib import Path
 from typing import IO, Final
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import Choices
-from parkingd.formats.lists.column_names import header_rank
+from parkingd.formats.lists.choices import Choices, folded
+from parkingd.formats.lists.header import Header, find_header
 from parkingd.formats.lists.records import Block, Record, Records, block_of, in_blocks, joined_lines
 from parkingd.formats.lists.separated import TITLE_LINES_MAX
 
@@ -49,12 +49,16 @@ class Workbook(Records):
         weakref.finalize(self, self._lines.close)
         _convert(source, self._lines)
         headers = {
-            name: _header(rows, choices) for name, rows in groupby(self._rows(), itemgetter(0))
+            name: find_header(row[1:] for row in islice(rows, TITLE_LINES_MAX))
+            for name, rows in groupby(self._rows(), itemgetter(0))
         }
-        self.sheets = [name for name, (_, names) in headers.items() if names] or list(headers)
+        ranks = {name: _rank(header, choices) for name, header in headers.items()}
+        best_rank = max(ranks.values(), default=0)
+        self.sheets = [name for name, rank in ranks.items() if rank == best_rank]
         """The sheets that may hold a list. The first one is read."""
         self._sheet = next(iter(self.sheets), "")
-        self.header, self._names = headers.get(self._sheet, (0, None))
+        found = headers.get(self._sheet)
+        self.header, self.names = (found.line, found.names) if found else (0, None)
         self.form = f"a spreadsheet, sheet {self._sheet!r}"
         if len(headers) > 1:
             self.form += f" of {len(headers)}"
@@ -73,20 +77,22 @@ class Workbook(Records):
     def blocks(self) -> Iterator[Block]:
         """The rows of the sheet below its header."""
         records = (
-            Record(number, self._names, cells)
+            Record(number, self.names, cells)
             for sheet, number, cells in self._rows()
             if sheet == self._sheet and number > self.header
         )
         return map(block_of, in_blocks(records))
 
 
-def _header(rows: Iterator[_Row], choices: Choices) -> tuple[int, tuple[str, ...] | None]:
-    """The number and the cells of the row that names most columns; (0, None) if none does."""
-    known, header, names = 0, 0, None
-    for _, number, cells in islice(rows, TITLE_LINES_MAX):
-        if (rank := header_rank(cells, choices)) > known:
-            known, header, names = rank, number, tuple(cells)
-    return header, names
+def _rank(header: Header | None, choices: Choices) -> int:
+    """How likely a sheet with this header is to hold the list."""
+    if header is None:
+        return 0
+    names_plates, has_cars, has_known_name = header.rank
+    chosen = {folded(column) for _, column in choices.columns if not column.isdecimal()}
+    if names_plates or not chosen.isdisjoint(map(folded, header.names)):
+        return 3
+    return has_cars + (has_cars and has_known_name)
 
 
 def _convert(source: IO[bytes], lines: IO[bytes]) -> None:

@@ -374,7 +374,7 @@ class ListAnswer:
     meaning: str
     """The field of the column, or the meaning of the word."""
     example: str
-    """A cell of a column that has only a number."""
+    """A cell of a column that may have the cars."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -383,6 +383,21 @@ class ListQuestion:
 
     reason: str
     answers: tuple[ListAnswer, ...]
+    column: str | None
+    """The column of the unclear word, if the question is about one."""
+
+
+@dataclass(frozen=True, slots=True)
+class ListColumn:
+    """A column of a file."""
+
+    column: str
+    """Its name or number for the argument `columns`."""
+    name: str
+    """Its name in the header; empty if it has none."""
+    meaning: str
+    """The field that it is read as, or ``ignore``."""
+    example: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -391,7 +406,7 @@ class ListPreview:
 
     items: tuple[PreviewedPlate, ...]
     left_out: tuple[outcomes.RowFailure, ...]
-    """The lines that are invalid, or that repeat a plate."""
+    """The lines that are invalid, have no car, or repeat a plate."""
     columns: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """For each field that is read, the name of its column."""
     unused: tuple[str, ...]
@@ -407,6 +422,12 @@ class ListPreview:
     removals: tuple[PreviewedRemoval, ...]
     changes: tuple[PreviewedChange, ...]
     unchanged: int
+    header: tuple[ListColumn, ...]
+    """Every column, even while there is a question."""
+    doubts: tuple[ListQuestion, ...]
+    """Questions about cells that were not read as blocks or dates, but may be. Ask them too."""
+    without_car: int
+    """How many lines of ``left_out`` are skipped because they have no car."""
 
 
 @dataclass(frozen=True, slots=True)

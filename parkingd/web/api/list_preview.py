@@ -13,7 +13,7 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, envelope, period_item, rfc3339
 from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices, UnclearList
-from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.known_list import NO_CAR, KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
 from parkingd.protocol.api.json_forms import remarks_of
 from parkingd.protocol.api.outcomes import RowFailure
@@ -56,8 +56,8 @@ def list_preview(
     try:
         known = KnownList(io.BytesIO(content), options, now_ms)
     except UnclearList as unclear:
-        answers = [answer._asdict() for answer in unclear.answers]
-        body["question"] = {"reason": str(unclear), "answers": answers}
+        body |= {"question": _question(unclear), "doubts": [], "without_car": 0}
+        body["header"] = [it._asdict() for it in unclear.header]
     else:
         plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
         body = plan.summary(iter) | {
@@ -73,8 +73,16 @@ def list_preview(
             "warnings": plan.warnings,
             "remarks": list(map(to_fields, remarks_of(plan.warnings))),
             "question": None,
+            "doubts": list(map(_question, known.doubts)),
+            "without_car": sum(1 for it in plan.left_out if it.reason == NO_CAR),
+            "header": [it._asdict() for it in known.header],
         }
     return envelope("ListPreview", present["node"], now_ms, body)
+
+
+def _question(unclear: UnclearList) -> Document:
+    answers = [answer._asdict() for answer in unclear.answers]
+    return {"reason": str(unclear), "answers": answers, "column": unclear.column}
 
 
 def _take_entries(pages: list[str]) -> Iterator[Document]:

@@ -56,6 +56,9 @@ class User:
                     others = (it.value for it in self.flags if it != flag)
                     is_open = not any(it.endswith(f"={right}") for it in others)
                     return is_open and left in ("holder", "ignore")
+                if meaning == "access":
+                    yes_blocks = "deny" in map(self.kept.words.get, ("yes", "ja", "x"))
+                    return left == ("blocked" if yes_blocks else "access")
                 return left == meaning
             case "word":
                 return self.kept.words.get(left) == right
@@ -128,7 +131,7 @@ class OfficeUser(User):
                 if not self.follow(orders, is_refused=True):
                     return Ending(str(error))
                 continue
-            if question := preview["question"]:
+            if question := preview["question"] or next(iter(preview.get("doubts", ())), None):
                 if not self.follow([[_flag_of(it)] for it in question["answers"]], is_refused=True):
                     return Ending(question["reason"])
             elif not self.follow(self._offers(preview), is_refused=False):
@@ -150,6 +153,15 @@ class OfficeUser(User):
         return preview
 
     def _offers(self, preview):
+        if "header" in preview:  # Version 0.5.0 offers only the unused columns.
+            meanings = {it["column"]: it["meaning"] for it in preview["header"]}
+            cars = {name: use for name, use in meanings.items() if use in ("plate", "tag")}
+            return [
+                [Flag("column", f"{field}={it}") for it, field in (cars | {name: use}).items()]
+                for name, meaning in meanings.items()
+                for use in ("plate", "tag")
+                if use != meaning
+            ]
         cars = [Flag("column", f"{use}={name}") for name, use in preview["car_columns"].items()]
         return [
             [*cars, Flag("column", f"{use}={name}")]

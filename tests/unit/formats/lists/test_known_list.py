@@ -100,7 +100,7 @@ def test_any_column_can_deny_a_plate(text: str, expected: list[bool | None]) -> 
         ("plate,group\nA1,Blacklist 2026", '--word "Blacklist 2026"=deny'),
         ("plate,Contract expires\nA1,2020-01-01", '--column until="Contract expires"'),
         ("plate,paid through\nA1,2037-01-01", '--column until="paid through"'),
-        ("plate,until,end\nA1,2037-01-01,2026-01-01", "--column until=end"),
+        ("plate,until,end\nA1,2037-01-01,2026-01-01", "ignore=until or --column ignore=end"),
         ("QZ100AA,2037-01-31,blocked\nQZ200BB,2037-01-31,allow", "--column plate=1"),
         ("Owner;Tag\nAnna;QZ100AA", "--column plate=Tag"),
         ("Lp.,Auto\n1,QZ100AA\n2,QZ200BB", "--column plate=Auto"),
@@ -110,7 +110,7 @@ def test_any_column_can_deny_a_plate(text: str, expected: list[bool | None]) -> 
         ("Blocked plates\nQZ100AA", "--deny"),
         ("# blacklist\nQZ100AA", "--deny"),
         ('{"blocklist": [{"plate": "A1"}]}', "--deny"),
-        ("plate,access\nA1,deny\nBlacklist\nA2,", "--deny"),
+        ("plate,access\nA1,deny\nBlacklist\nA2,", "--word blacklist=deny"),
     ],
 )
 def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(text: str, flag: str) -> None:
@@ -122,7 +122,7 @@ def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(text: str, fla
 def test_flags_settle_columns_and_words() -> None:
     text = "plate,status\nA1,gold\nA2,overdue\nA3,old\n"
     found = known(text, words=("Gold=allow", "overdue=deny", "old=ignore", "typo=deny"))
-    assert [row[1:3] for row in found.rows] == [("A1", False), ("A2", True), ("--word ignores it",)]
+    assert [row[1:3] for row in found.rows] == [("A1", None), ("A2", True), ("--word ignores it",)]
     assert found.warnings == ["--word typo=deny matches no cell"]
     assert denials(text, "ignore=status") == [None] * 3
     assert denials("Owner;Tag\nAnna;QZ100AA", "plate=Tag") == [None]
@@ -133,7 +133,7 @@ def test_flags_settle_columns_and_words() -> None:
 def test_a_word_for_one_column_does_not_change_the_others() -> None:
     text = "no,plate,status,blocked\n1,A1,1,0\n2,A2,1,1\n"
     assert denials(text, words=("1=allow",)) == [False, True]
-    assert denials("no,plate,status\n1,A1,0\n", words=("1=deny", "0=allow")) == [False]
+    assert denials("no,plate,status\n1,A1,0\n", words=("1=deny", "0=allow")) == [None]
 
 
 def test_the_deny_flag_wins_or_stops_the_import() -> None:
@@ -203,7 +203,7 @@ def test_a_holder_is_guessed_only_on_request(
     ("row", "reason"),
     [
         ("?,,,", "'?' is not a valid plate"),
-        (",season,,", "the plate is missing"),
+        (",season", "the plate is missing"),
         ("1.2E+05,,,", "1.2E+05 is a plate that a spreadsheet has converted to a number"),
         ("A1,season,soon,", "the time 'soon' is not a time"),
         ("QZ1 / QZ2,,,", "'QZ1 / QZ2' is not one plate"),

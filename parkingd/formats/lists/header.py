@@ -1,0 +1,206 @@
+"""Finds the header among the first rows of a table.
+
+A header has a known name for the plates, or it stands above the first car and has words where the
+rows below it have plates, tags or numbers. Of several such rows, the one with the most names is the
+header, and the rows above it are a title.
+
+Invariant: only the file decides. If a flag could turn the header into a row, the names of the other
+columns would be lost, and with them the blocks and the exits.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum, auto
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+from parkingd.formats.lists.access_words import NO, YES, codes_of
+from parkingd.formats.lists.column_names import INWARD, OUTWARD, Columns, name_of, plain
+from parkingd.formats.lists.column_values import is_dated, is_empty
+from parkingd.formats.lists.known_names import is_known_name, split_name, split_number
+
+_WORD: Final = re.compile(r"[^\W\d_]{3,}")
+_YEAR: Final = re.compile(r"\b20\d\d\b")
+_CELL_LENGTH_MAX: Final = 100
+"""Only the beginning of a longer cell is classified."""
+
+
+class Header(NamedTuple):
+    """The row that names the columns."""
+
+    line: int
+    names: tuple[str, ...]
+    rank: tuple[bool, bool, bool]
+    """Whether it names the plates, has cars below it, and has a known name. It serves to choose
+    among sheets."""
+
+
+class _Kind(Enum):
+    EMPTY = auto()
+    TEXT = auto()
+    """Such as ``Holder``, ``Phone 1`` or ``Flat 12``."""
+    CAPITALS = auto()
+    """A name or a vanity plate."""
+    NUMBERED = auto()
+    """A name or a plate with one digit, such as ``CAR1``."""
+    YEAR = auto()
+    CODE = auto()
+    """A plate, a tag or another long number."""
+    VALUE = auto()
+    """A date or a short number."""
+
+
+_CARS: Final = frozenset({_Kind.CODE, _Kind.NUMBERED, _Kind.YEAR})
+_WORDS: Final = frozenset({_Kind.TEXT, _Kind.CAPITALS})
+
+
+def find_header(rows: Iterable[tuple[int, Sequence[str]]]) -> Header | None:
+    """The header among these first rows, each with its line; None if there is none."""
+    filled = [(line, cells) for line, cells in rows if any(map(plain, cells))]
+    table = [_Row(line, cells, filled[at + 1 :]) for at, (line, cells) in enumerate(filled)]
+    candidates = list(_candidates(table))
+    naming_plates = [it for it in candidates if it.names_plates and it.width > 1]
+    best = max(naming_plates or candidates, key=_Row.score, default=None)
+    if best is None:
+        return None
+    rank = best.names_plates, bool(best.above_cars), best.known_count > 0
+    return Header(best.line, tuple(best.names), rank)
+
+
+def is_title(cells: Sequence[str]) -> bool:
+    """Whether this row has only one text, which is not a car."""
+    return [_kind(it) for it in set(cells) if it] == [_Kind.TEXT]
+
+
+def _candidates(table: Sequence[_Row]) -> Iterator[_Row]:
+    is_above_data = True
+    for row in table:
+        if row.has_data():
+            is_above_data = is_above_data and row.may_be_title()
+        elif row.names_plates or (row.has_names() and (is_above_data or row.known_count > 1)):
+            yield row
+
+
+class _Cell:
+    """A cell, and what its column has below it."""
+
+    def __init__(self, text: str, below: Sequence[str]) -> None:
+        self.text, self.kind = text, _kind(text)
+        self.kinds_below = set(map(_kind, below))
+        self.stem, number = split_number(text)
+        self.recurs = any(
+            stem == self.stem and bool(other) == bool(number)
+            for stem, other in map(split_number, below)
+        )
+        """Whether a cell below has the same text, perhaps with another number."""
+        is_question = codes_of(*split_name(text)) and any(
+            plain(it) in YES or plain(it) in NO for it in below
+        )
+        is_value = self.recurs or self.stem in INWARD or self.stem in OUTWARD
+        self.is_known = bool(
+            is_question or (self.kind in _WORDS and not is_value and is_known_name(text))
+        )
+
+
+class _Row:
+    """A row that may be the header."""
+
+    def __init__(
+        self, line: int, names: Sequence[str], below: Sequence[tuple[int, Sequence[str]]]
+    ) -> None:
+        self.line, self.names = line, names
+        self._is_adjacent = bool(below) and below[0][0] == line + 1
+        self._below = [cells for _, cells in below if cells != names]
+        self._cells = [
+            _Cell(text, [it[place] for it in self._below if place < len(it)])
+            for place, text in enumerate(names)
+            if _kind(text) is not _Kind.EMPTY
+        ]
+        self.width = len({it.text for it in self._cells})
+        self.known_count = len({it.text for it in self._cells if it.is_known})
+        self.names_plates = Columns.of(names) is not None
+        self.above_cars = [it for it in self._cells if it.kinds_below & _CARS]
+
+    def score(self) -> tuple[int, ...]:
+        """The greater, the more likely it is the header."""
+        is_text = any(it.kind is _Kind.TEXT for it in self.above_cars)
+        return self.known_count + self.width, self.width, is_text, self._is_adjacent
+
+    def has_data(self) -> bool:
+        """Whether its cells are of the kinds that the rows below it have."""
+        if self.names_plates:
+            # A plate or a holder may be called Reg.
+            has_gate = len(self.names) > 1 and self.names[1].isdecimal() and len(self.names[1]) < 4
+            has_car = any(it.kind is _Kind.CODE for it in self.above_cars)
+            is_certain = any(it.kind is _Kind.TEXT and name_of(it.text) for it in self.above_cars)
+            return (has_gate or has_car) and not is_certain and self.known_count < 2
+        return any(map(self._is_data, self._cells))
+
+    def _is_data(self, cell: _Cell) -> bool:
+        has_text_above_cars = any(it.kind is _Kind.TEXT for it in self.above_cars)
+        may_be_car = cell in self.above_cars or not self._below
+        match cell.kind:
+            case _Kind.CODE:
+                return may_be_car or not has_text_above_cars
+            case _Kind.VALUE:
+                is_like_below = cell.kind in cell.kinds_below and self.known_count < 2
+                return is_like_below or not has_text_above_cars
+            case _Kind.YEAR:
+                return not (has_text_above_cars or self.known_count)
+            case _Kind.NUMBERED:
+                has_sibling = any(it.stem == cell.stem for it in self._cells if it is not cell)
+                is_name = has_sibling or self.known_count or is_known_name(cell.text)
+                return may_be_car and (cell.kind in cell.kinds_below or not is_name)
+            case _:
+                is_vanity = cell.kind is _Kind.CAPITALS and cell.kind in cell.kinds_below
+                is_like_below = cell.recurs or (is_vanity and may_be_car)
+                return is_like_below and not (self.known_count or has_text_above_cars)
+
+    def may_be_title(self) -> bool:
+        """Whether it may stand above the header, although it has a number or a date."""
+        has_year = self.width == 1 and _YEAR.search(self._cells[0].text) is not None
+        return has_year or not any(it.kind in _CARS - {_Kind.YEAR} for it in self.above_cars)
+
+    def has_names(self) -> bool:
+        """Whether it may name the columns of the rows below it."""
+        if self.width < 2:
+            wider_count = sum(sum(map(bool, it)) > 1 for it in self._below)
+            has_unnamed = len(self.names) > 1 and not self.names[0]
+            fits = 2 * wider_count <= len(self._below) or has_unnamed
+            has_vanity = any(
+                it.kind is _Kind.TEXT and it.kinds_below == {_Kind.CAPITALS} for it in self._cells
+            )
+            return fits and bool(self.above_cars or has_vanity)
+        if self.above_cars or self.known_count > 1:
+            return True
+        has_cars = any(_kind(cell) in _CARS for cells in self._below for cell in cells)
+        return not has_cars and all(it.kind is _Kind.TEXT or it.is_known for it in self._cells)
+
+
+def _kind(cell: str) -> _Kind:
+    return _kind_of_short(cell[:_CELL_LENGTH_MAX])
+
+
+@lru_cache(maxsize=1_024)
+def _kind_of_short(cell: str) -> _Kind:
+    if is_empty(cell):
+        return _Kind.EMPTY
+    digit_count = sum(map(str.isdecimal, cell))
+    if not digit_count:
+        return _Kind.CAPITALS if cell.isupper() else _Kind.TEXT
+    if _YEAR.fullmatch(cell):
+        return _Kind.YEAR
+    if plain(cell).isdecimal() and digit_count < 3:
+        return _Kind.VALUE
+    if is_dated(cell) and not cell.isdecimal():
+        return _Kind.VALUE
+    for word in _WORD.finditer(cell):
+        is_long = len(word[0]) > 3
+        is_word = word[0].istitle() or (is_long and not word[0].isupper())
+        begins_cell = not plain(_YEAR.sub("", cell[: word.start()]))
+        stands_alone = not cell[word.end() : word.end() + 1].isdecimal()
+        if is_word and (digit_count == 1 or (is_long and begins_cell and stands_alone)):
+            return _Kind.TEXT
+    return _Kind.NUMBERED if digit_count == 1 else _Kind.CODE
