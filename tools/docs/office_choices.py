@@ -16,7 +16,7 @@ from parkingd.core.lot.registers import DISPLAY_NAME_MAX, MODES, RULES, Rule
 from parkingd.core.lot.relay_tables import HTTP_KEYS
 from parkingd.formats.cameras.formats import FORMATS, Format
 from parkingd.formats.cameras.paths import shown
-from parkingd.formats.lists.choices import DATE_ORDERS
+from parkingd.formats.lists.choices import DATE_ORDERS, KNOWN_PLATES
 from parkingd.protocol.api.arguments import REASON
 from parkingd.web.office import passwords
 
@@ -38,6 +38,8 @@ def module() -> str:
         _constant("GATE_DIRECTIONS", GATE_KEYS["direction"].values),
         _constant("HTTP_METHODS", HTTP_KEYS["method"].values),
         _constant("DATE_ORDERS", DATE_ORDERS),
+        _constant("LIST_FIELDS", KNOWN_PLATES.fields),
+        _constant("LIST_FIELDS_REPEATABLE", KNOWN_PLATES.repeatable),
         _constant("TOKEN_ROLES", ROLES),
         _constant("ACCOUNT_ROLES", ACCOUNT_ROLES),
         _constant("PASSWORD_LENGTH_MIN", passwords.LENGTH_MIN),

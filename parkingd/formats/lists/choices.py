@@ -179,6 +179,8 @@ class ShownColumn(NamedTuple):
     name: str
     meaning: str
     example: str
+    has_statuses: bool
+    """Whether its cells are about access, and not free text."""
 
 
 class UnclearList(UsageError):

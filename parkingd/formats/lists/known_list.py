@@ -275,7 +275,10 @@ class KnownList:
                 self.columns[field] = ", ".join(it.label for it in columns)
         for it in layout.columns:
             example = "".join(it.words[:1])[:_EXAMPLE_LENGTH_MAX]
-            self.header.append(ShownColumn(it.reference, it.name, layout.meaning(it), example))
+            has_statuses = it in layout.detected and layout.detected[it].is_decisive
+            self.header.append(
+                ShownColumn(it.reference, it.name, layout.meaning(it), example, has_statuses)
+            )
         self.advice |= dict.fromkeys(advice(layout))
         self._guesses |= dict.fromkeys(guesses(layout))
         self.doubts += doubts(layout, self._now_ms)

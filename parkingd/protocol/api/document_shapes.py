@@ -398,6 +398,8 @@ class ListColumn:
     meaning: str
     """The field that it is read as, or ``ignore``."""
     example: str
+    has_statuses: bool
+    """Whether its cells are about access, and not free text."""
 
 
 @dataclass(frozen=True, slots=True)

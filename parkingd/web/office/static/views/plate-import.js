@@ -1,19 +1,30 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
-import { DATE_ORDERS } from "../api/choices.js";
 import { change, post, RequestError } from "../api/client.js";
 import { run, showError, showRemarks } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { state, update } from "../app/state.js";
-import { remarkOf, remarks, remarksIn, technical } from "../text/problems.js";
-import { lookUp, t } from "../text/translate.js";
-import { choice, field, select } from "../widgets/controls.js";
+import { errorText, remarkOf, remarks, remarksIn } from "../text/problems.js";
+import { t } from "../text/translate.js";
+import { field } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
+import {
+  argumentsOf,
+  meaningFields,
+  meaningText,
+  noAnswers,
+  optionFields,
+  optionsOf,
+  questionView,
+  takeAnswer,
+} from "./import-answers.js";
+import { forget, recall, remember, remembersAny } from "./import-memory.js";
 import { changesView, leftOutView } from "./plate-changes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
-/** @typedef {{name: string, replace: boolean, columns?: string, words?: string}} Reading */
+/** @typedef {import("./import-answers.js").Answers} Answers */
+/** @typedef {{name: string, file: string}} Upload The content is in base64. */
 
 const FILE_BYTES_MAX = 1024 * 1024;
 /** This many of the longest rows, and all periods of one more plate, fit into one request. */
@@ -21,6 +32,8 @@ const BATCH_ROWS = 30;
 /** The preview has shown these warnings in its own way. */
 const SHOWN = [
   "unused_columns",
+  "column_in_doubt",
+  "word_unused",
   "schedule_zone",
   "denial_lifted",
   "access_shortened",
@@ -30,151 +43,198 @@ const SHOWN = [
 export function openImportDialog() {
   /** @type {File | undefined} */
   let file;
+  const hasOptions = () => Object.values(optionsOf(dialog?.values ?? {})).some(Boolean);
+  /** @param {boolean} isAsked Otherwise the preview opens only for a remembered header. */
+  const open = async (isAsked) => {
+    const chosen = file;
+    if (!chosen) return;
+    const upload = await uploadOf(chosen);
+    const header = remembersAny() ? await headerOf(upload) : [];
+    const remembered = await recall(header);
+    if (state.dialog !== dialog || file !== chosen) return;
+    if (!isAsked && (!remembered || hasOptions())) return;
+    const answers = remembered ?? noAnswers();
+    if (hasOptions()) {
+      const options = optionsOf(dialog?.values ?? {});
+      Object.assign(answers, options, { dates: options.dates || answers.dates });
+    }
+    await openPreview(upload, header, answers, Boolean(remembered));
+  };
   const onchange = (/** @type {Event} */ event) => {
     file = /** @type {HTMLInputElement} */ (event.target).files?.[0];
+    // The button reports an error, if the user goes on with this file.
+    if (remembersAny())
+      run(
+        crypto.randomUUID(),
+        () => open(false),
+        () => undefined,
+      );
   };
   openDialog({
     title: t("import.title"),
-    body: ({ replace }) => [
+    body: (values) => [
       field(
         t("import.file"),
         { type: "file", required: true, autofocus: true, onchange },
         t("import.file.hint"),
       ),
-      field(t("import.group"), {
-        name: "group",
-        placeholder: t("plates.group.example"),
-        required: Boolean(replace),
-      }),
-      choice(t("import.replace"), { name: "replace" }, t("import.replace.hint")),
-      select(t("import.dates"), "dates", [
-        ["", t("import.dates.detect")],
-        ...DATE_ORDERS.map((it) => /** @type {[string, string]} */ ([it, t(`import.dates.${it}`)])),
-      ]),
-      choice(t("import.deny"), { name: "deny" }),
+      optionFields(optionsOf(values)),
     ],
     confirm: t("import.preview"),
-    submit: async ({ deny, replace, group, dates }) => {
-      if (!file) return;
-      if (file.size > FILE_BYTES_MAX) throw new RequestError(413, { code: "too_large" });
-      const args = { group, dates: dates || null, deny: Boolean(deny), file: await base64(file) };
-      await preview({ ...args, name: file.name, replace: Boolean(replace) });
-    },
+    submit: () => open(true),
   });
-}
-
-/** @param {Reading} args */
-async function preview(args) {
   const { dialog } = state;
-  const found = await post("list_preview", args);
-  if (state.dialog !== dialog) return;
-  if (found.question) openQuestion(args, found.question);
-  else openPreview(args, found);
 }
 
 /**
- * Asks what the node will not guess, and reads the file again with the answer.
- * @param {Reading} args
- * @param {import("../api/documents.js").Question} question
+ * With an order of dates, and nothing to replace, every readable file gives its header.
+ * @param {Upload} upload
  */
-function openQuestion(args, { reason, answers }) {
-  const options = answers.map(({ column, word, meaning, example }, value) => {
-    const values = { name: column ?? word ?? "", meaning: meaningText(meaning) };
-    const label = t(column === null ? "import.word" : "import.column", values);
-    return choice(label, { type: "radio", name: "answer", value, required: true }, example);
-  });
-  openDialog({
-    title: args.name,
-    body: () => [h("p", {}, t("import.question")), options, technical([reason])],
-    confirm: t("import.preview"),
-    submit: ({ answer }) => {
-      const { column, word, meaning } = answers[Number(answer)] ?? {};
-      return column
-        ? preview({ ...args, columns: `${args.columns ?? ""}${meaning}=${column}\n` })
-        : preview({ ...args, words: `${args.words ?? ""}${word}=${meaning}\n` });
-    },
-  });
-}
-
-/** @param {string} meaning The field of a column, or the meaning of a word. */
-function meaningText(meaning) {
-  return lookUp(`import.means.${meaning}`) ?? meaning;
+async function headerOf(upload) {
+  return (await post("list_preview", { ...upload, dates: "day-first" })).header ?? [];
 }
 
 /** @param {File} file */
-async function base64(file) {
+async function uploadOf(file) {
+  if (file.size > FILE_BYTES_MAX) throw new RequestError(413, { code: "too_large" });
   const bytes = new Uint8Array(await file.arrayBuffer());
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  const content = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return { name: file.name, file: content };
 }
 
 /**
- * @param {Reading} args
- * @param {ListPreview} found
+ * Shows the next question about the file, or else its changes. Every answer can be changed in both.
+ * @param {Upload} upload
+ * @param {ListPreview["header"]} header
+ * @param {Answers} answers
+ * @param {boolean} isRemembered
+ * @returns {Promise<void>}
  */
-function openPreview(args, found) {
-  const offered = Object.entries(found.offered);
-  const cars = Object.entries(found.car_columns ?? {}).map(([name, use]) => `${use}=${name}\n`);
-  let reading = args;
+async function openPreview(upload, header, answers, isRemembered) {
+  /** @type {ListPreview | undefined} Undefined if the file is refused. */
+  let found;
+  /** @type {import("../app/dom.js").Child} */
+  let refusal;
+  /** Once open, the fields stay open. */
+  let showsFields = false;
   let progress = "";
+  let requestCount = 0;
+  const question = () => found?.question ?? found?.doubts?.[0];
   const reread = async () => {
-    const sent = reading;
-    const answer = await post("list_preview", sent);
-    if (sent === reading) found = answer;
+    requestCount += 1;
+    const own = requestCount;
+    try {
+      const answer = await post("list_preview", { ...upload, ...argumentsOf(answers) });
+      if (own !== requestCount) return;
+      [found, refusal, header] = [answer, undefined, answer.header ?? header];
+      showsFields ||= !isRemembered && !question() && answer.unused.length > 0;
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      if (header.length === 0) header = await headerOf(upload);
+      if (own === requestCount) [found, refusal, showsFields] = [undefined, errorText(error), true];
+    }
   };
-  const onchange = () => {
-    const chosen = offered.map(([name], index) => `${dialog?.values[index]}=${name}\n`);
-    if (chosen.some((it) => /^(plate|tag)=/.test(it))) chosen.unshift(...cars);
-    reading = { ...args, columns: (args.columns ?? "") + chosen.join("") };
-    run(crypto.randomUUID(), reread);
+  const onChange = () => run(crypto.randomUUID(), reread);
+  const onOptions = () => {
+    Object.assign(answers, optionsOf(dialog?.values ?? {}));
+    onChange();
   };
-  /** @type {[string, string][]} */
-  const uses = ["ignore", "holder", "reason", "plate", "tag"].map((use) => [use, meaningText(use)]);
-  const choices = offered.map(([name, use], index) => select(name, String(index), uses, use));
+  const onForget = async () => {
+    await forget(header);
+    await openPreview(upload, header, noAnswers(), false);
+  };
   const body = () => {
     if (progress) return h("p", { role: "status" }, progress);
-    const { items, columns } = found;
-    const read = Object.entries(columns).map(([what, name]) => `${name} → ${meaningText(what)}`);
-    const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
-    const blocked = plates(items.filter((entry) => entry.access === "deny"));
-    const warnings = remarksIn(found).filter(({ code }) => !SHOWN.includes(code));
+    const asked = question();
+    const forgetButton = h("button", { type: "button", onclick: onForget }, t("import.forget"));
+    const fields = [
+      meaningFields(answers, header, onChange),
+      h("div.stack", { onchange: onOptions }, optionFields(answers)),
+      h("p.soft.small", {}, t("import.remembers")),
+    ];
     return [
+      refusal && banner("bad", refusal),
+      asked ? questionView(asked, header) : found && summaryView(found, answers),
+      isRemembered &&
+        h("div.row", { key: "memory" }, h("p.small", {}, t("import.remembered")), forgetButton),
       h(
-        "p",
-        {},
-        h(
-          "b",
-          {},
-          t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) }),
-        ),
-        blocked > 0 && ` ${t("import.blocked", { count: blocked })}`,
-        !args.replace && ` ${t("import.kept")}`,
+        "details",
+        { key: "answers", open: showsFields },
+        h("summary", {}, t("import.answers")),
+        h("div.stack", {}, fields),
       ),
-      read.length > 0 && h("p.soft.small", {}, t("import.columns", { columns: read.join(", ") })),
-      choices.length > 0 && [h("b", {}, t("import.unused")), h("div.pair", { onchange }, choices)],
-      warnings.length > 0 && banner("warn", remarks(warnings)),
-      leftOutView(found.left_out),
-      changesView(found),
+      found && !asked && resultView(found),
     ];
   };
   const goesOn = (/** @type {number} */ done) => {
-    progress = t("import.progress", { done, total: found.changes.length });
+    progress = t("import.progress", { done, total: found?.changes.length });
     update();
     return state.dialog === dialog;
   };
-  const submit = async () => {
+  const isReady = () => !question() && Boolean(found?.items.length || found?.removals.length);
+  const submit = async (/** @type {import("../app/state.js").Values} */ values) => {
+    const asked = question();
+    if (asked) takeAnswer(answers, asked, Number(values.answer));
+    if (!isReady()) return openPreview(upload, header, answers, isRemembered);
     // The rows hold whole periods, so an old preview would undo what was changed since.
-    const shown = JSON.stringify(found.changes);
+    const shown = JSON.stringify(found?.changes);
     await reread();
-    if (JSON.stringify(found.changes) !== shown)
+    if (!found || question() || JSON.stringify(found.changes) !== shown)
       throw new RequestError(0, { code: "usage", reason: t("import.outdated") });
+    await remember(header, answers);
     await send(found, goesOn).finally(() => {
       progress = "";
     });
   };
-  const isUsable = found.items.length + offered.length > 0;
-  const confirm = t(args.replace ? "import.confirm.replace" : "plates.import");
-  openDialog({ title: args.name, body, style: "large", ...(isUsable && { confirm, submit }) });
+  const previous = state.dialog;
+  await reread();
+  if (state.dialog !== previous) return;
+  openDialog({
+    title: upload.name,
+    body,
+    style: "large",
+    submit,
+    get confirm() {
+      if (!isReady()) return t("import.preview");
+      return t(answers.replace ? "import.confirm.replace" : "plates.import");
+    },
+  });
   const { dialog } = state;
+}
+
+/**
+ * @param {ListPreview} preview
+ * @param {Answers} answers
+ */
+function summaryView({ items, header = [], without_car: withoutCar }, { group, replace }) {
+  const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
+  const blocked = plates(items.filter((entry) => entry.access === "deny"));
+  const total = t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) });
+  const read = header
+    .filter((it) => it.meaning !== "ignore")
+    .map((it) => `${it.name || it.column} → ${meaningText(it.meaning)}`);
+  return [
+    h(
+      "p",
+      {},
+      h("b", {}, total),
+      blocked > 0 && ` ${t("import.blocked", { count: blocked })}`,
+      withoutCar > 0 && ` ${t("import.without_car", { count: withoutCar })}`,
+      " ",
+      replace ? h("b", {}, t("import.replaces", { group })) : t("import.kept"),
+    ),
+    read.length > 0 && h("p.soft.small", {}, t("import.columns", { columns: read.join(", ") })),
+  ];
+}
+
+/** @param {ListPreview} preview */
+function resultView(preview) {
+  const warnings = remarksIn(preview).filter(({ code }) => !SHOWN.includes(code));
+  return [
+    warnings.length > 0 && banner("warn", remarks(warnings)),
+    leftOutView(preview.left_out.filter((row) => remarkOf(row).code !== "no_car")),
+    changesView(preview),
+  ];
 }
 
 /**

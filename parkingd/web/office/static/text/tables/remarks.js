@@ -25,6 +25,14 @@ export const REMARKS = {
     en: "A camera only counts cars, and does not open its barrier.",
     de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
   },
+  "remark.cars_in_other_column": {
+    en: "Nothing is removed, because {plate} is in a column that is not read as plates.",
+    de: "Es wird nichts entfernt, weil {plate} in einer Spalte steht, die nicht als Kennzeichen gelesen wird.",
+  },
+  "remark.cars_missing": {
+    en: "Nothing is removed, because {count} lines seem to have lost their cars. If they have none, delete the lines without a car.",
+    de: "Es wird nichts entfernt, weil in {count} Zeilen die Fahrzeuge zu fehlen scheinen. Stimmt die Datei, löschen Sie die Zeilen ohne Fahrzeug.",
+  },
   "remark.cells_split": {
     en: "Read as several cars of one holder: {cells}.",
     de: "Als mehrere Fahrzeuge eines Inhabers gelesen: {cells}.",
@@ -45,6 +53,10 @@ export const REMARKS = {
   "remark.counted_apart": {
     en: "A machine is unreachable. Set the count again when it is back.",
     de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
+  },
+  "remark.date_order_differs": {
+    en: "The date {cell} does not have the chosen order of day and month.",
+    de: "Das Datum {cell} hat nicht die gewählte Reihenfolge von Tag und Monat.",
   },
   "remark.denial_lifted": {
     en: "No longer blocked: {plates}.",
