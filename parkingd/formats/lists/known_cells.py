@@ -9,13 +9,24 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from itertools import permutations
 from typing import Final
 
 from parkingd.core.plates.normalization import TAG, is_resting, is_tag, normalise_plate, tag_key
 from parkingd.core.remarks import Coded
 from parkingd.formats.lists.access_words import denial_in
 from parkingd.formats.lists.column_names import names_of, plain
-from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
+from parkingd.formats.lists.moments import is_month
+from parkingd.formats.lists.plate_cells import (
+    BadPlate,
+    converted_reason,
+    looks_like_plate,
+    lost_value,
+    read_plate,
+    tidy,
+)
+from parkingd.formats.lists.shapes import shapes_of
+from parkingd.protocol.values.limits import PLATE_LENGTH_MAX
 
 WHOLE_LENGTH_MIN: Final = 5
 """The minimum length of a plate in a cell that has several. A shorter text beside another may be
@@ -31,6 +42,14 @@ _SEPARATOR: Final = re.compile(
     r"|\s(?:and|or|und|oder|et|ou)\s|(?<=.{6})\s(?:AND|OR)\s(?=.{6})"
 )
 """What people write between plates. A space or a dash may also stand within one."""
+_LONE_LETTER: Final = re.compile(r"(?<=\w) ([^\W\d_])\.? (?=\w)")
+_DATE: Final = re.compile(
+    r"(?:19|20)\d\d-[01]\d-[0-3]\d(?: [\d:]+)?|[0-3]?\d/[0-3]?\d/(?:19|20)\d\d"
+)
+_MONTH_AND_NUMBER: Final = re.compile(r"\d\d?(?:-|\. )([^\W\d]{3})|([^\W\d]{3})-\d\d")
+"""Matches what a spreadsheet makes of a plate such as MAR 12."""
+_GROUPED_NUMBER: Final = re.compile(r"\b\d{1,3}(?:,\d{3}| ?[,/] ?\d{5}\b)")
+"""Matches a number with thousands, or with a facility code before it, as printed on cards."""
 _WORD: Final = re.compile(r"[A-Z][a-z]{2}")
 _PIECE: Final = re.compile(r"[^\W_]+")
 _NOT_ONE_PLATE: Final = re.compile(r"[*?%]|\w\w[,;|]|\s(?:[/&+]|or|and)\s")
@@ -39,18 +58,20 @@ _PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*
 _PLATE_AND_WORD: Final = re.compile(r"(?=\S*\d)[A-Z\d]{6,} [A-Z]{3,}|[A-Z]{4,} [A-Z\d]{6,}")
 """Matches a plate with a word before or after it. The word may be a vanity plate, a make or a
 placeholder."""
+_NO_CAR: Final = names_of("no_car no_vehicle vacant kein keins kein_Auto")
 _PLACEHOLDERS: Final = names_of(
     "tbd tba tbc to_be_determined to_be_confirmed to_be_advised to_follow todo pending missing",
-    "new new_car new_plate no_car no_vehicle not_known not_yet temp temporary rental rental_car",
-    "hire_car various vacant xxx xxxx",
-    "folgt offen unbekannt kein keins kein_Auto neu Neuwagen Mietwagen diverse",
+    "new new_car new_plate not_known not_yet temp temporary rental rental_car",
+    "hire_car various xxx xxxx",
+    "folgt offen unbekannt neu Neuwagen Mietwagen diverse",
     "inconnu à_venir pendiente desconocido sconosciuto onbekend",
 )
 
 
 def plates_in(cell: str) -> list[str]:
     """The text of each plate in this cell, which may have line breaks. Raises ValueError."""
-    parts = _separated(cell)
+    _require_intact(cell)
+    parts = _separated(_without_conjunctions(cell))
     if len(parts) < 2:
         return _split_at_gaps(tidy(cell), cell)
     plates = [plate for part in parts for plate in _split_at_gaps(part, cell)]
@@ -64,16 +85,20 @@ def plates_in(cell: str) -> list[str]:
 
 def tags_in(cell: str) -> list[str]:
     """The key of each radio tag in this cell. Raises ValueError."""
+    _require_intact(cell)
+    shown = tidy(cell)[:80]
+    if _GROUPED_NUMBER.search(cell):
+        text = f"{shown!r} may be one tag or several: write each as its reader sends it"
+        raise ValueError(Coded(f"{text}, with ; between tags", "not_one_tag", cell=shown))
     keys = list(map(_tag_of, _separated(cell)))
     if not keys or None in keys:
-        shown = tidy(cell)[:80]
         raise ValueError(Coded(f"{shown!r} is not the number of a tag", "not_a_tag", cell=shown))
     return list(filter(None, keys))
 
 
 def looks_like_tag(cell: str) -> bool:
     """Whether this cell begins with the number of a tag."""
-    return any(map(_tag_of, _separated(cell)[:1]))
+    return not _DATE.fullmatch(cell) and any(map(_tag_of, _separated(cell)[:1]))
 
 
 def has_more_than_a_plate(text: str) -> bool:
@@ -84,14 +109,41 @@ def has_more_than_a_plate(text: str) -> bool:
 
 def stands_for_no_plate(text: str) -> bool:
     """Whether this text is a placeholder that people write for an unknown plate."""
-    return plain(text) in _PLACEHOLDERS
+    return plain(text) in _PLACEHOLDERS or says_no_car(text)
+
+
+def says_no_car(text: str) -> bool:
+    """Whether this placeholder says that there is no car, rather than an unknown one."""
+    return plain(text) in _NO_CAR
+
+
+def could_be_several(plate: str) -> bool:
+    """Whether a text that `plates_in` takes for one plate could also be divided into two."""
+    return bool(_divisions(plate))
 
 
 def not_one_plate(cell: str) -> ValueError:
     """The error for a cell that is not certainly one plate or several."""
     shown = tidy(cell)[:80]
     text = f"{shown!r} is not one plate: give each plate in full, in its own cell"
+    text += "; if it is one, write it without spaces or signs"
     return ValueError(Coded(text, "not_one_plate", cell=shown))
+
+
+def _require_intact(cell: str) -> None:
+    """Raises ValueError if a spreadsheet has destroyed the plate or the tag in this cell."""
+    if reason := lost_value(cell):
+        raise ValueError(reason)
+    named = _MONTH_AND_NUMBER.fullmatch(cell)
+    if _DATE.fullmatch(cell) or (named and cell.istitle() and is_month(named[1] or named[2])):
+        raise ValueError(converted_reason(cell))
+
+
+def _without_conjunctions(cell: str) -> str:
+    """Put a comma for each small letter that stands alone between plates in capitals. It means
+    "and" or "or" in many languages. A longer word may also mean "formerly" or "not"."""
+    text = _LONE_LETTER.sub(lambda it: "," if it[1].islower() else it[0], cell)
+    return text if text.isupper() else cell
 
 
 def _separated(cell: str) -> list[str]:
@@ -108,25 +160,53 @@ def _tag_of(text: str) -> str | None:
 
 def _split_at_gaps(text: str, cell: str) -> list[str]:
     """Split at spaces or dashes, if that can be done in only one way. Raises ValueError."""
-    letters, words = plain(text), text.split()
     if _PLATE_AND_WORD.fullmatch(text) and not text.startswith(TAG):
         raise not_one_plate(cell)
-    if len(letters) < 2 * WHOLE_LENGTH_MIN or is_tag(normalise_plate(text) or ""):
-        return [text]
-    pieces = _PIECE.findall(text)
-    if not 1 < len(pieces) <= PIECES_MAX or has_more_than_a_plate(text):
-        return [text]
-    ways = [it for it in _groupings(pieces) if len(it) > 1]
-    alike = [way for way in ways if len(set(map(_shape, way))) == 1]
+    ways = _divisions(text)
+    alike = list(filter(_are_alike, ways))
     if len(alike) == 1:
         return alike[0]
-    is_too_long = letters.isascii() and len(letters) > SINGLE_LENGTH_MAX and " " in text
-    if is_too_long and ways == [words]:
+    letters = plain(text)
+    if not alike and len(letters) <= SINGLE_LENGTH_MAX:
+        return [text]
+    has_latin_words = letters.isascii() and " " in text
+    if has_latin_words and ways == [text.split()]:
         return ways[0]
-    has_other_fault = isinstance(read_plate(text, "", "", None), BadPlate)
-    if ways or (is_too_long and not has_other_fault):
+    if ways or (has_latin_words and _may_hide_a_plate(text)):
         raise not_one_plate(cell)
     return [text]
+
+
+def _may_hide_a_plate(text: str) -> bool:
+    """Whether a long text would pass for one plate, although it may be something else. A word in
+    capitals with a short number cannot: neither is a plate by itself."""
+    if is_tag(normalise_plate(text) or "") or isinstance(read_plate(text, "", "", None), BadPlate):
+        return False
+    word, _, number = text.partition(" ")
+    is_series = word.isalpha() and word.isupper() and number.isdecimal()
+    return not (is_series and len(number) < WHOLE_LENGTH_MIN)
+
+
+def _divisions(text: str) -> list[list[str]]:
+    """Each way to divide this text at spaces or dashes into several whole plates."""
+    if not 2 * WHOLE_LENGTH_MIN < len(text) <= PIECES_MAX * PLATE_LENGTH_MAX:
+        return []
+    pieces = _PIECE.findall(text)
+    if (
+        len(pieces) > PIECES_MAX
+        or is_tag(normalise_plate(text) or "")
+        or has_more_than_a_plate(text)
+    ):
+        return []
+    return [it for it in _groupings(pieces) if len(it) > 1]
+
+
+def _are_alike(plates: list[str]) -> bool:
+    """Whether these plates have one shape, and none has taken in a word from between them."""
+    if len(set(map(_shape, plates))) > 1:
+        return False
+    pairs = permutations(shapes_of(plates), 2)
+    return not any(re.fullmatch(f"A+ {short}|{short} A+", long) for short, long in pairs)
 
 
 def _groupings(pieces: Sequence[str]) -> Iterator[list[str]]:

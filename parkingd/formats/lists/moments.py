@@ -260,6 +260,11 @@ def _date(text: str, order: str | None) -> tuple[tuple[int, int, int], int] | st
     return None
 
 
+def is_month(word: str) -> bool:
+    """Whether this word is the short name of a month."""
+    return word.lower() in _MONTHS
+
+
 def _full_year(digits: str) -> int:
     """The year for two digits. ``70`` is 1970, the zero of Unix time. Any other year is in this
     century, as in ``31.12.99``."""

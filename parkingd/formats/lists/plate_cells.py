@@ -12,8 +12,13 @@ from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.text_source import TextSource
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
-_ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
-"""Matches what remains of a plate such as 12E4567 after a spreadsheet has read it as a number."""
+_ROUNDED: Final = re.compile(r"\d(?:[.,]\d+)?E\+\d+|\d{16}\.0", re.IGNORECASE)
+"""Matches what remains of a plate such as 12E4567, or of a tag of over 15 digits, after a
+spreadsheet has read it as a number."""
+_ERROR: Final = re.compile(
+    r"#[¡¿]?[^\W\d][\w/ ]{1,20}[!?]|#\w/[^\W\d]|#NV|#{3,}|Err:\d{3}|=\w+\(.*"
+)
+"""Matches what a spreadsheet shows instead of a value. The names of errors are translated."""
 _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 """Matches a plate of digits that a program has written as a decimal number."""
 _USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
@@ -30,7 +35,6 @@ _OTHER_VALUES: Final = {
     "a telephone number": r"\+\d[\d ()/-]{7,}",
     "a link or a file name": r"\w+://.*|.+\.(?:jpe?g|png|mp4|csv|pdf)",
     "an amount": r"0[.,]\d+|[$€£] ?[\d.,]+|[\d.,]+ ?[$€£%]",
-    "a spreadsheet's error or formula": r"#(?:ref|value|div/0|num|name|null)[!?]|=\w+\(.*",
     "a list or an object": r"\{.*:.*\}|\[(?:.*[,:].*|[\d.]+)\]",
 }
 """Values of other columns whose letters and digits would pass for a plate."""
@@ -62,6 +66,34 @@ def is_usual(cell: str) -> bool:
     return len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell) is not None
 
 
+def is_error(cell: str) -> bool:
+    """Whether this cell has a spreadsheet's error or formula, so that its value is unknown."""
+    return _ERROR.fullmatch(cell) is not None and (cell[0] != "#" or cell == cell.upper())
+
+
+def error_reason(cell: str) -> str:
+    """Why a row with this error is left out."""
+    shown = cell[:RAW_LENGTH_MAX]
+    text = f"{shown!r} is a spreadsheet's error or formula: put the value in its place"
+    return Coded(text, "cell_error", cell=shown)
+
+
+def converted_reason(cell: str) -> str:
+    """Why a row is left out whose plate or tag has become this number or date."""
+    shown = cell[:RAW_LENGTH_MAX]
+    text = f"{shown!r} is a value that a spreadsheet has converted to a number or a date"
+    return Coded(
+        f"{text}: format the column as text, and enter it again", "cell_converted", cell=shown
+    )
+
+
+def lost_value(cell: str) -> str | None:
+    """The reason, if an error or a rounded number stands in the place of a plate or a tag."""
+    if is_error(cell):
+        return error_reason(cell)
+    return converted_reason(cell) if _ROUNDED.fullmatch(cell) else None
+
+
 def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> str | BadPlate:
     """The plate in this cell, with its region. ``others``: further cells of the row that must be
     decoded reliably; ``text``: the file, if it is a text file."""
@@ -82,8 +114,8 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
         return _no_plate(plate)
     if _CONTROL.search(plate):
         return BadPlate(f"{plate!r} contains control characters: type the plate again")
-    if "+" in plate and _ROUNDED.fullmatch(plate):
-        return BadPlate(f"{plate} is a plate that a spreadsheet has converted to a number")
+    if reason := lost_value(cell):
+        return BadPlate(reason)
     if not (is_ascii or text is None or text.is_known(plate + others + region)):
         return BadPlate(
             Coded(

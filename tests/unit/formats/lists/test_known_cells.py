@@ -9,6 +9,7 @@ import pytest
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.lists import known_list
+from parkingd.formats.lists.known_cells import plates_in, tags_in
 from parkingd.formats.lists.known_list import PlateRow
 from parkingd.formats.lists.known_plan import ImportPlan
 from tests.support.workbooks import workbook
@@ -43,8 +44,16 @@ def test_several_plates_in_a_cell_are_the_cars_of_one_holder(plates, between):
     "cell",
     [
         *("ABC123/4", "ABC123, ZOE", "123456/654321", "1234567 7654321", "AB1\nCD2", "ABC123 TBD"),
-        *("DL10C AB1234", "ABC123 MYCAR", "ABC123 / TBD", "TBD", "t.b.a.", "new car", "folgt"),
-        *("ABC123, Flat 12", "ABC123 Flat 12", "ABC123/Golf 7"),
+        *("ABC123 MYCAR", "ABC123 / TBD", "TBD", "t.b.a.", "new car", "folgt"),
+        *(
+            "ABC123, Flat 12",
+            "ABC123 Flat 12",
+            "ABC123/Golf 7",
+            "Residents 2027",
+            "TOYOTA ABC 1234",
+        ),
+        *("1234BCD Y 5678FGH", "1234BCD ex 5678FGH", "WA 12345 I KR 67890", "1234bcd y 5678fgh"),
+        pytest.param("A1" * 15_000 + " B", id="long"),
     ],
 )
 def test_a_doubtful_cell_is_reported(cell):
@@ -56,11 +65,42 @@ def test_a_doubtful_cell_is_reported(cell):
     [
         *("KA 12 AB 3456", "MH12 AB1234", "DL 10 CAB 1234", "AB-123-CD", "KA - PI 314", "12/AB/34"),
         *("品川500 さ1234", "59-X1 123.45", "A123BC 777", "131-D-123456", "RFID 84B8C801 AB12CD"),
-        "OR 02 AB 1234",
+        *("OR 02 AB 1234", "DL 10C AB 1234", "DL-12C-A-5678", "DL10C AB1234", "PUTRAJAYA 1234"),
+        *("A123BC 77 RUS", "MAR-12", "Abc-12", "b m 1234", "12345 a 6"),
     ],
 )
 def test_a_long_plate_stays_one(cell):
     assert keys(with_cell(cell)) == [normalise_plate(cell)]
+
+
+@pytest.mark.parametrize("word", ["y", "i", "и", "u."])
+@pytest.mark.parametrize("plates", [("1234BCD", "5678FGH"), ("WA 12345", "KR 6789A", "AB123CD")])
+def test_a_small_letter_between_plates_belongs_to_neither(plates, word):
+    assert keys(with_cell(f" {word} ".join(plates))) == list(map(normalise_plate, plates))
+
+
+@pytest.mark.parametrize("cars_in", [plates_in, tags_in])
+@pytest.mark.parametrize(
+    "cell",
+    [
+        *("1.23E+23", "1,23457E+11", "1E+23", "1.2e+16", "1234567890123450.0", "12-Dec", "Feb-27"),
+        *("2027-03-12", "3/12/2027", "#N/A", "#BEZUG!", "#NAME?", "#¡VALOR!", "Err:502", "#####"),
+    ],
+)
+def test_a_value_that_a_spreadsheet_has_destroyed_is_reported(cars_in, cell):
+    with pytest.raises(ValueError, match="spreadsheet"):
+        cars_in(cell)
+
+
+@pytest.mark.parametrize("cell", ["077,30211", "077, 30211", "77/30211", "12,345,678"])
+def test_a_number_in_groups_is_not_taken_for_several_tags(cell):
+    with pytest.raises(ValueError, match="one tag or several"):
+        tags_in(cell)
+
+
+@pytest.mark.parametrize("cell", ["077; 30211", "101, 102", "1539001,1539002"])
+def test_two_numbers_are_two_tags(cell):
+    assert len(tags_in(cell)) == 2
 
 
 def test_a_spreadsheet_and_json_keep_their_line_breaks():

@@ -204,7 +204,7 @@ def test_a_holder_is_guessed_only_on_request(
     [
         ("?,,,", "'?' is not a valid plate"),
         (",season,,", "the plate is missing"),
-        ("1.2E+05,,,", "1.2E+05 is a plate that a spreadsheet has converted to a number"),
+        ("1.2E+05,,,", "'1.2E+05' is a value that a spreadsheet has converted"),
         ("A1,season,soon,", "the time 'soon' is not a time"),
         ("QZ1 / QZ2,,,", "'QZ1 / QZ2' is not one plate"),
         ("QZ1 blocked,,,", "'QZ1 blocked' is not one plate"),
