@@ -1,7 +1,7 @@
 """Spreadsheets as Excel and LibreOffice save them, read by python-calamine.
 
-The first sheet that names its columns is read. A child process with resource limits
-(`sheet_reader`) converts the file to a temporary one, from which the rows are streamed.
+The first visible sheet that names its columns is read. A child process with resource limits
+(`sheets.reader`) converts the file to a temporary one, from which the rows are streamed.
 """
 
 from __future__ import annotations
@@ -14,18 +14,38 @@ import sys
 import tempfile
 import weakref
 from collections.abc import Iterator
-from itertools import groupby, islice, takewhile
+from itertools import compress, count, groupby, islice, pairwise, takewhile
 from operator import itemgetter
 from pathlib import Path
 from typing import IO, Final
 
+from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.formats.lists.choices import Choices
 from parkingd.formats.lists.column_names import header_rank
-from parkingd.formats.lists.records import Block, Record, Records, block_of, in_blocks, joined_lines
+from parkingd.formats.lists.merged_columns import MergedColumns, joined_names, spread, subdivides
+from parkingd.formats.lists.records import (
+    Block,
+    Record,
+    Records,
+    block_of,
+    in_blocks,
+    joined_lines,
+    shortened,
+)
 from parkingd.formats.lists.separated import TITLE_LINES_MAX
+from parkingd.formats.lists.sheets.rows import (
+    HIDDEN,
+    HIDDEN_SHEET,
+    STRUCK,
+    UNCALCULATED,
+    UNSEEN_FORMATS,
+    SheetRow,
+)
 
-_READER: Final = Path(__file__).with_name("sheet_reader.py")
+_READER: Final = "parkingd.formats.lists.sheets.reader"
+_IMPORT_ROOT: Final = Path(__file__).parents[3]
+"""The child starts here, so that it imports this copy of the package, and no file of the user."""
 _MEMORY_BYTES: Final = 140_000_000
 _CPU_S: Final = 8
 _FILE_BYTES: Final = 4_000_000
@@ -34,9 +54,16 @@ table needs about 25 bytes of memory for each byte of its file."""
 _OVER_LIMIT: Final = re.compile("MemoryError|PanicException|File too large")
 """The exceptions with which the child ends at a limit. At the others, a signal ends it."""
 _REMEDY: Final = "copy only the table into a new file, or save it as CSV"
-
-_Row = tuple[str, int, list[str]]
-"""The sheet, the number of the row, and its cells."""
+_WARNINGS: Final = {
+    HIDDEN: "hidden rows are read like the others: {lines}; delete those that do not apply",
+    STRUCK: "struck-through text is read like other text, in rows {lines}; delete what does not"
+    " apply",
+    UNCALCULATED: "the file lacks the results of formulas, in rows {lines}; recalculate and save"
+    " it in a spreadsheet program",
+    HIDDEN_SHEET: "the sheet that is read is hidden",
+    UNSEEN_FORMATS: "leading zeros, errors and hidden rows cannot be seen in this file;"
+    " save it as .xlsx or CSV",
+}
 
 
 class Workbook(Records):
@@ -45,6 +72,7 @@ class Workbook(Records):
     def __init__(self, source: IO[bytes], choices: Choices, line_break: str = " ") -> None:
         """Convert the file, and choose its sheet. Raises UsageError."""
         self._line_break = line_break
+        self._choices = choices
         self._lines = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
         weakref.finalize(self, self._lines.close)
         _convert(source, self._lines)
@@ -58,32 +86,68 @@ class Workbook(Records):
         self.form = f"a spreadsheet, sheet {self._sheet!r}"
         if len(headers) > 1:
             self.form += f" of {len(headers)}"
+        self._top = self.header
+        """The first row of the header, which may have two."""
+        self.warnings: list[str] = []
+        """Where the rows may differ from what a person sees."""
+        self._survey()
 
     def titles(self) -> list[str]:
         """The name of the sheet, and the rows above its header."""
-        rows = (row for row in self._rows() if row[0] == self._sheet)
-        above = takewhile(lambda row: row[1] < self.header, rows)
-        return [self._sheet, *(" ".join(cells) for _, _, cells in above)]
-
-    def _rows(self) -> Iterator[_Row]:
-        self._lines.seek(0)
-        for sheet, number, cells in map(json.loads, self._lines):
-            yield sheet, number, [joined_lines(it, self._line_break) for it in cells]
+        above = takewhile(lambda row: row.number < self._top, self._sheet_rows())
+        return [self._sheet, *(" ".join(self._tidied(row.cells)) for row in above)]
 
     def blocks(self) -> Iterator[Block]:
         """The rows of the sheet below its header."""
+        merged = MergedColumns(self._names or (), self._choices)
         records = (
-            Record(number, self._names, cells)
-            for sheet, number, cells in self._rows()
-            if sheet == self._sheet and number > self.header
+            Record(row.number, self._names, self._tidied(merged.cells(row)))
+            for row in self._sheet_rows()
+            if row.number > self.header
         )
         return map(block_of, in_blocks(records))
 
+    def _rows(self) -> Iterator[SheetRow]:
+        self._lines.seek(0)
+        return map(SheetRow._make, map(json.loads, self._lines))
 
-def _header(rows: Iterator[_Row], choices: Choices) -> tuple[int, tuple[str, ...] | None]:
+    def _sheet_rows(self) -> Iterator[SheetRow]:
+        return (row for row in self._rows() if row.sheet == self._sheet)
+
+    def _tidied(self, cells: list[str]) -> list[str]:
+        return [joined_lines(it, self._line_break) for it in cells]
+
+    def _survey(self) -> None:
+        """Collect the warnings, and complete the names of a header that has merged cells."""
+        marked: dict[str, list[int]] = {}
+        filled: set[int] = set()
+        for row in self._sheet_rows():
+            if row.number > self.header:
+                filled.update(compress(count(), row.cells))
+                for code in row.marks:
+                    marked.setdefault(code, []).append(row.number)
+        for code, numbers in marked.items():
+            values = {"lines": shortened(numbers)} if "{lines}" in _WARNINGS[code] else {}
+            self.warnings.append(Coded(_WARNINGS[code].format_map(values), code, **values))
+        if self._names:
+            self._complete_header(filled)
+
+    def _complete_header(self, filled: set[int]) -> None:
+        """``filled``: the columns that have values."""
+        rows = list(islice(self._sheet_rows(), TITLE_LINES_MAX + 1))
+        names = next(spread(row, filled) for row in rows if row.number == self.header)
+        for upper, lower in pairwise(rows):
+            if self.header in (upper.number, lower.number) and subdivides(upper, lower):
+                names = joined_names(spread(upper, filled), spread(lower, filled))
+                self._top, self.header = upper.number, lower.number
+                break
+        self._names = tuple(self._tidied(names))
+
+
+def _header(rows: Iterator[SheetRow], choices: Choices) -> tuple[int, tuple[str, ...] | None]:
     """The number and the cells of the row that names most columns; (0, None) if none does."""
     known, header, names = 0, 0, None
-    for _, number, cells in islice(rows, TITLE_LINES_MAX):
+    for _, number, cells, *_ in islice(rows, TITLE_LINES_MAX):
         if (rank := header_rank(cells, choices)) > known:
             known, header, names = rank, number, tuple(cells)
     return header, names
@@ -95,7 +159,8 @@ def _convert(source: IO[bytes], lines: IO[bytes]) -> None:
     memory_bytes, cpu_s = round(_MEMORY_BYTES * scale), round(_CPU_S * scale)
     source.seek(0)
     child = subprocess.run(
-        [sys.executable, "-P", _READER, str(memory_bytes), str(cpu_s)],
+        [sys.executable, "-m", _READER, str(memory_bytes), str(cpu_s)],
+        cwd=_IMPORT_ROOT,
         input=source.read(),
         stdout=lines,
         stderr=subprocess.PIPE,
