@@ -178,12 +178,12 @@ def _split_at_gaps(text: str, cell: str) -> list[str]:
 
 
 def _may_hide_a_plate(text: str) -> bool:
-    """Whether a long text would pass for one plate, although it may be something else. A word in
-    capitals with a short number cannot: neither is a plate by itself."""
+    """Whether a long text would pass for one plate, although it may be something else. A word with
+    a short number cannot be two plates, but with a capital initial it may be a heading."""
     if is_tag(normalise_plate(text) or "") or isinstance(read_plate(text, "", "", None), BadPlate):
         return False
     word, _, number = text.partition(" ")
-    is_series = word.isalpha() and word.isupper() and number.isdecimal()
+    is_series = word.isalpha() and not word.istitle() and number.isdecimal()
     return not (is_series and len(number) < WHOLE_LENGTH_MIN)
 
 

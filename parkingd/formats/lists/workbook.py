@@ -47,10 +47,10 @@ _READER: Final = "parkingd.formats.lists.sheets.reader"
 _IMPORT_ROOT: Final = Path(__file__).parents[3]
 """The child starts here, so that it imports this copy of the package, and no file of the user."""
 _MEMORY_BYTES: Final = 140_000_000
-_CPU_S: Final = 8
+_CPU_S: Final = 30
 _FILE_BYTES: Final = 4_000_000
 """The child's limits hold for a file of up to this size, and grow in proportion above it. A real
-table needs about 25 bytes of memory for each byte of its file."""
+table needs about 30 bytes of memory for each byte of its file."""
 _OVER_LIMIT: Final = re.compile("MemoryError|PanicException|File too large")
 """The exceptions with which the child ends at a limit. At the others, a signal ends it."""
 _REMEDY: Final = "copy only the table into a new file, or save it as CSV"

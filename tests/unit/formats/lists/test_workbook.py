@@ -196,7 +196,7 @@ def test_a_stray_cell_whose_grid_fits_is_read(column: str, row: int) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(("column", "row"), [("Z", 1_048_576), ("XFD", 2_000)])
 def test_a_stray_cell_whose_grid_is_too_large_is_refused(column: str, row: int) -> None:
-    with pytest.raises(UsageError, match="within 140 MB and 8 s: it has a stray cell"):
+    with pytest.raises(UsageError, match="within 140 MB and 30 s: it has a stray cell"):
         Workbook(_stray(column, row), NO_CHOICES)
 
 
