@@ -179,9 +179,28 @@ class KeptList:
                 self._merged.append((0, 0, 0, width - 1))
         top = len(self._rows)
         self._rows.append([it.name for it in self.columns])
-        if can_merge and self._has("tall header", 0.1):
+        if can_merge and self._layout == "car columns" and self._has("wide name", 0.4):
+            self._merge_names_of_plates(top)
+        elif can_merge and self._has("tall header", 0.1):
             self._rows.append([""] * width)
             self._merged += [(top, x, top + 1, x) for x in range(width)]
+        if can_merge and width > 1 and self._has("heading", 0.1):
+            self._merged.append((len(self._rows), 0, len(self._rows), width - 1))
+            self._rows.append(["Floor 2", *[""] * (width - 1)])
+
+    def _merge_names_of_plates(self, top):
+        """One name stands above both columns, perhaps with their numbers in a second row."""
+        left, right = (x for x, it in enumerate(self.columns) if it.meaning == "plate")
+        name, width = self.columns[left].name.strip("1#. "), len(self.columns)
+        self._rows[top][left : right + 1] = name, ""
+        self._merged.append((top, left, top, right))
+        numbers = {left: "", right: ""}
+        if width > 2 and self._has("two header rows", 0.5):
+            numbers = {left: 1, right: 2}
+            self._rows.append([numbers.get(x, "") for x in range(width)])
+            self._merged += [(top, x, top + 1, x) for x in range(width) if x not in numbers]
+        for x, number in numbers.items():
+            self.columns[x].name = f"{name} {number}".strip()
 
     def _write_households(self):
         has_rows = self._layout == "car rows"
