@@ -261,7 +261,7 @@ class CarList:
 
     def warnings(self) -> list[str]:
         """Warnings about the rows that `rows` has returned."""
-        return [
+        return list(self._records.warnings) + [
             f"{text}: {', '.join(shown)}"
             + (f" and {count - len(shown)} more" if count > len(shown) else "")
             for text, (count, shown) in self._warnings.items()

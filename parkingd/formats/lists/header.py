@@ -32,9 +32,6 @@ class Header(NamedTuple):
 
     line: int
     names: tuple[str, ...]
-    rank: tuple[bool, bool, bool]
-    """Whether it names the plates, has cars below it, and has a known name. It serves to choose
-    among sheets."""
 
 
 class _Kind(Enum):
@@ -63,10 +60,12 @@ def find_header(rows: Iterable[tuple[int, Sequence[str]]]) -> Header | None:
     candidates = list(_candidates(table))
     naming_plates = [it for it in candidates if it.names_plates and it.width > 1]
     best = max(naming_plates or candidates, key=_Row.score, default=None)
-    if best is None:
-        return None
-    rank = best.names_plates, bool(best.above_cars), best.known_count > 0
-    return Header(best.line, tuple(best.names), rank)
+    return None if best is None else Header(best.line, tuple(best.names))
+
+
+def has_car(cells: Sequence[str]) -> bool:
+    """Whether a cell of this row looks like a plate or a tag."""
+    return any(_kind(it) in _CARS for it in cells)
 
 
 def is_title(cells: Sequence[str]) -> bool:
@@ -175,7 +174,7 @@ class _Row:
             return fits and bool(self.above_cars or has_vanity)
         if self.above_cars or self.known_count > 1:
             return True
-        has_cars = any(_kind(cell) in _CARS for cells in self._below for cell in cells)
+        has_cars = any(map(has_car, self._below))
         return not has_cars and all(it.kind is _Kind.TEXT or it.is_known for it in self._cells)
 
 

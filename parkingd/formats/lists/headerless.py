@@ -36,7 +36,7 @@ def with_first_car(records: Records, is_gate: Callable[[str], object]) -> Record
 
 class _WithoutHeader(Records):
     def __init__(self, records: Records) -> None:
-        self._records, self.form = records, records.form
+        self._records, self.form, self.warnings = records, records.form, records.warnings
 
     def blocks(self) -> Iterator[Block]:
         yield [Table.of(None, [self._records.header], [self._records.names or ()])]

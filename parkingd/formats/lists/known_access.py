@@ -13,6 +13,7 @@ from parkingd.formats.lists.access_words import NO, YES, Access, access_of, code
 from parkingd.formats.lists.choices import JOINED, Choices, folded
 from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.known_names import field_of, split_name, suggested_field
+from parkingd.formats.lists.plate_cells import is_error
 from parkingd.formats.lists.table_column import Column, is_blank
 
 ACCESS_FIELDS: Final = ("access", "blocked")
@@ -57,8 +58,9 @@ def detect_access(column: Column, field: str | None, *, is_chosen: bool) -> Colu
         or (denial_in(name, is_about_access=True) and not is_colour and words)
         or (has_only_codes and (is_group or not (name or is_text)))
     )
+    values = [it for it in column.words if not is_error(it)]
     has_only_access_words = not (is_colour or is_text) and all(
-        access_of(word, is_about_access=True) is not Access.UNCLEAR for word in column.words
+        access_of(word, is_about_access=True) is not Access.UNCLEAR for word in values
     )
     ticks_allowed = field == "access" and not field_of(name) and not codes and column.has_yes_or_no
     ticks_allowed = ticks_allowed and words.isdisjoint(NO)
@@ -76,6 +78,8 @@ def detect_access(column: Column, field: str | None, *, is_chosen: bool) -> Colu
             return Access.NOTHING
         if meaning is not Access.UNCLEAR or is_decisive:
             return meaning
+        if is_error(word) and has_only_access_words and values:
+            return Access.UNCLEAR
         if not denial_in(word, is_about_access=has_only_access_words):
             return Access.NOTHING
         return Access.DOUBTFUL if is_text else Access.UNCLEAR

@@ -22,6 +22,7 @@ from parkingd.formats.lists.known_names import (
     suggested_field,
 )
 from parkingd.formats.lists.moments import is_clock, joined
+from parkingd.formats.lists.plate_cells import is_error
 from parkingd.formats.lists.records import Record
 from parkingd.formats.lists.table_column import Column, is_blank
 
@@ -114,6 +115,12 @@ class Layout:
             elif field in ("from", "until") and not is_blank(cell):
                 texts[field] = _date_and_time(texts[field], cell)
         return texts
+
+    def error_in(self, record: Record) -> str | None:
+        """A spreadsheet's error in a cell that decides where or when the cars of this row may park."""
+        fields = () if self.is_export else (*LIMITS, "region", "zone", "group", "permit")
+        cells = (column.cell(record) for column, it in self.fields.items() if it in fields)
+        return next(filter(is_error, cells), None)
 
     def _take(self, field: str, columns: Sequence[Column]) -> None:
         self.fields |= dict.fromkeys(columns, field)

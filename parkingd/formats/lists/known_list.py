@@ -48,9 +48,11 @@ from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.header import is_title
 from parkingd.formats.lists.json_objects import ObjectArray
 from parkingd.formats.lists.known_cells import (
+    could_be_several,
     has_more_than_a_plate,
     not_one_plate,
     plates_in,
+    says_no_car,
     stands_for_no_plate,
     tags_in,
 )
@@ -59,7 +61,14 @@ from parkingd.formats.lists.known_names import is_known_name
 from parkingd.formats.lists.known_questions import advice, doubts, guesses, questions
 from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records
-from parkingd.formats.lists.plate_cells import BadPlate, looks_like_plate, read_plate, tidy
+from parkingd.formats.lists.plate_cells import (
+    BadPlate,
+    error_reason,
+    is_error,
+    looks_like_plate,
+    read_plate,
+    tidy,
+)
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
 from parkingd.formats.lists.separated import SeparatedText
 from parkingd.formats.lists.table_column import Column, columns_of, is_blank
@@ -167,6 +176,7 @@ class KnownList:
         self._broken: dict[tuple[int, str], str] = {}
         """(line, tidy cell) -> the cell with its line breaks."""
         self._split_cells: list[str] = []
+        self._unsplit_cells: list[str] = []
         self._without_digits: list[str] = []
         self._keys: set[str | None] = set()
         tables = self._tables()
@@ -185,12 +195,10 @@ class KnownList:
         if options.is_denied:
             self._deny_all()
 
-    def unread_cells(self) -> Iterator[str]:
-        """The words of the columns that are not read as cars."""
+    def unread_columns(self) -> Iterator[Column]:
+        """The columns that are not read as cars, unless the user has chosen that."""
         for _, layout in self._layouts:
-            for column in layout.columns:
-                if column not in layout.cars:
-                    yield from column.words
+            yield from (it for it in layout.columns if it not in (*layout.cars, *layout.chosen))
 
     def _read_all(self) -> None:
         for _, layout in self._layouts:
@@ -375,7 +383,7 @@ class KnownList:
 
     def _add_cars(self, record: Record, layout: Layout, is_denied: bool | None) -> bool:
         """Add a row for each plate and tag of this record. Returns whether it has any."""
-        filled = [it for it in layout.cars if not is_blank(it.cell(record))]
+        filled = [it for it in layout.cars if not _has_no_car(it.cell(record), layout)]
         if not filled:
             self._add_without_car(record, layout)
         for column in [it for it in filled if plain(it.cell(record))] or filled:
@@ -396,6 +404,8 @@ class KnownList:
     def _row(
         self, record: Record, layout: Layout, column: Column, cell: str, is_denied: bool | None
     ) -> PlateRow | BadRow:
+        if error := layout.error_in(record):
+            return BadRow(record.line, error_reason(error))
         texts = dict.fromkeys(KNOWN_PLATES.fields, "") | layout.texts(record, column)
         holder = "".join(filter(str.isprintable, texts["holder"])).strip()
         group, reason = texts["group"], texts["reason"]
@@ -425,6 +435,8 @@ class KnownList:
         self._keys.add(normalise_plate(plate))
         if not (layout.is_export or _DIGIT.search(plate)):
             self._without_digits.append(plate)
+        if not layout.is_export and could_be_several(cell):
+            self._unsplit_cells.append(cell)
         flags = self._options.defaults
         terms = Terms(
             flags.terms.from_ms if is_empty(texts["from"]) else from_ms,
@@ -537,6 +549,10 @@ class KnownList:
         if cells := shortened(self._split_cells):
             text = f"read as several cars of one holder: {cells}"
             self.warnings.append(Coded(text, "cells_split", cells=cells))
+        if cells := shortened(self._unsplit_cells):
+            text = f"read as one plate each: {cells}"
+            self.warnings.append(Coded(text, "cells_not_split", cells=cells))
+        self.warnings += self._records.warnings
         if 0 < 2 * len(self._without_digits) <= len(self._keys):
             cells = shortened(self._without_digits)
             text = f"read as plates, although they have no digit: {cells}"
@@ -570,8 +586,14 @@ def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
     first, *others = list(filter(None, cells)) or [""]
     is_sum = is_total(first) and all(map(str.isdecimal, others)) and not looks_like_plate(first)
     is_heading = not others and denial_in(first) and not _DIGIT.search(first)
-    is_comment = first.startswith("#") and not any(map(looks_like_plate, others))
+    is_comment = (
+        first.startswith("#") and not is_error(first) and not any(map(looks_like_plate, others))
+    )
     return bool(is_comment or is_heading or is_sum or (names and list(map(tidy, names)) == cells))
+
+
+def _has_no_car(cell: str, layout: Layout) -> bool:
+    return is_blank(cell) or (says_no_car(cell) and not layout.is_export)
 
 
 def _too_long(limit: str) -> UsageError:

@@ -141,8 +141,6 @@ class ImportPlan:
             )
             raise UsageError(reason, "nothing was removed; check the file and the group")
         elif loss := missing_cars(self._file, self._holders()):
-            if not self._file.without_car:
-                raise UsageError(loss, "name that column with --column plate=COLUMN")
             self.warnings.append(loss)
             self.left_out = [
                 BadRow(it.line, PLATE_MISSING) if it.reason == NO_CAR else it

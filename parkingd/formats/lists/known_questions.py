@@ -46,8 +46,8 @@ _PROPOSED_COLUMNS_MAX: Final = 8
 def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
     """What must be answered before the table is read."""
     yield from _about_cars(layout)
-    for field in LIMITS:
-        yield from _about_rivals(layout, field)
+    for limit in LIMITS:
+        yield from _about_rivals(layout, limit)
     yield from _about_shared_codes(layout)
     for column in layout.unused:
         field = suggested_field(column.name)
@@ -70,7 +70,7 @@ def doubts(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
         if column.has_yes_or_no:
             yield _about_yes_or_no(column)
         elif column.has_dates:
-            may_start = name_of(column.name) is Name.ENTRY_TIME or _latest_ms(column) > now_ms
+            may_start = name_of(column.name) is Name.ENTRY_TIME or max(column.latest_ms) > now_ms
             if not layout.having("until") or (may_start and not layout.having("from")):
                 yield _about_dates(layout, column)
         elif word := _status_word(column):
@@ -101,17 +101,27 @@ def advice(layout: Layout) -> Iterator[str]:
     if holder and not layout.having("holder"):
         flags = " ".join(column_flag("holder", it) for it in holder)
         yield f"the header {holder[-1]!r} suggests a name: to keep it, add {flags}"
-    for it in spare.values():
-        as_tags, as_plates = (_adding(layout, field, it) for field in ("tag", "plate"))
+    numbers = []
+    for name, it in spare.items():
         if it.has_tags:
-            yield f"{it.label!r} seems to have radio tags: to list them, add {as_tags}"
+            flags = _adding(layout, "tag", name)
+            yield f"{name!r} seems to have radio tags: to list them, add {flags}"
         elif it.has_numbers:
-            yield f"if {it.label!r} has plates, add {as_plates}, or for radio tags {as_tags}"
+            numbers.append(name)
         elif it.has_plates:
-            yield f"the cells of {it.label!r} look like plates: to list them, add {as_plates}"
+            flags = _adding(layout, "plate", name)
+            yield f"the cells of {name!r} look like plates: to list them, add {flags}"
+    if numbers:
+        name = numbers[0] if len(numbers) == 1 else "COLUMN"
+        yield (
+            f"if {' or '.join(map(repr, numbers))} has radio tags, add {_adding(layout, 'tag', name)},"
+            f" or for plates {_adding(layout, 'plate', name)}"
+        )
+    if not layout.access and any(not it.name for it in spare.values()):
+        yield f"if a column says which cars are blocked, add {column_flag('access', 'COLUMN')}"
 
 
-def _adding(layout: Layout, field: str, column: Column) -> str:
+def _adding(layout: Layout, field: str, column: str) -> str:
     """The flags that read one more column of cars. A flag replaces the detected columns, so they
     name those too."""
     keeps_plates = field == "tag" and all(is_known_name(it.name) for it in layout.plates)
@@ -119,7 +129,7 @@ def _adding(layout: Layout, field: str, column: Column) -> str:
     flags = [
         column_flag(layout.fields[it], it.reference) for it in named if it not in layout.chosen
     ]
-    return " ".join((*flags, column_flag(field, column.reference)))
+    return " ".join((*flags, column_flag(field, column)))
 
 
 def _about_cars(layout: Layout) -> Iterator[UnclearList]:
@@ -225,21 +235,22 @@ def _open(layout: Layout, *fields: str) -> list[str]:
 
 def _has_likely_limits(layout: Layout, column: Column, now_ms: int) -> bool:
     """Whether the dates of this unused column are too likely to be limits for a mere warning."""
-    if not column.times_ms:
+    if not _latest_ms(column):
         return False
     ends, latest_ms, name = layout.having("until"), _latest_ms(column), name_of(column.name)
     may_start = latest_ms > now_ms and not layout.having("from")
     if may_start and name is Name.ENTRY_TIME:
         return True
     if not ends:
-        return latest_ms > now_ms + _DAY_MS or not column.name or name is Name.EXIT_TIME
+        return column.latest_ms[0] > now_ms + _DAY_MS or not column.name or name is Name.EXIT_TIME
     # An answer about the ends does not settle this column.
     is_answer = field_of(ends[0].name) != "until"
     return may_start and is_answer and latest_ms <= max(map(_latest_ms, ends))
 
 
 def _latest_ms(column: Column) -> int:
-    return max(column.times_ms, default=0)
+    """The date that the column reaches in any order of day and month."""
+    return min(column.latest_ms)
 
 
 def _status_word(column: Column) -> str | None:

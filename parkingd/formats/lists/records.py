@@ -87,6 +87,8 @@ class Records(ABC):
     """The line of the header; 0 if there is none."""
     names: tuple[str, ...] | None = None
     """The cells of the header."""
+    warnings: Sequence[str] = ()
+    """Where the rows may differ from what a person sees."""
 
     @abstractmethod
     def blocks(self) -> Iterator[Block]:

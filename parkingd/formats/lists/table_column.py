@@ -9,13 +9,13 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from parkingd.formats.lists.access_words import NO, YES
-from parkingd.formats.lists.choices import DAY_FIRST, references
+from parkingd.formats.lists.choices import DATE_ORDERS, DAY_FIRST, references
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.known_cells import is_whole_plate, looks_like_tag, plates_in
 from parkingd.formats.lists.known_names import names_tags
 from parkingd.formats.lists.moments import is_clock, wall_ms
-from parkingd.formats.lists.plate_cells import looks_like_plate, tidy
+from parkingd.formats.lists.plate_cells import is_error, looks_like_plate, tidy
 from parkingd.formats.lists.records import Record
 
 BLANKS: Final = ("", "-", "--", "\N{EN DASH}", "\N{EM DASH}")
@@ -99,17 +99,21 @@ class Column:
         return bool(words) and not is_count and 2 * len(others) <= len(words)
 
     @cached_property
-    def times_ms(self) -> list[int]:
-        """The dates among its words. A plain number is not taken for one."""
-        times = (wall_ms(word, DAY_FIRST) for word in self.words if not word.isdecimal())
-        return [it for it in times if isinstance(it, int)]
+    def latest_ms(self) -> tuple[int, int]:
+        """Its latest date if days come first, and if months do; 0 if it has none."""
+        dates = list(filter(_may_be_date, self.words))
+        one, other = (
+            max((ms for it in dates if isinstance(ms := wall_ms(it, order), int)), default=0)
+            for order in DATE_ORDERS
+        )
+        return one, other
 
-    @property
+    @cached_property
     def has_dates(self) -> bool:
         """Whether its words are dates."""
         return self._mostly(
             lambda it: (
-                (not it.isdecimal() or (len(it) == 8 and it.startswith("20")))
+                (_may_be_date(it) or (len(it) == 8 and it.startswith("20")))
                 and isinstance(wall_ms(it, DAY_FIRST), int)
             )
         )
@@ -121,7 +125,8 @@ class Column:
 
     def _mostly(self, test: Callable[[str], bool]) -> bool:
         """Whether at least half of its first words pass the test."""
-        words = list(islice((it for it in self.words if not is_empty(it)), _SAMPLE_WORDS_MAX))
+        filled = (it for it in self.words if not (is_empty(it) or is_error(it)))
+        words = list(islice(filled, _SAMPLE_WORDS_MAX))
         return bool(words) and 2 * sum(map(test, words)) >= len(words)
 
 
@@ -138,7 +143,11 @@ def columns_of(header: Sequence[str], records: Sequence[Record]) -> list[Column]
 def is_blank(cell: str) -> bool:
     """Whether a cell says that it has no value. A tick, a question mark or a spreadsheet's error
     does not."""
-    return cell in BLANKS or (is_empty(cell) and bool(plain(cell)) and not cell.startswith("#"))
+    return cell in BLANKS or (is_empty(cell) and bool(plain(cell)) and not is_error(cell))
+
+
+def _may_be_date(cell: str) -> bool:
+    return not cell.isdecimal() and sum(map(str.isdecimal, cell)) > 3
 
 
 def _has_whole_plates(cell: str) -> bool:

@@ -55,11 +55,11 @@ def list_preview(
     body |= {"offered": {}, "car_columns": {}, "removals": [], "changes": [], "unchanged": 0}
     try:
         known = KnownList(io.BytesIO(content), options, now_ms)
+        plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
     except UnclearList as unclear:
         body |= {"question": _question(unclear), "doubts": [], "without_car": 0}
         body["header"] = [it._asdict() for it in unclear.header]
     else:
-        plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
         body = plan.summary(iter) | {
             "items": (
                 {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after

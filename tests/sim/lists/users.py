@@ -159,7 +159,7 @@ class OfficeUser(User):
             return [
                 [Flag("column", f"{field}={it}") for it, field in (cars | {name: use}).items()]
                 for name, meaning in meanings.items()
-                for use in ("plate", "tag")
+                for use in ("plate", "tag", "access")
                 if use != meaning
             ]
         cars = [Flag("column", f"{use}={name}") for name, use in preview["car_columns"].items()]

@@ -33,6 +33,18 @@ export const REMARKS = {
     en: "Nothing is removed, because {count} lines seem to have lost their cars. If they have none, delete the lines without a car.",
     de: "Es wird nichts entfernt, weil in {count} Zeilen die Fahrzeuge zu fehlen scheinen. Stimmt die Datei, löschen Sie die Zeilen ohne Fahrzeug.",
   },
+  "remark.cell_converted": {
+    en: "{cell}: the spreadsheet has turned this into a number or a date. Format the column as text, and enter it again.",
+    de: "{cell}: von der Tabelle in eine Zahl oder ein Datum umgewandelt. Formatieren Sie die Spalte als Text und geben Sie den Wert neu ein.",
+  },
+  "remark.cell_error": {
+    en: "{cell}: an error or a formula instead of a value.",
+    de: "{cell}: ein Fehler oder eine Formel statt eines Werts.",
+  },
+  "remark.cells_not_split": {
+    en: "Read as one plate each: {cells}.",
+    de: "Jeweils als ein Kennzeichen gelesen: {cells}.",
+  },
   "remark.cells_split": {
     en: "Read as several cars of one holder: {cells}.",
     de: "Als mehrere Fahrzeuge eines Inhabers gelesen: {cells}.",
@@ -99,6 +111,14 @@ export const REMARKS = {
   "remark.foreign_origin": {
     en: "A proxy has changed the request. It must use HTTPS and pass on all headers.",
     de: "Ein Proxy hat die Anfrage verändert. Er muss HTTPS nutzen und alle Header weitergeben.",
+  },
+  "remark.formats_unseen": {
+    en: "Leading zeros, errors and hidden rows cannot be seen in this file. Save it as .xlsx or CSV.",
+    de: "Führende Nullen, Fehler und ausgeblendete Zeilen sind in dieser Datei nicht erkennbar. Speichern Sie sie als .xlsx oder CSV.",
+  },
+  "remark.formulas_without_result": {
+    en: "Formulas have no result in rows {lines}. Recalculate and save the file in a spreadsheet program.",
+    de: "In den Zeilen {lines} fehlen Ergebnisse von Formeln. Berechnen Sie die Datei im Tabellenprogramm neu und speichern Sie sie.",
   },
   "remark.gate_name_taken": { en: "This name is taken.", de: "Dieser Name ist schon vergeben." },
   "remark.group_not_in_file": {
@@ -173,6 +193,7 @@ export const REMARKS = {
     en: "The errors of a loop add up until you set the count. If the car park empties at night, choose the estimate under “Counting”, and save “Longest usual stay” as 24: each error then ends after a day.",
     de: "Die Fehler einer Schleife summieren sich, bis Sie den Zähler korrigieren. Leert sich die Anlage nachts, wählen Sie unter „Zählweise“ die Schätzung und speichern Sie „Längste übliche Parkdauer“ mit 24: Jeder Fehler endet dann nach einem Tag.",
   },
+  "remark.no_car": { en: "The line has no car.", de: "Die Zeile enthält kein Fahrzeug." },
   "remark.no_exit_camera": {
     en: "Without an exit camera, each car counts for {hours} hours. Change that under Settings.",
     de: "Ohne Ausfahrtkamera zählt jedes Fahrzeug {hours} Stunden. Das ändern Sie unter Einstellungen.",
@@ -198,8 +219,12 @@ export const REMARKS = {
     de: "Geben Sie eine Zeitzone wie Europe/Berlin an.",
   },
   "remark.not_one_plate": {
-    en: "{cell}: not just a plate.",
-    de: "{cell}: nicht nur ein Kennzeichen.",
+    en: "{cell}: not just a plate. If it is one, write it without spaces or signs.",
+    de: "{cell}: nicht nur ein Kennzeichen. Falls doch, schreiben Sie es ohne Leer- und Trennzeichen.",
+  },
+  "remark.not_one_tag": {
+    en: "{cell}: one tag or several? Write each as the reader sends it, with ; between tags.",
+    de: "{cell}: ein Transponder oder mehrere? Schreiben Sie jeden so, wie der Leser ihn sendet, getrennt durch Semikolon.",
   },
   "remark.nothing_found": {
     en: "Nothing was recorded about {plate}.",
@@ -254,6 +279,14 @@ export const REMARKS = {
     de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
   },
   "remark.repeats_line": { en: "Line {line} applies.", de: "Es gilt Zeile {line}." },
+  "remark.rows_hidden": {
+    en: "Hidden rows are read too: {lines}.",
+    de: "Auch ausgeblendete Zeilen werden gelesen: {lines}.",
+  },
+  "remark.rows_struck": {
+    en: "Struck-through text is read too, in rows {lines}. Delete what does not apply.",
+    de: "Auch durchgestrichener Text wird gelesen, in den Zeilen {lines}. Löschen Sie, was nicht gilt.",
+  },
   "remark.same_messages": {
     en: "Two sources take the same messages.",
     de: "Zwei Quellen verwenden dieselben Meldungen.",
@@ -261,6 +294,10 @@ export const REMARKS = {
   "remark.same_relay": {
     en: "Two devices have the same relay.",
     de: "Zwei Geräte verwenden dasselbe Relais.",
+  },
+  "remark.sheet_hidden": {
+    en: "The sheet that is read is hidden.",
+    de: "Das gelesene Blatt ist ausgeblendet.",
   },
   "remark.sheets_unread": {
     en: "Sheets that were not read: {names}.",
