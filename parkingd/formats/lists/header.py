@@ -19,7 +19,9 @@ from typing import Final, NamedTuple
 from parkingd.formats.lists.access_words import NO, YES, codes_of
 from parkingd.formats.lists.column_names import INWARD, OUTWARD, Columns, name_of, plain
 from parkingd.formats.lists.column_values import is_dated, is_empty
+from parkingd.formats.lists.known_cells import stands_for_no_plate
 from parkingd.formats.lists.known_names import is_known_name, split_name, split_number
+from parkingd.formats.lists.plate_cells import is_error
 
 _WORD: Final = re.compile(r"[^\W\d_]{3,}")
 _YEAR: Final = re.compile(r"\b20\d\d\b")
@@ -125,7 +127,9 @@ class _Row:
     def score(self) -> tuple[int, ...]:
         """The greater, the more likely it is the header."""
         is_text = any(it.kind is _Kind.TEXT for it in self.above_cars)
-        return self.known_count + self.width, self.width, is_text, self._is_adjacent
+        names = self.known_count + self.width
+        # Of several lone texts, the last is the name, and the others are the title.
+        return names, self.width, is_text, self._is_adjacent if self.width > 1 else self.line
 
     def has_data(self) -> bool:
         """Whether its cells are of the kinds that the rows below it have."""
@@ -150,7 +154,8 @@ class _Row:
                 return not (has_text_above_cars or self.known_count)
             case _Kind.NUMBERED:
                 has_sibling = any(it.stem == cell.stem for it in self._cells if it is not cell)
-                is_name = has_sibling or self.known_count or is_known_name(cell.text)
+                is_long_name = len(cell.stem) > 3 and is_known_name(cell.text)  # Unlike REG 1.
+                is_name = has_sibling or self.known_count or is_long_name
                 return may_be_car and (cell.kind in cell.kinds_below or not is_name)
             case _:
                 is_vanity = cell.kind is _Kind.CAPITALS and cell.kind in cell.kinds_below
@@ -160,11 +165,14 @@ class _Row:
     def may_be_title(self) -> bool:
         """Whether it may stand above the header, although it has a number or a date."""
         has_year = self.width == 1 and _YEAR.search(self._cells[0].text) is not None
-        return has_year or not any(it.kind in _CARS - {_Kind.YEAR} for it in self.above_cars)
+        cars = {_Kind.CODE, _Kind.NUMBERED}
+        if all(sum(map(bool, it)) <= len(self._cells) for it in self._below):
+            cars.add(_Kind.CAPITALS)
+        return has_year or not any(it.kind in cars for it in self.above_cars)
 
     def has_names(self) -> bool:
         """Whether it may name the columns of the rows below it."""
-        if self.width < 2:
+        if len(self._cells) < 2:
             wider_count = sum(sum(map(bool, it)) > 1 for it in self._below)
             has_unnamed = len(self.names) > 1 and not self.names[0]
             fits = 2 * wider_count <= len(self._below) or has_unnamed
@@ -184,7 +192,7 @@ def _kind(cell: str) -> _Kind:
 
 @lru_cache(maxsize=1_024)
 def _kind_of_short(cell: str) -> _Kind:
-    if is_empty(cell):
+    if is_empty(cell) or is_error(cell) or stands_for_no_plate(cell):
         return _Kind.EMPTY
     digit_count = sum(map(str.isdecimal, cell))
     if not digit_count:

@@ -117,7 +117,7 @@ class Layout:
         return texts
 
     def error_in(self, record: Record) -> str | None:
-        """A spreadsheet's error in a cell that decides where or when the cars of this row may park."""
+        """A spreadsheet's error in a cell that decides where or when its cars may park."""
         fields = () if self.is_export else (*LIMITS, "region", "zone", "group", "permit")
         cells = (column.cell(record) for column, it in self.fields.items() if it in fields)
         return next(filter(is_error, cells), None)
@@ -155,7 +155,6 @@ class Layout:
         plates = sorted(self.plates, key=lambda it: it.position)
         by_number = {_number(it): it for it in reversed(regions)}
         is_in_order = self.having("region") or len({plain(it.name) for it in regions}) == 1
-        is_in_order = is_in_order or by_number.keys() != set(map(_number, plates))
         if is_in_order and len(regions) == len(plates):
             found = dict(zip(plates, sorted(regions, key=lambda it: it.position), strict=True))
         else:

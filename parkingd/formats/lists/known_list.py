@@ -295,7 +295,8 @@ class KnownList:
         if self._records.names and not any(
             is_known_name(it) or folded(it) in chosen for it in names
         ):
-            self.remarks[self._records.header] = " ".join(names)  # It may be a vanity plate.
+            # The header and the lines above it may be vanity plates.
+            self.remarks |= {**self._lines_above(), self._records.header: " ".join(names)}
         for it in layout.cars:
             if word := denial_in(it.name):
                 self._denying_titles.append((0, it.name, word))
@@ -489,9 +490,12 @@ class KnownList:
             yield from self._records.titles()
         elif isinstance(self._records, ObjectArray):
             yield self._records.title
-        elif self._text is not None:
-            above = islice(self._text.lines(), max(0, self._records.header - 1))
-            yield from (line or "" for _, line in above)
+        yield from self._lines_above().values()
+
+    def _lines_above(self) -> dict[int, str]:
+        """The lines above the header of a text file."""
+        lines = self._text.lines() if self._text else ()
+        return {n: text for n, text in islice(lines, max(0, self._records.header - 1)) if text}
 
     def _check_titles(self) -> None:
         """Apply ``--word`` to each title that announces denied plates, if no row below it is

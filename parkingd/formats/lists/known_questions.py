@@ -114,8 +114,8 @@ def advice(layout: Layout) -> Iterator[str]:
     if numbers:
         name = numbers[0] if len(numbers) == 1 else "COLUMN"
         yield (
-            f"if {' or '.join(map(repr, numbers))} has radio tags, add {_adding(layout, 'tag', name)},"
-            f" or for plates {_adding(layout, 'plate', name)}"
+            f"if {' or '.join(map(repr, numbers))} has radio tags, add"
+            f" {_adding(layout, 'tag', name)}, or for plates {_adding(layout, 'plate', name)}"
         )
     if not layout.access and any(not it.name for it in spare.values()):
         yield f"if a column says which cars are blocked, add {column_flag('access', 'COLUMN')}"

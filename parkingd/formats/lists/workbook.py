@@ -56,7 +56,7 @@ table needs about 30 bytes of memory for each byte of its file."""
 _OVER_LIMIT: Final = re.compile("MemoryError|PanicException|File too large")
 """The exceptions with which the child ends at a limit. At the others, a signal ends it."""
 _REMEDY: Final = "copy only the table into a new file, or save it as CSV"
-_WARNINGS: Final = {
+SHEET_WARNINGS: Final = {
     HIDDEN: "hidden rows are read like the others: {lines}; delete those that do not apply",
     STRUCK: "struck-through text is read like other text, in rows {lines}; delete what does not"
     " apply",
@@ -132,8 +132,8 @@ class Workbook(Records):
                 for code in row.marks:
                     marked.setdefault(code, []).append(row.number)
         for code, numbers in marked.items():
-            values = {"lines": shortened(numbers)} if "{lines}" in _WARNINGS[code] else {}
-            self.warnings.append(Coded(_WARNINGS[code].format_map(values), code, **values))
+            values = {"lines": shortened(numbers)} if "{lines}" in SHEET_WARNINGS[code] else {}
+            self.warnings.append(Coded(SHEET_WARNINGS[code].format_map(values), code, **values))
         if self.names:
             self._complete_header(filled)
 

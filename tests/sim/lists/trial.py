@@ -38,7 +38,9 @@ def play(seed, user_name, folder):
     file.write_bytes(kept.content)
     node.http("list_add", plate=STAFF, group="staff")
     if replaces := rng.random() < 0.4:
-        for key in (MOVED_OUT, *(key for it in kept.households[::2] for key in it.keys[:2])):
+        # A row that begins later leaves a present ticket in effect.
+        begun = [it for it in kept.households if (it.first_day or kept.today) <= kept.today]
+        for key in (MOVED_OUT, *(key for it in begun[::2] for key in it.keys[:2])):
             node.http("list_add", plate=key, group=GROUP)
     before = _entries(node)
     user = USERS[user_name](kept, node, replaces)

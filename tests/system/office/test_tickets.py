@@ -72,9 +72,7 @@ def test_a_file_with_names_is_renewed_and_replaced(
     lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
     file.write_text("\n".join(lines), "cp1252")
     preview(desk, file, "season")
-    desk.evaluate("document.querySelectorAll('select')[1].focus()")
-    desk.press("ArrowDown")
-    desk.press("ArrowDown")
+    desk.fill(".pair label:nth-child(3) select", "reason")
     desk.sees("Stellplatz → note")
     check(desk, "preview")
     desk.click("Import")
@@ -219,10 +217,9 @@ def test_a_second_column_of_plates_can_be_chosen(
     file.write_text("Plate,Second car\nRES101 / RES102,RES103\n")
     preview(desk, file, "residents")
     desk.sees("several cars of one holder")
-    desk.evaluate("document.querySelector('select').focus()")
-    for _ in range(3):
-        desk.press("ArrowDown")
-    desk.sees("Plate, Second car → plate")
+    desk.evaluate("document.querySelectorAll('select')[1].focus()")
+    desk.press("ArrowDown")
+    desk.sees("Plate → plate, Second car → plate")
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]

@@ -11,6 +11,7 @@ from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
+from parkingd.formats.lists.workbook import SHEET_WARNINGS
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tests import ROOT
@@ -63,6 +64,7 @@ def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:
 
 def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> None:
     sent = [*coded_sentences(), *((f"device_{code}", set()) for code in BARRIER_FAULTS)]
+    sent += [(code, placeholders(text)) for code, text in SHEET_WARNINGS.items()]
     texts = {
         key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")
     }

@@ -118,3 +118,55 @@ def test_expired_entries_give_way_and_further_rows_fail(monkeypatch: pytest.Monk
     monkeypatch.setattr(known_plan, "LISTED_MAX", 3)
     plan = planned("B1\nB2\nB3\nA1", A1=[SEASON], A2=[Ticket(until_ms=NOW_MS)])
     assert ([it.line for it in plan.left_out], list(plan.dropped)) == ([3], ["A2"])
+
+
+def flats(*, has_holders: bool = True) -> dict[str, list[Ticket]]:
+    return {
+        f"QZ10{n}": [Ticket(group="g", holder=f"Flat {n}" if has_holders else "")] for n in range(4)
+    }
+
+
+@pytest.mark.parametrize("cell", ["", "-", "n/a", "no car"])
+def test_a_row_without_a_car_is_skipped_and_stops_no_removal(cell: str) -> None:
+    plan = planned(f"group,holder,plate\ng,Flat 0,QZ100\ng,Flat 1,{cell}", "g", **flats())
+    assert plan.left_out == [SkippedRow(3, "the row has no car")]
+    assert list(plan.dropped) == ["QZ101", "QZ102", "QZ103"]
+
+
+@pytest.mark.parametrize("has_holders", [True, False])
+def test_most_guests_may_come_by_train(has_holders: bool) -> None:
+    text = "group,holder,plate\n" + "".join(f"g,Room {n},\n" for n in range(40)) + "g,Room 41,QZ900"
+    assert len(planned(text, "g", **flats(has_holders=has_holders)).dropped) == 4
+
+
+@pytest.mark.parametrize("has_holders", [True, False])
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "g,Flat 1",
+        "g,Flat 1,#N/A,",
+        "g,Flat 1,TBD,",
+        "g,Flat 1,,QZ101",
+        "g,Flat 1,,\ng,Flat 2,,\ng,Flat 3,,",
+    ],
+)
+def test_a_file_that_has_lost_cars_removes_nobody(rows: str, has_holders: bool) -> None:
+    text = f"group,holder,plate,note\ng,Flat 0,QZ100,\n{rows}"
+    plan = planned(text, "g", **flats(has_holders=has_holders))
+    assert (plan.removals, type(plan.left_out[0])) == ([], BadRow)
+    assert plan.warnings[0].startswith("nothing is removed")
+
+
+def test_an_empty_or_wrong_column_removes_nobody() -> None:
+    empty = planned("group,plate\ng,", "g", **flats())
+    assert (empty.removals, empty.left_out) == ([], [BadRow(2, "the plate is missing")])
+    with pytest.raises(UsageError) as refused:
+        planned("group,licence,car\ng,L700,QZ100\ng,L701,QZ101\ng,L702,QZ102", "g", **flats())
+    assert "--column plate=car" in refused.value.hint
+
+
+def test_a_taught_word_lifts_no_block_and_stops_no_removal() -> None:
+    file = known("plate,group,status\nA1,season,confirmed", words=("confirmed=allow",))
+    entries = [{"plate": "A1", **period_item(BLOCK)}, {"plate": "A2", **period_item(SEASON)}]
+    plan = ImportPlan(file, [it | {"later": []} for it in entries], NOW_MS, "season")
+    assert (plan.writes, plan.removals, type(plan.left_out[0])) == ([], [("A2", None)], SkippedRow)

@@ -165,5 +165,5 @@ export function meaningFields(answers, header, onChange) {
     });
     return labelled(wordText(word), list);
   });
-  return h("div.fields", {}, columns, words);
+  return h("div.pair", {}, columns, words);
 }

@@ -1,0 +1,64 @@
+"""Only the file decides which row is its header."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+
+from parkingd.errors import UsageError
+from parkingd.formats.lists.car_list import CarList, ListOptions
+from parkingd.formats.lists.choices import CARS, Choices
+from parkingd.formats.lists.opening import open_records
+from tests.unit.formats.lists.reading import denials, known
+
+
+@pytest.mark.parametrize(
+    ("text", "line"),
+    [
+        ("Unit,Plate 1,Plate 2\n101,7ABC123,8DEF456", 1),
+        ("CAR1,CAR2\n7ABC123,8DEF456", 1),
+        ("col1,col2\n7ABC123,yes", 1),
+        ("PLATE 1,ZU\n7ABC123,yes", 1),
+        ("Auto,2026,2027\n7ABC123,120,130", 1),
+        ("KFZ;Flat\n7ABC123;Flat 1", 1),
+        ("Wer,Auto\nFlat 1,\nFlat 2,ZOE\nFlat 3,7ABC123", 1),
+        ("Owner,Car\nExample Ltd,ZOE", 1),
+        ("Garage 2, as of 3 March\nWer;Auto\nFlat 1;7ABC123", 2),
+        ("Printed,2026-01-01\nAuto,Zu\n7ABC123,2027-01-01", 2),
+        ("Kennzeichen\nAuto,Gesperrt\n7ABC123,ja", 2),
+        ("PERMITS 2026\nAuto,Zu\n7ABC123,ja", 2),
+        ('Auto,"Valid\nuntil"\n7ABC123,2027-01-01', 2),
+        ("Residents\nAuto\n7ABC123", 2),
+        ("7ABC123,Reg,blocked\n8DEF456,Guest,", 0),
+        ("7ABC123,Tenant,Permit\nZOE,Tenant,Permit\n8DEF456,Guest,", 0),
+        ("ZOE,2027-01-01\n7ABC123,2027-01-02", 0),
+        ("Flat 1,ZOE\nFlat 2,7ABC123", 0),
+        ("Flat 1,,no\nFlat 2,7ABC123,no", 0),
+        ("Flat 1,no car,yes\nFlat 2,7ABC123,no", 0),
+        ("REG 1,Example Ltd\n7ABC123,Sample Ltd", 0),
+        ("HELLO1\n7ABC123", 0),
+        ("ZOE\nMAX\n7ABC123", 0),
+    ],
+)
+def test_the_header_is_found(text, line):
+    records, _ = open_records(io.BytesIO(text.encode()), None)
+    assert records.header == line
+
+
+@pytest.mark.parametrize("flag", ["plate=2", "plate=Car"])
+def test_a_flag_loses_no_block_and_no_exit(flag):
+    assert denials("Name,Car,Phone 1,Blocked\nFlat 1,7ABC123,201,yes", flag) == [True]
+    log = b"Phone 1,Car,Exit time\n201,7ABC123,2026-01-01 08:00\n"
+    options = ListOptions(gate=1, choices=Choices.parse([flag], (), CARS))
+    assert CarList(io.BytesIO(log), dict, options).detected.columns["exit time"] == "Exit time"
+
+
+def test_a_flag_makes_no_header_of_a_row():
+    with pytest.raises(UsageError, match="no such column"):
+        known("7ABC123,blocked\n8DEF456,", "plate=7ABC123")
+
+
+def test_a_vanity_plate_at_a_named_gate_is_a_car():
+    cars = CarList(io.BytesIO(b"ZOE,North\n7ABC123,South\n"), lambda: {"North": 1, "South": 2})
+    assert [row[:3] for row in cars.rows()] == [(1, "ZOE", 1), (2, "7ABC123", 2)]

@@ -1,0 +1,114 @@
+"""An answer settles one question, and switches no guard off."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.formats.lists.choices import UnclearList
+from tests.unit.formats.lists.reading import denials, known, local_ms, plates
+
+
+def hint(text, *columns, **options):
+    with pytest.raises(UnclearList) as refused:
+        known(text, *columns, **options)
+    return refused.value.hint
+
+
+@pytest.mark.parametrize("name", ["Plate {}", "Plate #{}", "KENTEKEN{}", "{}. Kennzeichen"])
+def test_numbered_columns_need_no_flag(name):
+    text = f"{name.format(1)},{name.format(2)},Blocked\n7ABC123,ZOE,yes"
+    assert denials(text) == [True, True]
+
+
+def test_numbers_may_be_plates_or_tags():
+    refusal = hint("Holder,Tarjeta\nFlat 1,10058400")
+    (advice,) = known("Plate,Tarjeta\n7ABC123,10058400").advice
+    for said in (refusal, advice):
+        assert "--column plate=Tarjeta" in said
+        assert "--column tag=Tarjeta" in said
+    assert "--column tag=Tarjeta" in known("Tarjeta\n10058400").warnings[0]
+
+
+def test_a_repeated_name_is_proposed_by_its_number():
+    assert hint("Car,Car\n7XYZ123,8XYZ456").endswith("--column plate=Car --column plate=2")
+
+
+@pytest.mark.parametrize(
+    ("cell", "field"),
+    [("yes", "blocked"), ("x", "blocked"), ("2020-01-01", "until"), ("suspended", "access")],
+)
+def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell, field):
+    rows, flag = f"\n7ABC123,{cell}\n8DEF456,", f"--column {field}=Xyz"
+    assert flag in known(f"Plate,Xyz{rows}").warnings[-1]
+    assert flag in hint(f"Auto,Xyz{rows}", "plate=Auto")
+    assert known(f"Plate,Xyz{rows}", "ignore=Xyz").warnings == []
+
+
+def test_an_answer_about_the_ends_leaves_the_question_about_the_starts():
+    said = hint("Plate,Abc,Xyz\nA1,2026-08-02,2026-08-05", "until=Xyz")
+    assert "--column from=Abc" in said
+    assert "until" not in said
+
+
+def test_each_column_of_yes_and_no_has_its_own_sense():
+    text = "Plate,Revoked,Status paid\nA1,yes,yes\nA2,no,no\nA3,no,yes"
+    assert "--column blocked=Revoked" in hint(text)
+    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, None]
+    assert '--word ""=deny' in hint("Plate,Paid\nA1,x\nA2,", "access=Paid")
+
+
+@pytest.mark.parametrize(
+    ("text", "word"),
+    [
+        ("Plate,Revoked,Access\nA1,no,no", "no=allow"),
+        ("Plate,Name,List\nA1,Black,black", "black=allow"),
+        ("Plate,Status\nA1,blocked\nFormerly blocked\nA2,", "blocked=allow"),
+    ],
+)
+def test_a_word_does_not_unblock_where_it_was_clear(text, word):
+    assert denials(text, words=(word,))[0] is True
+
+
+def test_a_taught_word_does_not_answer_for_the_title():
+    assert "--deny" in hint("Plate,Status\nA1,open", words=("open=allow",), name="blacklist.csv")
+
+
+def test_a_heading_denies_only_the_rows_below_it():
+    assert denials("Plate\nA1\nBlacklist\nA2", words=("blacklist=deny",)) == [None, True]
+
+
+@pytest.mark.parametrize("field", ["holder", "reason"])
+def test_a_chosen_text_can_still_block(field):
+    text = "Plate,Xyz\nA1,blocked\nA2,stolen in May"
+    assert denials(text, f"{field}=Xyz") == [True, None]
+    assert '"stolen in May"=deny' in known(text, f"{field}=Xyz").warnings[0]
+
+
+def test_dates_that_contradict_the_chosen_order_are_named():
+    file = known("Plate,Until\nA1,01/02/2027\nA2,13/02/2027", dates="month-first")
+    assert [it.code for it in file.warnings] == ["date_order_differs"]
+
+
+@pytest.mark.parametrize(
+    ("header", "second"),
+    [
+        ("Plate,Country,Plate 2,Country 2", "F"),
+        ("Plate 1,Country 1,Plate 2,Country 2", "F"),
+        ("Plate,Country,Plate,Country", "F"),
+        ("Plate,Country,Plate 2,Nationality", "D"),
+    ],
+)
+def test_each_plate_has_its_own_country(header, second):
+    found = plates(f"{header}\n7ABC123,D,8DEF456,F")
+    assert [it.plate.partition(REGION_MARK)[2] for it in found] == ["D", second]
+
+
+@pytest.mark.parametrize(
+    ("header", "flags"),
+    [("Expiry Date,Expiry Time", ()), ("End date,End time", ()), ("a,b", ("until=b", "until=a"))],
+)
+def test_a_date_and_its_time_are_one_limit(header, flags):
+    found = plates(f"Plate,{header}\nA1,2027-01-31,11:00\nA2,2027-01-31,\nA3,never,11:00", *flags)
+    ends = [local_ms("2027-01-31T11:00"), local_ms("2027-02-01"), None]
+    assert [it.until_ms for it in found] == ends
