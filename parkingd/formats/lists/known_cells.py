@@ -18,6 +18,7 @@ from parkingd.formats.lists.access_words import denial_in
 from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.moments import is_month
 from parkingd.formats.lists.plate_cells import (
+    SINGLE_LENGTH_MAX,
     BadPlate,
     converted_reason,
     looks_like_plate,
@@ -31,8 +32,6 @@ from parkingd.protocol.values.limits import PLATE_LENGTH_MAX
 WHOLE_LENGTH_MIN: Final = 5
 """The minimum length of a plate in a cell that has several. A shorter text beside another may be
 part of one plate, as in ``MH12 AB1234``."""
-SINGLE_LENGTH_MAX: Final = 11
-"""The maximum length of one plate in Latin letters. The longest usual plates are Indian ones."""
 PIECES_MAX: Final = 18
 """The maximum number of pieces between spaces or dashes: six plates of three pieces each. This
 bounds the search for the gaps between plates."""

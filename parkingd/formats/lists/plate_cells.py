@@ -12,6 +12,9 @@ from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.text_source import TextSource
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
+SINGLE_LENGTH_MAX: Final = 11
+"""The maximum length of one plate in Latin letters. The longest usual plates are Indian ones."""
+
 _ROUNDED: Final = re.compile(r"\d(?:[.,]\d+)?E\+\d+|\d{16}\.0", re.IGNORECASE)
 """Matches what remains of a plate such as 12E4567, or of a tag of over 15 digits, after a
 spreadsheet has read it as a number."""
@@ -135,7 +138,7 @@ def looks_like_plate(cell: str) -> bool:
     """Whether this cell has the letters and digits of a typical plate. It serves to compare
     columns: a plate may also have only letters or only digits."""
     key = normalise_plate(cell) or ""
-    is_mixed = 4 <= len(key) <= 10 and not key.isalpha() and not key.isdecimal()
+    is_mixed = 4 <= len(key) <= SINGLE_LENGTH_MAX and not key.isalpha() and not key.isdecimal()
     return is_mixed and isinstance(read_plate(cell, "", "", None), str)
 
 

@@ -103,6 +103,12 @@ def test_two_numbers_are_two_tags(cell):
     assert len(tags_in(cell)) == 2
 
 
+@pytest.mark.parametrize("text", ["Plate,Plate 2\n{},{}\n", "Plate\n{} / {}\n"])
+def test_a_second_car_may_have_the_longest_usual_plate(text):
+    file = known(text.format("DL 10C AB 1234", "DL 12C XY 5678"))
+    assert keys(file) == ["DL10CAB1234", "DL12CXY5678"]
+
+
 def test_a_spreadsheet_and_json_keep_their_line_breaks():
     cells = ["AB123\n4CDE5", "AB1\nCD2"]
     for data in (
