@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from itertools import permutations
+from itertools import pairwise
 from typing import Final
 
 from parkingd.core.plates.normalization import TAG, is_resting, is_tag, normalise_plate, tag_key
@@ -26,7 +26,6 @@ from parkingd.formats.lists.plate_cells import (
     read_plate,
     tidy,
 )
-from parkingd.formats.lists.shapes import shapes_of
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX
 
 WHOLE_LENGTH_MIN: Final = 5
@@ -142,7 +141,7 @@ def _without_conjunctions(cell: str) -> str:
     """Put a comma for each small letter that stands alone between plates in capitals. It means
     "and" or "or" in many languages. A longer word may also mean "formerly" or "not"."""
     text = _LONE_LETTER.sub(lambda it: "," if it[1].islower() else it[0], cell)
-    return text if text.isupper() else cell
+    return text if text == text.upper() else cell
 
 
 def _separated(cell: str) -> list[str]:
@@ -162,7 +161,7 @@ def _split_at_gaps(text: str, cell: str) -> list[str]:
     if _PLATE_AND_WORD.fullmatch(text) and not text.startswith(TAG):
         raise not_one_plate(cell)
     ways = _divisions(text)
-    alike = list(filter(_are_alike, ways))
+    alike = [way for way in ways if _are_alike(way) and not _has_extra_word(way, text)]
     if len(alike) == 1:
         return alike[0]
     letters = plain(text)
@@ -201,11 +200,21 @@ def _divisions(text: str) -> list[list[str]]:
 
 
 def _are_alike(plates: list[str]) -> bool:
-    """Whether these plates have one shape, and none has taken in a word from between them."""
-    if len(set(map(_shape, plates))) > 1:
-        return False
-    pairs = permutations(shapes_of(plates), 2)
-    return not any(re.fullmatch(f"A+ {short}|{short} A+", long) for short, long in pairs)
+    return len(set(map(_shape, plates))) == 1
+
+
+def _has_extra_word(plates: list[str], text: str) -> bool:
+    """Whether a word of this text may stand between these plates, and belong to neither: it is in
+    small letters among capitals, or its plate has more pieces than another."""
+    words = {it for it in text.split()[1:-1] if it.isalpha()}
+    if not text.islower() and any(map(str.islower, words)):
+        return True
+    pieces = [it.split() for it in plates]
+    fewest = min(map(len, pieces))
+    return any(
+        (len(left) > fewest and left[-1] in words) or (len(right) > fewest and right[0] in words)
+        for left, right in pairwise(pieces)
+    )
 
 
 def _groupings(pieces: Sequence[str]) -> Iterator[list[str]]:

@@ -53,6 +53,7 @@ def test_several_plates_in_a_cell_are_the_cars_of_one_holder(plates, between):
             "TOYOTA ABC 1234",
         ),
         *("1234BCD Y 5678FGH", "1234BCD ex 5678FGH", "WA 12345 I KR 67890", "1234bcd y 5678fgh"),
+        *("XB3122 Y HZS643", "EN Y 929 en HPV 8147"),
         pytest.param("A1" * 15_000 + " B", id="long"),
     ],
 )
