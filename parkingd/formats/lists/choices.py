@@ -98,6 +98,11 @@ class Choices(NamedTuple):
                 raise UsageError(f"--word gives {word!r} two meanings", "give each word one")
         return cls(tuple(chosen), tuple(meanings.items()))
 
+    @property
+    def column_names(self) -> set[str]:
+        """The `folded` names of the columns that are not chosen by number."""
+        return {folded(column) for _, column in self.columns if not column.isdecimal()}
+
     def fields(self, names: Sequence[str]) -> dict[int, str]:
         """The chosen field, or `IGNORE`, by column index. Omits columns that ``names`` lacks."""
         found = ((_index_of(column, names), field) for field, column in self.columns)

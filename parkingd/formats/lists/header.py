@@ -4,19 +4,20 @@ A header has a known name for the plates, or it stands above the first car and h
 rows below it have plates, tags or numbers. Of several such rows, the one with the most names is the
 header, and the rows above it are a title.
 
-Invariant: only the file decides. If a flag could turn the header into a row, the names of the other
-columns would be lost, and with them the blocks and the exits.
+Invariant: no flag turns a header into a row, or a row with a car into a header. The names of the
+other columns would be lost, and with them the blocks and the exits.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from functools import lru_cache
 from typing import Final, NamedTuple
 
 from parkingd.formats.lists.access_words import NO, YES, codes_of
+from parkingd.formats.lists.choices import folded
 from parkingd.formats.lists.column_names import INWARD, OUTWARD, Columns, name_of, plain
 from parkingd.formats.lists.column_values import is_dated, is_empty
 from parkingd.formats.lists.known_cells import stands_for_no_plate
@@ -25,6 +26,8 @@ from parkingd.formats.lists.plate_cells import is_error
 
 _WORD: Final = re.compile(r"[^\W\d_]{3,}")
 _YEAR: Final = re.compile(r"\b20\d\d\b")
+_AMBIGUOUS_LENGTH_MAX: Final = 3
+"""A name for the plates that is this short, such as ``Reg``, may be a holder."""
 _CELL_LENGTH_MAX: Final = 100
 """Only the beginning of a longer cell is classified."""
 
@@ -55,13 +58,20 @@ _CARS: Final = frozenset({_Kind.CODE, _Kind.NUMBERED, _Kind.YEAR})
 _WORDS: Final = frozenset({_Kind.TEXT, _Kind.CAPITALS})
 
 
-def find_header(rows: Iterable[tuple[int, Sequence[str]]]) -> Header | None:
-    """The header among these first rows, each with its line; None if there is none."""
+def find_header(
+    rows: Iterable[tuple[int, Sequence[str]]], chosen_names: Collection[str] = ()
+) -> Header | None:
+    """The header among these first rows, each with its line; None if there is none.
+
+    Some names cannot be told from short plates, such as ``LP1``. Only if the file shows no header
+    with a known name, one of the `folded` ``chosen_names`` identifies it."""
     filled = [(line, cells) for line, cells in rows if any(map(plain, cells))]
     table = [_Row(line, cells, filled[at + 1 :]) for at, (line, cells) in enumerate(filled)]
     candidates = list(_candidates(table))
     naming_plates = [it for it in candidates if it.names_plates and it.width > 1]
     best = max(naming_plates or candidates, key=_Row.score, default=None)
+    if best is None or not (best.known_count or best.has_any(chosen_names)):
+        best = next((it for it in table if it.has_any(chosen_names)), best)
     return None if best is None else Header(best.line, tuple(best.names))
 
 
@@ -76,12 +86,15 @@ def is_title(cells: Sequence[str]) -> bool:
 
 
 def _candidates(table: Sequence[_Row]) -> Iterator[_Row]:
-    is_above_data = True
+    data_width = 0
     for row in table:
-        if row.has_data():
-            is_above_data = is_above_data and row.may_be_title()
-        elif row.names_plates or (row.has_names() and (is_above_data or row.known_count > 1)):
-            yield row
+        # Above known names, a narrower row is a title even if it has a code.
+        is_above_data = not data_width or (row.known_count > 0 and row.width > data_width)
+        if not row.has_data():
+            if row.names_plates or (is_above_data and row.has_names()):
+                yield row
+        elif not row.may_be_title():
+            data_width = max(data_width, len(row.names))
 
 
 class _Cell:
@@ -121,8 +134,20 @@ class _Row:
         ]
         self.width = len({it.text for it in self._cells})
         self.known_count = len({it.text for it in self._cells if it.is_known})
-        self.names_plates = Columns.of(names) is not None
         self.above_cars = [it for it in self._cells if it.kinds_below & _CARS]
+        found = Columns.of(names)
+        name = names[found.plate] if found else ""
+        is_above_cars = any(it.text == name for it in self.above_cars)
+        self.names_plates = bool(name) and (
+            len(name) > _AMBIGUOUS_LENGTH_MAX
+            or is_above_cars
+            or (not self.above_cars and (line == 1 or self.known_count == self.width))
+        )
+
+    def has_any(self, names: Collection[str]) -> bool:
+        """Whether one of these names is among its cells, and no cell is certainly a car."""
+        has_name = any(folded(it) in names for it in self.names)
+        return has_name and all(it.kind is not _Kind.CODE for it in self.above_cars)
 
     def score(self) -> tuple[int, ...]:
         """The greater, the more likely it is the header."""
@@ -134,11 +159,10 @@ class _Row:
     def has_data(self) -> bool:
         """Whether its cells are of the kinds that the rows below it have."""
         if self.names_plates:
-            # A plate or a holder may be called Reg.
             has_gate = len(self.names) > 1 and self.names[1].isdecimal() and len(self.names[1]) < 4
-            has_car = any(it.kind is _Kind.CODE for it in self.above_cars)
+            has_code = any(it.kind is _Kind.CODE for it in self.above_cars)
             is_certain = any(it.kind is _Kind.TEXT and name_of(it.text) for it in self.above_cars)
-            return (has_gate or has_car) and not is_certain and self.known_count < 2
+            return (has_gate or has_code) and not is_certain and self.known_count < 2
         return any(map(self._is_data, self._cells))
 
     def _is_data(self, cell: _Cell) -> bool:
@@ -146,7 +170,7 @@ class _Row:
         may_be_car = cell in self.above_cars or not self._below
         match cell.kind:
             case _Kind.CODE:
-                return may_be_car or not has_text_above_cars
+                return may_be_car or not (has_text_above_cars and cell.kinds_below)
             case _Kind.VALUE:
                 is_like_below = cell.kind in cell.kinds_below and self.known_count < 2
                 return is_like_below or not has_text_above_cars

@@ -205,7 +205,7 @@ def _has_further_plates(column: Column, first: Column | None) -> bool:
     stem, number = split_number(column.name)
     has_plates = bool(column.plate_count) or column.has_plates
     if first and plain(column.name) == plain(first.name) != "":
-        return has_plates
+        return has_plates or (first.has_numbers and column.has_numbers)
     is_sibling = first is None or stem == split_number(first.name)[0]
     names = (Name.PLATE, Name.PLATE_VARIANT) if is_sibling else (Name.PLATE,)
     is_named = bool(number) and name_of(stem) in names

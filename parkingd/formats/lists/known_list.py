@@ -291,7 +291,7 @@ class KnownList:
         self._guesses |= dict.fromkeys(guesses(layout))
         self.doubts += doubts(layout, self._now_ms)
         names = [it.name for it in layout.columns if it.name]
-        chosen = {folded(column) for _, column in self._options.choices.columns}
+        chosen = self._options.choices.column_names
         if self._records.names and not any(
             is_known_name(it) or folded(it) in chosen for it in names
         ):

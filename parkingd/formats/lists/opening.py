@@ -41,4 +41,4 @@ def open_records(
             if is_json(line):
                 return objects_of(text), text
             break
-    return SeparatedText(text, line_break), text
+    return SeparatedText(text, choices, line_break), text

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice, repeat
 from typing import Final, cast
 
+from parkingd.formats.lists.choices import Choices
 from parkingd.formats.lists.column_names import header_rank
 from parkingd.formats.lists.header import find_header
 from parkingd.formats.lists.records import (
@@ -46,7 +47,7 @@ def named_columns(text: str) -> int:
 class SeparatedText(Records):
     """A table with one separator."""
 
-    def __init__(self, source: TextSource, line_break: str = " ") -> None:
+    def __init__(self, source: TextSource, choices: Choices, line_break: str = " ") -> None:
         self._source, self._line_break = source, line_break
         beginning = [(n, line) for n, line in islice(source.lines(), TITLE_LINES_MAX) if line]
         declared = ""
@@ -56,7 +57,7 @@ class SeparatedText(Records):
         beginning = [(n, line) for n, line in beginning if not line.startswith(_FENCE)]
         self._separator = _separator([line for _, line in beginning], declared)
         rows = list(_first_rows(beginning, self._separator))
-        if (found := find_header(rows)) is not None:
+        if (found := find_header(rows, choices.column_names)) is not None:
             self.header, self.names = found.line, found.names
         self.form = f"text with {SEPARATORS[self._separator]}"
 
@@ -185,12 +186,13 @@ def _separator(lines: Sequence[str], declared: str) -> str:
     """The separator that gives a header with known names, or else the most rows with columns."""
 
     def rank(separator: str) -> tuple[int, ...]:
-        widths = [len(cells) for _, cells in _first_rows(enumerate(lines), separator)]
+        widths = [sum(map(bool, cells)) for _, cells in _first_rows(enumerate(lines), separator)]
         return (
             _named_count(separator, lines),
             separator == declared,
             sum(width > 1 for width in widths),
             _rows_with(separator, lines),
+            sum(widths),
         )
 
     best = max(SEPARATORS, key=rank)

@@ -12,7 +12,12 @@ from parkingd.formats.lists.access_words import NO, YES
 from parkingd.formats.lists.choices import DATE_ORDERS, DAY_FIRST, references
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.column_values import is_empty
-from parkingd.formats.lists.known_cells import is_whole_plate, looks_like_tag, plates_in
+from parkingd.formats.lists.known_cells import (
+    could_be_several,
+    is_whole_plate,
+    looks_like_tag,
+    plates_in,
+)
 from parkingd.formats.lists.known_names import names_tags
 from parkingd.formats.lists.moments import is_clock, wall_ms
 from parkingd.formats.lists.plate_cells import is_error, looks_like_plate, tidy
@@ -152,6 +157,6 @@ def _may_be_date(cell: str) -> bool:
 
 def _has_whole_plates(cell: str) -> bool:
     try:
-        return all(map(is_whole_plate, plates_in(cell)))
+        return all(is_whole_plate(it) or could_be_several(it) for it in plates_in(cell))
     except ValueError:
         return False

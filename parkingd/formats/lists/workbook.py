@@ -81,7 +81,9 @@ class Workbook(Records):
         headers, ranks = {}, {}
         for name, rows in groupby(self._rows(), itemgetter(0)):
             first = list(islice(rows, TITLE_LINES_MAX))
-            headers[name] = find_header((it.number, self._tidied(it.cells)) for it in first)
+            headers[name] = find_header(
+                ((it.number, self._tidied(it.cells)) for it in first), choices.column_names
+            )
             ranks[name] = _rank(headers[name], first, choices)
         by_rank = sorted(ranks, key=ranks.__getitem__, reverse=True)
         self.sheets = [it for it in by_rank if ranks[it][1] >= min(2, ranks[by_rank[0]][1])]
@@ -152,8 +154,7 @@ class Workbook(Records):
 def _rank(header: Header | None, rows: list[SheetRow], choices: Choices) -> tuple[bool, int]:
     """How likely the sheet with this header and these first rows is to hold the list."""
     names = header.names if header else ()
-    chosen = {folded(column) for _, column in choices.columns if not column.isdecimal()}
-    if Columns.of(names) or not chosen.isdisjoint(map(folded, names)):
+    if Columns.of(names) or not choices.column_names.isdisjoint(map(folded, names)):
         rank = 3
     elif any(has_car(it.cells) for it in rows):
         rank = 2 if any(map(is_known_name, names)) else 1

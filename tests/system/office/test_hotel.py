@@ -26,7 +26,7 @@ def choose_bookings(desk: Desk, file: Path, *bookings: Booking) -> None:
     today = datetime.now().astimezone().date()
     lines = ["Guest,Arrival,Departure,Licence plate,Status,Category,Bay"]
     for plate, first, last, status in (("", 0, 2, "Confirmed"), *bookings):
-        days = ",".join(f"{today + timedelta(it):%d/%m/%Y}" for it in (first, last))
+        days = ",".join(str(today + timedelta(it)) for it in (first, last))
         lines.append(f"Party {plate[-1:] or 0},{days},{plate},{status},Double,B{plate[-1:] or 0}")
     file.write_text("\n".join(lines))
     desk.click("Import")
@@ -45,7 +45,7 @@ def admitted(lot: AttendedLot) -> set[str]:
     for plate in (STAYS, CANCELS, NEXT_DAY, UNPAID, RETURNS):
         lot.arrive(plate, 1)
     until(lambda: lot.last.ctl("digest").status == 0, "all nodes have the cars")
-    inside = {it["plate"] for it in lot.last.read("lot")["items"]}
+    inside = {it["plate"] for it in lot.last.read("vehicles")["items"]}
     until(lambda: lot.pulses_at(1) == pulses + len(inside), "the barrier has opened for each")
     for plate in inside:
         lot.arrive(plate, 2)
@@ -73,7 +73,7 @@ def test_three_mornings(tmp_path: Path) -> None:
         desk.click("Preview")
         desk.click("Columns and options")
         for place, meaning in ((1, "holder"), (6, "ignore"), (7, "permit")):
-            desk.fill(f".pair label:nth-child({place}) select", meaning)
+            desk.fill(f".fields label:nth-child({place}) select", meaning)
         check(desk, "hotel-question")
         for answer in (
             "Column “Arrival”: valid from",
@@ -92,6 +92,7 @@ def test_three_mornings(tmp_path: Path) -> None:
         staying.append((NEXT_DAY, 0, 3, "Confirmed"))
         choose_bookings(desk, file, *staying, (CANCELS, -1, 3, "Cancelled"))
         desk.sees(f"{UNPAID} stays blocked")
+        assert desk.evaluate("document.querySelector('[name=dates]').value") == "day-first"
         check(desk, "hotel-remembered")
         confirm(desk)
         assert admitted(lot) == {STAYS, NEXT_DAY}

@@ -72,7 +72,7 @@ def test_a_file_with_names_is_renewed_and_replaced(
     lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
     file.write_text("\n".join(lines), "cp1252")
     preview(desk, file, "season")
-    desk.fill(".pair label:nth-child(3) select", "reason")
+    desk.fill(".fields label:nth-child(3) select", "reason")
     desk.sees("Stellplatz → note")
     check(desk, "preview")
     desk.click("Import")

@@ -1,4 +1,4 @@
-"""Only the file decides which row is its header."""
+"""Which row is the header."""
 
 from __future__ import annotations
 
@@ -57,6 +57,10 @@ def test_a_flag_loses_no_block_and_no_exit(flag):
 def test_a_flag_makes_no_header_of_a_row():
     with pytest.raises(UsageError, match="no such column"):
         known("7ABC123,blocked\n8DEF456,", "plate=7ABC123")
+
+
+def test_a_name_that_looks_like_a_plate_can_be_chosen():
+    assert denials("LP1\n7ABC123", "plate=LP1") == [None]
 
 
 def test_a_vanity_plate_at_a_named_gate_is_a_car():

@@ -95,10 +95,12 @@
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
- * @typedef {{reason: string, answers: Answer[]}} Question
+ * @typedef {{reason: string, answers: Answer[], column: string | null}} Question
+ * @typedef {{column: string, name: string, meaning: string, example: string,
+ *   has_statuses: boolean}} ListColumn
  * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
- *   car_columns?: Record<string, string>,
- *   offered: Record<string, string>, removals: {plate: string, period: string | null}[],
+ *   header: ListColumn[], doubts: Question[], without_car: number,
+ *   removals: {plate: string, period: string | null}[],
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
  *   left_out: FailedRow[], warnings: string[], question: Question | null}} ListPreview

@@ -7,7 +7,7 @@ import { lookUp, t } from "../text/translate.js";
 import { choice, field, labelled, select } from "../widgets/controls.js";
 
 /** @typedef {import("../api/documents.js").ListPreview["header"]} Header */
-/** @typedef {import("../api/documents.js").ListPreview["doubts"][number]} Question */
+/** @typedef {import("../api/documents.js").Question} Question */
 /** @typedef {{group: string, replace: boolean, dates: string, deny: boolean}} Options */
 /**
  * @typedef {object} Meanings
@@ -165,5 +165,5 @@ export function meaningFields(answers, header, onChange) {
     });
     return labelled(wordText(word), list);
   });
-  return h("div.pair", {}, columns, words);
+  return h("div.fields", {}, columns, words);
 }
