@@ -210,10 +210,13 @@ class ImportPlan:
     def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
         """The periods of one plate after its rows have been applied. Raises ValueError, or
         UsageError for an unknown zone."""
+        lacking = []
         if "from_ms" not in self._file.unmentioned[rows[0].line]:
             starts = {it.ticket.start for it in rows}
-            kept = (it for it in periods[1:] if it.start in starts or not self._is_replaced(it))
-            periods = [*periods[:1], *kept]
+            later = (it for it in periods if it.start > self._now_ms and self._is_replaced(it))
+            lacking = [it for it in later if it.start not in starts]
+        # The first period supplies the fields that the file does not mention.
+        periods = [*periods[:1], *(it for it in periods[1:] if it not in lacking)]
         for row in rows:
             keeps = self._file.unmentioned[row.line]
             keeps_hours = "hours" in keeps and any(it.hours for it in periods)
@@ -223,7 +226,7 @@ class ImportPlan:
             if not has_zone:
                 keeps += ("zone",)
             periods = written(periods, self._with_zone(row.ticket), keeps, self._now_ms)
-        return list(map(self._with_zone, periods))
+        return [self._with_zone(it) for it in periods if it not in lacking]
 
     def _with_zone(self, period: Ticket) -> Ticket:
         if not period.terms.is_weekly:

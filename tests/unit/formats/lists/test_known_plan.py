@@ -170,3 +170,12 @@ def test_a_taught_word_lifts_no_block_and_stops_no_removal() -> None:
     entries = [{"plate": "A1", **period_item(BLOCK)}, {"plate": "A2", **period_item(SEASON)}]
     plan = ImportPlan(file, [it | {"later": []} for it in entries], NOW_MS, "season")
     assert (plan.writes, plan.removals, type(plan.left_out[0])) == ([], [("A2", None)], SkippedRow)
+
+
+def test_replacing_moves_a_booking_that_has_not_begun() -> None:
+    plan = planned(
+        "plate,group,from,until\nA1,season,2029-01-01,2029-01-03", "season", A1=[RENEWAL]
+    )
+    (booking,) = plan.writes[0].after
+    assert (booking.start, booking.holder) == (local_ms("2029-01-01"), "Flat 12")
+    assert plan.removals == [("A1", END_MS)]
