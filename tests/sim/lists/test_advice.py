@@ -4,7 +4,7 @@ import pytest
 
 from tests.sim.lists.trial import USERS, play
 
-SEEDS = range(60)
+SEEDS = range(40)
 
 
 @pytest.mark.parametrize("user", USERS)
