@@ -28,6 +28,8 @@ _WORD: Final = re.compile(r"[^\W\d_]{3,}")
 _YEAR: Final = re.compile(r"\b20\d\d\b")
 _AMBIGUOUS_LENGTH_MAX: Final = 3
 """A name for the plates that is this short, such as ``Reg``, may be a holder."""
+_COLUMNS_MAX: Final = 100
+"""The cells of further columns are not compared with those below them."""
 _CELL_LENGTH_MAX: Final = 100
 """Only the beginning of a longer cell is classified."""
 
@@ -129,7 +131,7 @@ class _Row:
         self._below = [cells for _, cells in below if cells != names]
         self._cells = [
             _Cell(text, [it[place] for it in self._below if place < len(it)])
-            for place, text in enumerate(names)
+            for place, text in enumerate(names[:_COLUMNS_MAX])
             if _kind(text) is not _Kind.EMPTY
         ]
         self.width = len({it.text for it in self._cells})

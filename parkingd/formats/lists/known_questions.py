@@ -53,7 +53,7 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
         field = suggested_field(column.name)
         if field in LIMITS and column.words:
             why = "may limit an entry, but its name is unknown"
-            if column.has_yes_or_no:
+            if column.has_yes_or_no and not column.has_dates:
                 yield _about_yes_or_no(column)
             else:
                 fields = _date_fields(layout, column) if field == "until" else _open(layout, field)
@@ -67,12 +67,12 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
 def doubts(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
     """The unused columns whose values may be blocks, starts or expiries."""
     for column in layout.unused:
-        if column.has_yes_or_no:
-            yield _about_yes_or_no(column)
-        elif column.has_dates:
+        if column.has_dates:
             may_start = name_of(column.name) is Name.ENTRY_TIME or max(column.latest_ms) > now_ms
             if not layout.having("until") or (may_start and not layout.having("from")):
                 yield _about_dates(layout, column)
+        elif column.has_yes_or_no:
+            yield _about_yes_or_no(column)
         elif word := _status_word(column):
             yield unclear_column(column.reference, f"may block cars: it has {word!r}", "access")
 

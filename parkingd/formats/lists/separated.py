@@ -28,7 +28,7 @@ from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
 
 TITLE_LINES_MAX: Final = 30
 """The header must be among this many first lines."""
-QUOTED_LINES_MAX: Final = 50
+QUOTED_LINES_MAX: Final = 200
 """A quoted field with more lines than this counts as unterminated."""
 
 SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"}
@@ -186,11 +186,13 @@ def _separator(lines: Sequence[str], declared: str) -> str:
     """The separator that gives a header with known names, or else the most rows with columns."""
 
     def rank(separator: str) -> tuple[int, ...]:
-        widths = [sum(map(bool, cells)) for _, cells in _first_rows(enumerate(lines), separator)]
+        rows = [cells for _, cells in _first_rows(enumerate(lines), separator)]
+        widths = [sum(map(bool, cells)) for cells in rows]
+        has_columns = max(widths, default=0) > 1
         return (
             _named_count(separator, lines),
             separator == declared,
-            sum(width > 1 for width in widths),
+            sum(len(cells) > 1 for cells in rows) if has_columns else 0,
             _rows_with(separator, lines),
             sum(widths),
         )

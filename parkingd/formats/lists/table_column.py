@@ -13,7 +13,6 @@ from parkingd.formats.lists.choices import DATE_ORDERS, DAY_FIRST, references
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.known_cells import (
-    could_be_several,
     is_whole_plate,
     looks_like_tag,
     plates_in,
@@ -97,8 +96,9 @@ class Column:
 
     @cached_property
     def has_yes_or_no(self) -> bool:
-        """Whether it answers a question: with yes or no, 0 or 1, or a tick."""
-        words = [plain(it) for it in self.words[:_SAMPLE_WORDS_MAX] if not is_blank(it)]
+        """Whether it answers a question: with yes or no, 0 or 1, or a tick. An error may be one."""
+        filled = (it for it in self.words[:_SAMPLE_WORDS_MAX] if not is_blank(it))
+        words = ["" if is_error(it) else plain(it) for it in filled]
         others = [it for it in words if it and it not in YES and it not in NO]
         is_count = any(map(str.isdecimal, others)) or (words == ["1"] and not self.has_blanks)
         return bool(words) and not is_count and 2 * len(others) <= len(words)
@@ -157,6 +157,6 @@ def _may_be_date(cell: str) -> bool:
 
 def _has_whole_plates(cell: str) -> bool:
     try:
-        return all(is_whole_plate(it) or could_be_several(it) for it in plates_in(cell))
+        return all(map(is_whole_plate, plates_in(cell)))
     except ValueError:
         return False

@@ -86,7 +86,7 @@ class Workbook(Records):
             )
             ranks[name] = _rank(headers[name], first, choices)
         by_rank = sorted(ranks, key=ranks.__getitem__, reverse=True)
-        self.sheets = [it for it in by_rank if ranks[it][1] >= min(2, ranks[by_rank[0]][1])]
+        self.sheets = [it for it in by_rank if ranks[it][1] >= min(1, ranks[by_rank[0]][1])]
         """The sheets that may hold a list. The first one is read."""
         self._sheet = next(iter(self.sheets), "")
         found = headers.get(self._sheet)

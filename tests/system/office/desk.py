@@ -175,3 +175,12 @@ class Desk(Browser):
             if event["method"] == "Runtime.exceptionThrown"
             or event["params"].get("entry", {}).get("source") == "security"
         ]
+
+
+def check(desk: Desk, name: str) -> None:
+    """The view has no flaw on a desk, nor in German on a phone."""
+    switch = "import('./static/app/state.js').then((it) => it.switchLanguage())"
+    for width, height in ((390, 844), (1366, 768)):
+        desk.do("Runtime.evaluate", expression=switch, awaitPromise=True)
+        desk.look_like(width, height, dark=width < height)
+        assert desk.flaws(name) == []

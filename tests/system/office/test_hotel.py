@@ -11,8 +11,7 @@ import pytest
 from tests.support.polling import until
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
-from tests.system.office.desk import Desk
-from tests.system.office.test_tickets import check
+from tests.system.office.desk import Desk, check
 
 pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 
@@ -108,6 +107,8 @@ def test_three_mornings(tmp_path: Path) -> None:
             ("Party 3", "B3"),
             ("Party 5", "B5"),
         ]
+
+        assert [len(it.get("parts") or [it]) for it in guests] == [1, 1]  # No old booking is left.
 
         stored = desk.evaluate("Object.values(localStorage).join()")
         assert [it for it in ("Confirmed", "Party", "QH", "Guest") if it in stored] == ["Confirmed"]

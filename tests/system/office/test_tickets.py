@@ -14,7 +14,7 @@ import pytest
 from tests.support.polling import until
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
-from tests.system.office.desk import Desk
+from tests.system.office.desk import Desk, check
 
 pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 TODAY = datetime.now().astimezone().date()
@@ -49,15 +49,6 @@ def preview(desk: Desk, file: Path, group: str, *, replace: bool = False) -> Non
         desk.click("Replace this group")
     desk.click("Preview")
     desk.sees("The file has")
-
-
-def check(desk: Desk, name: str) -> None:
-    """The view has no flaw on a desk, nor in German on a phone."""
-    switch = "import('./static/app/state.js').then((it) => it.switchLanguage())"
-    for width, height in ((390, 844), (1366, 768)):
-        desk.do("Runtime.evaluate", expression=switch, awaitPromise=True)
-        desk.look_like(width, height, dark=width < height)
-        assert desk.flaws(name) == []
 
 
 def set_date(desk: Desk, name: str, day: object) -> None:

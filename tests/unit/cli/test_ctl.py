@@ -851,16 +851,18 @@ def test_a_file_of_known_plates_is_imported(
 ) -> None:
     file = tmp_path / "season.csv"
     lines = [f"CAR{number};{'x' * 180};" for number in range(1_200)]
-    file.write_text("\n".join(["Kennzeichen;Notiz;Gruppe", *lines, ";;staff", "A1;;staff"]))
+    file.write_text("\n".join(["Kennzeichen;Notiz;Gruppe", *lines, ";cut", "A1;;staff", ";;staff"]))
     dry = ctl("list", "import", str(file), "--group", "season", "--dry-run")
     assert dry.status == 1
     assert "plate from 'Kennzeichen', group from 'Gruppe', reason from 'Notiz'" in dry.err
     assert "line 2: CAR0 is known, in group season" in dry.err
     assert "1201 plates can be read; the list was not changed" in dry.err
     assert f"{file}:1202: the plate is missing" in dry.err
+    assert "1 without a car" in dry.err
     assert [type(command).__name__ for command in server.node.seen] == ["ReadList"]
     run = ctl("list", "import", str(file), "--group", "season", "--until", "30d", "--json")
     assert (run.status, run.json["accepted"], run.json["failed_count"]) == (1, 1_201, 1)
+    assert run.json["skipped_rows"] == [{"reason": "the row has no car", "lines": [1_204]}]
     sent = [row for command in server.node.seen[2:] for row in command.rows]  # type: ignore[union-attr]
     assert [row.group for row in sent] == ["season"] * 1_200 + ["staff"]
     assert all(row.until_ms for row in sent)

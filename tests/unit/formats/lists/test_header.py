@@ -29,6 +29,7 @@ from tests.unit.formats.lists.reading import denials, known
         ("Kennzeichen\nAuto,Gesperrt\n7ABC123,ja", 2),
         ("PERMITS 2026\nAuto,Zu\n7ABC123,ja", 2),
         ('Auto,"Valid\nuntil"\n7ABC123,2027-01-01', 2),
+        ("Bil\tUntil\n7ABC123, 8DEF456\t\n1ABC123, 2DEF456\t\n3ABC123\t2027-01-01\nA1, B2\t", 1),
         ("Residents\nAuto\n7ABC123", 2),
         ("7ABC123,Reg,blocked\n8DEF456,Guest,", 0),
         ("7ABC123,Tenant,Permit\nZOE,Tenant,Permit\n8DEF456,Guest,", 0),

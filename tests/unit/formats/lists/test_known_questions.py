@@ -36,7 +36,13 @@ def test_a_repeated_name_is_proposed_by_its_number():
 
 @pytest.mark.parametrize(
     ("cell", "field"),
-    [("yes", "blocked"), ("x", "blocked"), ("2020-01-01", "until"), ("suspended", "access")],
+    [
+        ("yes", "blocked"),
+        ("x", "blocked"),
+        ("#REF!", "blocked"),
+        ("2020-01-01", "until"),
+        ("suspended", "access"),
+    ],
 )
 def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell, field):
     rows, flag = f"\n7ABC123,{cell}\n8DEF456,", f"--column {field}=Xyz"
