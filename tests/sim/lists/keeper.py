@@ -265,7 +265,8 @@ class KeptList:
                 else [1.23456789012345e23, self.today]
             )
         self._rows[y][x] = rng.choice(ways)
-        self.damaged[y + 1] = self._household_by_row[y]
+        breaks = sum(it.count("\n") for row in self._rows[:y] for it in row) if is_text else 0
+        self.damaged[y + 1 + breaks] = self._household_by_row[y]
 
     def _saved(self):
         if self.suffix == "csv":
