@@ -14,7 +14,7 @@ import pytest
 from tests.support.polling import until
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
-from tests.system.office.desk import Desk
+from tests.system.office.desk import Desk, check
 
 pytestmark = pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
 TODAY = datetime.now().astimezone().date()
@@ -51,15 +51,6 @@ def preview(desk: Desk, file: Path, group: str, *, replace: bool = False) -> Non
     desk.sees("The file has")
 
 
-def check(desk: Desk, name: str) -> None:
-    """The view has no flaw on a desk, nor in German on a phone."""
-    switch = "import('./static/app/state.js').then((it) => it.switchLanguage())"
-    for width, height in ((390, 844), (1366, 768)):
-        desk.do("Runtime.evaluate", expression=switch, awaitPromise=True)
-        desk.look_like(width, height, dark=width < height)
-        assert desk.flaws(name) == []
-
-
 def check_filled(desk: Desk, name: str) -> None:
     """Like `check`, but in English only, because a change of the language empties a form."""
     for size in ((390, 844), (1366, 768)):
@@ -83,9 +74,7 @@ def test_a_file_with_names_is_renewed_and_replaced(
     lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
     file.write_text("\n".join(lines), "cp1252")
     preview(desk, file, "season")
-    desk.evaluate("document.querySelectorAll('select')[1].focus()")
-    desk.press("ArrowDown")
-    desk.press("ArrowDown")
+    desk.fill(".fields label:nth-child(3) select", "reason")
     desk.sees("Stellplatz → note")
     check(desk, "preview")
     desk.click("Import")
@@ -235,10 +224,9 @@ def test_a_second_column_of_plates_can_be_chosen(
     file.write_text("Plate,Second car\nRES101 / RES102,RES103\n")
     preview(desk, file, "residents")
     desk.sees("several cars of one holder")
-    desk.evaluate("document.querySelector('select').focus()")
-    for _ in range(3):
-        desk.press("ArrowDown")
-    desk.sees("Plate, Second car → plate")
+    desk.evaluate("document.querySelectorAll('select')[1].focus()")
+    desk.press("ArrowDown")
+    desk.sees("Plate → plate, Second car → plate")
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]
