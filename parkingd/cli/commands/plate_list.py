@@ -276,7 +276,14 @@ def _beyond_plan(answer: Document) -> list[str]:
         return [
             it for it in warnings if not it.startswith(("the request lifts", "the request takes"))
         ]
-    codes = ("denial_lifted", "access_shortened", "details_replaced", "plates_expired")
+    codes = (
+        "denial_lifted",
+        "access_shortened",
+        "details_replaced",
+        "plates_expired",
+        "dates_changed",
+        "holder_has_others",
+    )
     losses = {it["text"] for it in answer["remarks"] if it["code"] in codes}
     return [it for it in warnings if it not in losses]
 

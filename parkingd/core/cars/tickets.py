@@ -182,11 +182,11 @@ def inserted(
         others = [it for it in periods if not (it in cutting and _mostly_overlap(it, new))]
     if new.end <= now_ms:
         return others or [new]
-    earlier = [it for it in _clipped(others) if max(it.start, now_ms) < new.start]
+    earlier = [it for it in clipped(others) if max(it.start, now_ms) < new.start]
     rest = [
-        it._replace(from_ms=max(it.start, new.end)) for it in _clipped(others) if it.end > new.end
+        it._replace(from_ms=max(it.start, new.end)) for it in clipped(others) if it.end > new.end
     ]
-    *earlier, new = _clipped([*earlier, new])
+    *earlier, new = clipped([*earlier, new])
     if rest and _is_renewed(new, rest[0]):  # The row interrupts nothing, so it needs no own entry.
         result = [*earlier[:-1], *joined([*earlier[-1:], new, rest[0]]), *rest[1:]]
     else:
@@ -195,12 +195,12 @@ def inserted(
 
 
 def effective(periods: Sequence[Ticket]) -> list[Ticket]:
-    """The periods with the dates on which they apply: each is extended by its renewals, and ends no
-    later than the next one begins."""
-    return _clipped(joined(periods))
+    """The periods with the dates on which they apply, each extended by its renewals."""
+    return clipped(joined(periods))
 
 
-def _clipped(periods: Sequence[Ticket]) -> list[Ticket]:
+def clipped(periods: Sequence[Ticket]) -> list[Ticket]:
+    """The periods, each ending no later than the next one begins."""
     cut = [it._replace(until_ms=min(it.end, later.start)) for it, later in pairwise(periods)]
     return [*cut, *periods[-1:]]
 

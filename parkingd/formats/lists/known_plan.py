@@ -15,7 +15,8 @@ from functools import cache, partial
 from itertools import chain
 from typing import NamedTuple
 
-from parkingd.core.cars.tickets import Ticket, joined, losses, written
+from parkingd.core.cars.tickets import Ticket, clipped, effective, losses, written
+from parkingd.core.events.terms import holder_key
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
 from parkingd.core.remarks import Coded
@@ -26,8 +27,15 @@ from parkingd.formats.lists.known_conflicts import resolve
 from parkingd.formats.lists.known_list import NO_CAR, PLATE_MISSING, KnownList, PlateRow
 from parkingd.formats.lists.missing_cars import missing_cars
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
-from parkingd.protocol.operator.list_warnings import EXPIRED, PlateWrite, kept_periods, naming
-from parkingd.protocol.operator.list_writes import LIST_FULL
+from parkingd.protocol.operator.list_warnings import (
+    EXPIRED,
+    PlateWrite,
+    kept_periods,
+    naming,
+    new_dates,
+    other_entries,
+)
+from parkingd.protocol.operator.list_writes import DETAILED_MAX, LIST_FULL
 from parkingd.protocol.values.limits import LISTED_MAX
 from parkingd.system.time_zones import stored_zone, used_zone
 
@@ -53,8 +61,8 @@ class PlannedPlate(NamedTuple):
             "plate": self.plate,
             "change": change,
             "takes_away": takes_away,
-            "before": list(map(period_item, self.before)),
-            "after": list(map(period_item, self.after)),
+            "before": list(map(period_item, clipped(self.before))),
+            "after": list(map(period_item, clipped(self.after))),
         }
 
 
@@ -95,6 +103,7 @@ class ImportPlan:
         self.warnings += [
             naming(start, shortened(keys)) for start, keys in self._warned_plates.items()
         ]
+        self._warn_of_lost_access()
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """The fields ``changes`` and ``unchanged`` of a preview. The changes that take access away
@@ -112,6 +121,26 @@ class ImportPlan:
         )
         unchanged = sum(1 for it in self.writes if it.before == it.after)
         return {"changes": collect(changes), "unchanged": unchanged}
+
+    def _warn_of_lost_access(self) -> None:
+        """Give the new dates of the first shortened tickets, and name the entries outside the file
+        that still admit the holder of a blocked, shortened or removed plate."""
+        now_ms = self._now_ms
+        outside: defaultdict[str, list[tuple[str, list[Ticket]]]] = defaultdict(list)
+        for key, periods in self._listed.items():
+            if key not in self._rows and key not in self.dropped and periods[-1].end > now_ms:
+                for holder in {holder_key(it.holder) for it in periods}:
+                    outside[holder].append((key, periods))
+        dates: list[str] = []
+        others: dict[str, None] = {}
+        for plate, before, after, _ in (*self.writes, *self.dropped.values()):
+            if before == after:
+                continue
+            if after and len(dates) < DETAILED_MAX and losses(before, after, now_ms).access_ms:
+                dates.append(new_dates(plate, before, after, now_ms, used_zone()))
+            found = other_entries(before, after, lambda it: outside[holder_key(it)], now_ms)
+            others |= dict.fromkeys(found)
+        self.warnings += [*dates, *others]
 
     def _same_car(self, key: str) -> list[str]:
         return [it for it in self._keys_by_text[without_region(key)] if may_be_same_car(it, key)]
@@ -175,7 +204,8 @@ class ImportPlan:
         now_ms = self._now_ms
         before = self._listed.get(key, [])
         after = self._merged(before, rows)
-        if after == joined(before):  # An export has one row for a period and its renewals.
+        write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
+        if effective(after) == effective(before):  # An export has the effective periods.
             after = before
         lifts = losses(before, after, now_ms).denial_ms > 0
         denial = next(filter(self._is_denied, self._same_car(key)), key if lifts else None)
@@ -194,7 +224,6 @@ class ImportPlan:
             self._warned_plates[warning].append(named)
         if after[-1].end <= now_ms:
             self._warned_plates[EXPIRED].append(named)
-        write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
         for start, plate in kept_periods(write, now_ms, used_zone()):
             self._warned_plates[start].append(plate)
         self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))

@@ -89,6 +89,14 @@ def _allows(periods: Sequence[Ticket], holder: str, since_ms: int) -> bool:
     )
 
 
+def new_dates(
+    key: str, before: Sequence[Ticket], after: Sequence[Ticket], now_ms: int, zone: str
+) -> str:
+    """The warning that gives the dates of a plate which has lost access."""
+    old, new = (dates_in_words(it, now_ms, zone) for it in (before, after))
+    return Coded(f"{key} is now {new}; it was {old}", "dates_changed", plate=key)
+
+
 def dates_in_words(periods: Sequence[Ticket], now_ms: int, zone: str) -> str:
     """When these periods allow and deny a plate: ``valid until the end of 2027-01-09``."""
     bare = [Ticket(it.is_denied, it.until_ms, from_ms=it.from_ms) for it in periods]

@@ -35,6 +35,7 @@ from parkingd.protocol.operator.list_warnings import (
     dates_in_words,
     kept_periods,
     naming,
+    new_dates,
     other_entries,
 )
 from parkingd.protocol.readings.imports import NOT_A_PLATE
@@ -254,7 +255,9 @@ class ListWrite:
             named.setdefault(start, []).append(key)
         warnings = [naming(start, ", ".join(keys)) for start, keys in named.items()]
         if len(self._lost) <= DETAILED_MAX:
-            warnings += [self._new_dates(key) for key, it in self._lost.items() if it.access_ms]
+            zone = self._replica.state.metadata.time_zone
+            shortened = (key for key, it in self._lost.items() if it.access_ms)
+            warnings += [new_dates(it, *self._changed[it], self._now_ms, zone) for it in shortened]
         of_holders = (
             warning
             for before, after in self._changed.values()
@@ -265,10 +268,6 @@ class ListWrite:
     def in_words(self, periods: Sequence[Ticket]) -> str:
         """The dates of these periods, in the time zone of the lot."""
         return dates_in_words(periods, self._now_ms, self._replica.state.metadata.time_zone)
-
-    def _new_dates(self, key: str) -> str:
-        before, after = map(self.in_words, self._changed[key])
-        return Coded(f"{key} is now {after}; it was {before}", "dates_changed", plate=key)
 
     def _entries_of(self, holder: str) -> Iterator[tuple[str, list[Ticket]]]:
         """The holder's keys that the request has not changed, with their periods."""

@@ -71,3 +71,14 @@ def test_expired_entries_are_removed_by_group_and_age_in_batches(admission, monk
         assert [it["plate"] for it in desk.ctl("list", "--expired")["items"]] == left.split()
     assert done["what"] == "expired entries removed: 2"
     assert [it["plate"] for it in items(b)] == ["A1\u02d0D", "BLOCK1", PLATE]
+
+
+def test_an_import_names_only_the_entries_that_its_file_lacks(tmp_path):
+    (a,) = lot_with("a")
+    for plate in (PLATE, "MU907", "RFID1004"):
+        add(a, plate=plate, holder="Flat 4")
+    (file := tmp_path / "list.csv").write_text(f"plate,blocked\n{PLATE},yes\nMU907,no\n")
+    warnings = Entrances(a).ctl("list", "import", file)["warnings"]
+    assert [it for it in warnings if "holder" in it] == [
+        "the holder 'Flat 4' can still enter with RFID1004"
+    ]

@@ -6,13 +6,15 @@ from random import Random
 
 import pytest
 
+from parkingd.client.operations.export import export_list
 from parkingd.core.time.zones import weekday
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from tests.sim.models.entrances import Entrances
 from tests.support.ruled_lots import lot_with
 from tests.support.scripted import Stage
-from tests.support.tickets import DAY, add, codes, day, groups_on, items
+from tests.support.tickets import DAY, PLATE, add, codes, day, groups_on, items
 
 
 def date(box, number):
@@ -106,3 +108,15 @@ def test_after_any_writes_the_list_shows_the_days_that_apply(seed):
                 assert group == (args["group"] if first <= number < end else before[number])
         if args["keep_rest"]:
             assert add(a, first, end, **args).created == ()
+
+
+def test_an_import_shows_the_end_of_a_cut_ticket_and_its_export_changes_nothing(tmp_path):
+    (a,) = lot_with("a")
+    add(a, end=300, group="a")
+    desk, file = Entrances(a), tmp_path / "list.csv"
+    ends = [rfc3339(day(a, it)) for it in (8, 9)]
+    file.write_text(f"plate,group,from,until\n{PLATE},b,{','.join(ends)}\n")
+    (change,) = desk.ctl("list", "import", file)["changes"]
+    assert [it["until"] for it in change["after"]] == ends
+    export_list(desk.call, file.write_text, None)
+    assert desk.ctl("list", "import", file)["changes"] == []

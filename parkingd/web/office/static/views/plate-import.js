@@ -38,7 +38,10 @@ const SHOWN = [
   "denial_lifted",
   "access_shortened",
   "details_replaced",
+  "dates_changed",
 ];
+/** Only the preview gives this warning correctly, because a batch lacks the rest of the file. */
+const OF_WHOLE_FILE = "holder_has_others";
 
 export function openImportDialog() {
   /** @type {File | undefined} */
@@ -239,15 +242,15 @@ function resultView(preview) {
 
 /**
  * The rows of each request. All periods of one plate are in the same request.
- * @param {ListPreview["changes"]} changes
+ * @param {ListPreview["items"]} periods
  */
-function batchesOf(changes) {
+function batchesOf(periods) {
   const batches = [];
   /** @type {ListPreview["items"]} */
   let rows = [];
-  for (const { plate, after } of changes) {
-    rows.push(...after.map((period) => ({ plate, ...period })));
-    if (rows.length >= BATCH_ROWS) {
+  for (const [index, period] of periods.entries()) {
+    rows.push(period);
+    if (rows.length >= BATCH_ROWS && periods[index + 1]?.plate !== period.plate) {
       batches.push(rows);
       rows = [];
     }
@@ -263,8 +266,9 @@ function batchesOf(changes) {
  */
 async function send({ items, changes, removals, unchanged }, goesOn) {
   const inFile = new Set(items.map((item) => item.plate));
-  const writes = changes.filter(({ plate }) => inFile.has(plate));
-  const dropped = new Set(changes.map((it) => it.plate).filter((plate) => !inFile.has(plate)));
+  const changed = new Set(changes.map((it) => it.plate));
+  const writes = items.filter(({ plate }) => changed.has(plate));
+  const dropped = new Set([...changed].filter((plate) => !inFile.has(plate)));
   const total = { accepted: 0, removed: 0, unchanged };
   const warnings = new Map();
   const requests = removals.map((removal) => async () => {
@@ -278,7 +282,7 @@ async function send({ items, changes, removals, unchanged }, goesOn) {
       for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
       total.accepted += saved.size;
       for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
-        if (!SHOWN.includes(remark.code)) warnings.set(remark.text, remark);
+        if (![...SHOWN, OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
     });
   }
   for (const request of requests) {
