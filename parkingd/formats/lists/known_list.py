@@ -58,7 +58,7 @@ from parkingd.formats.lists.known_cells import (
 )
 from parkingd.formats.lists.known_columns import Layout
 from parkingd.formats.lists.known_names import is_known_name
-from parkingd.formats.lists.known_questions import advice, doubts, guesses, questions
+from parkingd.formats.lists.known_questions import advice, bare_lines, doubts, guesses, questions
 from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import (
@@ -190,6 +190,10 @@ class KnownList:
             self._read_all()
         except UnclearList as question:
             question.header = self.header
+            # After the answer, the doubts would only be warnings of an import that is done.
+            for doubt in self.doubts:
+                if set(doubt.answers).isdisjoint(question.answers):
+                    question.hint += f"; also, {doubt}: {doubt.hint}"
             raise
         self._add_warnings()
         if options.is_denied:
@@ -549,6 +553,13 @@ class KnownList:
                 Coded(f"unused columns: {', '.join(self.unused)}", "unused_columns")
             )
         self.warnings += self._guesses
+        bare = [line for table in self._layouts for line in bare_lines(*table)]
+        if named := shortened(bare):
+            text = (
+                f"rows {named} have only a car, and do not get the block or expiry of the row"
+                " above; if their cells were merged, import the workbook or fill them in"
+            )
+            self.warnings.append(Coded(text, "rows_bare", lines=named))
         self.warnings += [Coded(f"{it}; {it.hint}", "column_in_doubt") for it in self.doubts]
         if cells := shortened(self._split_cells):
             text = f"read as several cars of one holder: {cells}"

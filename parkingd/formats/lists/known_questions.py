@@ -35,6 +35,7 @@ from parkingd.formats.lists.known_names import (
     split_number,
     suggested_field,
 )
+from parkingd.formats.lists.records import Record
 from parkingd.formats.lists.table_column import Column
 
 _DAY_MS: Final = 86_400_000
@@ -92,6 +93,22 @@ def guesses(layout: Layout) -> Iterator[str]:
                 f" {column_flag('tag', it.reference)}{' instead' if it in layout.chosen else ''}"
             )
             yield Coded(text, "tags_as_plates", name=it.label)
+
+
+def bare_lines(records: Sequence[Record], layout: Layout) -> Iterator[int]:
+    """The lines that have only a car, below a fuller row with a block or an expiry. A spreadsheet
+    writes merged cells to a text file in that way."""
+    ends = layout.having("until")
+    shared = {*layout.having("holder"), *ends, *layout.access}
+    shared.update(it for it in layout.unused if it.has_blanks)
+    is_below_limit = False
+    for record in records:
+        if filled_count := sum(bool(it.cell(record)) for it in shared):
+            meanings = (words[it.cell(record)] for it, words in layout.access.items())
+            has_limit = Access.DENY in meanings or any(it.cell(record) for it in ends)
+            is_below_limit = has_limit and filled_count > 1
+        elif is_below_limit and any(it.cell(record) for it in layout.cars):
+            yield record.line
 
 
 def advice(layout: Layout) -> Iterator[str]:

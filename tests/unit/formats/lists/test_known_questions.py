@@ -118,3 +118,23 @@ def test_a_date_and_its_time_are_one_limit(header, flags):
     found = plates(f"Plate,{header}\nA1,2027-01-31,11:00\nA2,2027-01-31,\nA3,never,11:00", *flags)
     ends = [local_ms("2027-01-31T11:00"), local_ms("2027-02-01"), None]
     assert [it.until_ms for it in found] == ends
+
+
+def test_a_refusal_also_names_the_columns_that_would_only_cause_a_warning():
+    said = hint("Name,Car,On hold\nExample Ltd,5JKL012,no\nSample Ltd,4MNO345,yes")
+    assert "--column plate=Car" in said
+    assert '--column blocked="On hold"' in said
+
+
+@pytest.mark.parametrize(
+    ("rows", "lines"),
+    [
+        ("AB12CDE,Flat 1,,yes\nFG34HIJ,,,\nKL56MNO,Flat 2,,no\nPQ78RST,,,", ["3"]),
+        ("AB12CDE,Flat 1,2020-03-31,\nFG34HIJ,,,", ["3"]),
+        ("AB12CDE,Flat 1,,yes\nFG34HIJ,Flat 2,,", []),
+        ("AB12CDE,,,yes\nFG34HIJ,,,", []),
+    ],
+)
+def test_merged_cells_that_were_saved_as_text_get_a_warning(rows, lines):
+    warnings = known(f"Plate,Holder,Valid until,Blocked\n{rows}").warnings
+    assert [it.values["lines"] for it in warnings] == lines

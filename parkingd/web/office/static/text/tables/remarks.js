@@ -295,6 +295,10 @@ export const REMARKS = {
     de: "Auf {names} wirkt das erst, wenn der Rechner erreichbar und aktuell ist.",
   },
   "remark.repeats_line": { en: "Line {line} applies.", de: "Es gilt Zeile {line}." },
+  "remark.rows_bare": {
+    en: "Rows {lines} have only a car, and do not get the block or expiry of the row above. If their cells were merged, import the workbook itself.",
+    de: "Die Zeilen {lines} nennen nur ein Fahrzeug und übernehmen weder Sperre noch Ablauf der Zeile darüber. Waren die Zellen verbunden, importieren Sie die Arbeitsmappe selbst.",
+  },
   "remark.rows_hidden": {
     en: "Hidden rows are read too: {lines}.",
     de: "Auch ausgeblendete Zeilen werden gelesen: {lines}.",
