@@ -134,10 +134,16 @@ def test_the_form_changes_only_what_was_edited(lot: AttendedLot, desk: Desk) -> 
     for label in ("Change: QF1", "Change", "Remove this period", "Remove"):
         desk.click(label)
     desk.sees("Now in effect: staff, until Dec 31, 2090.")
+    until(lambda: "Then: blocked" not in desk.text(), "the list is loaded again")
     for label in ("Change: QF1", "Block this plate", "Save"):
         desk.click(label)
     desk.sees("Now in effect: blocked, no end.")
     assert "shorter time" not in desk.text()
+    desk.sees("blocked", "table")
+    desk.click("Change: QF1")
+    desk.click("Block this plate")
+    desk.sees("a ticket that never ends")
+    desk.click("Cancel")
 
     desk.click("Add a plate")
     desk.type("plate", "qf-1")
@@ -298,6 +304,7 @@ def test_a_resident_departs_with_all_plates_and_tags(lot: AttendedLot, desk: Des
     desk.sees(f"The same was done for {second}, {tag}.")
     assert "can still enter" not in desk.text()
     ends = {plate: it["ticket_ends"] for plate, it in listed(lot, "flats").items()}
+    until(lambda: "Then: flats" not in desk.text(), "the list is loaded again")
     assert ends[car] == ends[second] == ends[tag] < ends["QD5"]
 
     for label in (f"Change: {car}", "Block this plate", "Block these too", second):

@@ -49,6 +49,7 @@ export function periodFields(initial, typed, zone, needsStart = false) {
   const group = { list: "groups", placeholder: t("plates.group.example") };
   const zoneHint = t("plates.zone", { zone: zone || zoneName() });
   const isLimited = typed.access && (typed.until || typed.days || typed.hours);
+  const becomesEndless = initial.access === "deny" && !typed.access && typed.until === "";
   const groups = groupNames().map((value) => h("option", { value }));
   return [
     field(t("plates.holder"), input("holder", { maxlength: HOLDER_LENGTH_MAX })),
@@ -70,6 +71,7 @@ export function periodFields(initial, typed, zone, needsStart = false) {
       checked: initial.access === "deny",
     }),
     isLimited && banner("warn", t("plates.block.limited")),
+    becomesEndless && banner("warn", t("plates.unblock.endless")),
     h(
       "details",
       { open: Boolean(initial.days || initial.hours || initial.permit) },

@@ -113,6 +113,10 @@ export const PLATES = {
     en: "What you have filled in will change this entry.",
     de: "Ihre Angaben ändern diesen Eintrag.",
   },
+  "plates.unblock.endless": {
+    en: "Without a last valid day, this plate gets a ticket that never ends.",
+    de: "Ohne letzten gültigen Tag ist dieses Kennzeichen dann unbefristet berechtigt.",
+  },
   "plates.unblock": { en: "Lift the block", de: "Sperre aufheben" },
   "import.title": { en: "Import known plates", de: "Kennzeichen importieren" },
   "import.file": { en: "File", de: "Datei" },
