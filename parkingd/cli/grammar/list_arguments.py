@@ -51,7 +51,7 @@ _SWITCHES: Final = {
     "--replace": "with add: remove the plate's other periods (with --merge and no --from, only the"
     " later ones); with import and --group: remove the plates of that group that the file lacks,"
     " except denied ones; default: they stay",
-    "--keep-rest": "with add and --until: the present entry applies again after the new period,"
+    "--keep-rest": "with add: the present entry still applies before and after the new period,"
     " such as an extra day or a temporary block; default: the new period ends it",
     "--expired": "show only the entries that have expired; with remove: remove them all, or those"
     " of --group, or those that had ended by --until, where 30d means 30 days ago",
@@ -170,6 +170,6 @@ def _check_flags(action: str | None, given: argparse.Namespace) -> None:
     for one, other in _EXCLUSIVE_FLAGS:
         if _is_given(one, given) and _is_given(other, given):
             raise UsageError(f"{one} and {other} exclude each other")
-    if given.keep_rest and not given.until:
-        raise UsageError("--keep-rest needs --until", "give the end of the new period")
+    if given.keep_rest and not (given.until or getattr(given, "from")):
+        raise UsageError("--keep-rest needs --from or --until", "give the dates of the new period")
     check_file_format(given, KNOWN_PLATES)

@@ -872,8 +872,8 @@ def _prepare_list_add(fields: Fields) -> Fields:
     replaces_all, keeps_rest = bool(fields["replace"]), bool(fields["keep_rest"])
     if keeps_rest and replaces_all:
         raise UsageError("list_add: keep_rest and replace exclude each other")
-    if keeps_rest and period_ms is None and row.until_ms is None:
-        raise UsageError("list_add: keep_rest needs the end of the new period")
+    if keeps_rest and period_ms is None and row.until_ms is None and row.terms.from_ms is None:
+        raise UsageError("list_add: keep_rest needs the start or the end of the new period")
     return {
         "row": row,
         "period_ms": period_ms,

@@ -184,7 +184,9 @@ class Manager:
     def block(self, plate):
         first = self.today + self.rng.choice((0, 1, 2))
         if self.calendar.today(plate) and self.is_customer(plate):
-            self.write(self.rng.choice(FORMS), plate, first=first, access="deny")
+            # Without the switch, the block would replace the whole of a later period.
+            switches = ["keep_rest"] if len(self.calendar.periods(plate)) > 1 else []
+            self.write(self.rng.choice(FORMS), plate, *switches, first=first, access="deny")
             cell = {"access": "deny"}
             self.calendar.write(plate, first, LAST_DAY, cell)
 

@@ -67,6 +67,15 @@ def test_an_extra_saturday_that_inherits_weekdays_gets_a_warning():
     assert codes(add(a, **extra, days="sat")) == []
 
 
+def test_a_future_block_without_an_end_leaves_the_days_before_it():
+    (a,) = lot_with("a")
+    add(a, group="a")
+    add(a, 8, 9, group="b", keep_rest=True)
+    add(a, 100, access="deny", keep_rest=True)
+    assert groups_on(a, 8, 9, 99) == ["b", "a", "a"]
+    assert all(a.node.state.rights_of(PLATE, day(a, it)).is_blocked for it in (100, 999))
+
+
 def test_the_retry_of_a_moved_period_leaves_the_ticket_alone():
     (a,) = lot_with("a")
     add(a, end=300, group="a")
@@ -78,7 +87,7 @@ def test_the_retry_of_a_moved_period_leaves_the_ticket_alone():
 
 
 @pytest.mark.parametrize("args", [{"merge": True}, {"end": 9, "replace": True}])
-def test_keep_rest_needs_an_end_and_excludes_replace(args):
+def test_keep_rest_needs_a_date_and_excludes_replace(args):
     (a,) = lot_with("a")
     with pytest.raises(UsageError, match="keep_rest"):
         add(a, keep_rest=True, **args)

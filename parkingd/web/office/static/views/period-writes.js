@@ -41,12 +41,16 @@ export function merge(plate, edited, { zone, period, replaces, keepsRest } = {})
 }
 
 /**
- * Blocks a plate. If the block has a last day, the ticket applies again afterwards.
+ * Blocks a plate. If the block has dates, the ticket still applies before and after them.
  * @param {string} plate
  * @param {Values} fields
  */
 export function block(plate, fields) {
-  return merge(plate, { ...fields, access: "deny" }, { keepsRest: Boolean(fields.until) });
+  return merge(
+    plate,
+    { ...fields, access: "deny" },
+    { keepsRest: Boolean(fields.valid_from || fields.until) },
+  );
 }
 
 /**

@@ -87,7 +87,8 @@ function openListedDialog(plate, listed, edited) {
       // The times of a block or of another period do not apply to the new one.
       const isFresh = edited.valid_from || hasExpired(listed) || listed.access === "deny";
       const fields = { ...(isFresh && { until: "" }), ...(hasRest && timesOf({})), ...edited };
-      const answer = await merge(plate, fields, { keepsRest: hasRest });
+      const keepsRest = hasRest || Boolean(edited.valid_from && listed.later.length > 0);
+      const answer = await merge(plate, fields, { keepsRest });
       await showSaved(plate, answer);
     },
   });
