@@ -66,7 +66,7 @@ def _sentence(row: Replica, isolated_s: float | None) -> str:
     elif row.state == ReplicaState.UNKNOWN:
         clauses.append("has not reported")
     if row.state == ReplicaState.BEHIND:
-        clauses.append(state_of(row))
+        clauses.append(f"lacks {row.lacks}")
     elif row.state == ReplicaState.DIFFERS:
         clauses.append("has the same events but other data")
     return f"{row.name} {' and '.join(clauses) or row.state}"
@@ -74,9 +74,9 @@ def _sentence(row: Replica, isolated_s: float | None) -> str:
 
 def state_of(row: Replica) -> str:
     """The state of one replica, in words. A node that does not respond is never shown as current,
-    or as still behind, because it may have recorded or received events since its last report."""
+    because it may have recorded events since its last report."""
     if row.state == ReplicaState.BEHIND:
-        return f"{'lacks' if row.member_state == 'alive' else 'lacked'} {row.lacks}"
+        return f"lacks {row.lacks}"
     if row.state == ReplicaState.CURRENT and not is_well(row):
         return _trouble(row)
     return row.state

@@ -232,7 +232,7 @@ def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> Non
         larry.read("isolate", "10m")
         gary.read("track", "HERE1", 1)
         larry.read("track", "THERE1", 2)
-        window.until_shown("larry is isolated", "and lacked", "for larry", "1/100")
+        window.until_shown("larry is isolated", "and lacks", "for larry", "1/100")
         larry.read("isolate", "off")
         window.until_shown("all 2 equal", "2/100")
         window.type(b"/THERE1\r")

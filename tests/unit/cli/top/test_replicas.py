@@ -59,12 +59,12 @@ PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry"
 def test_the_default_view_at_80x24_shows_a_partition() -> None:
     lines = words(showing(PARTITION))
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
-    assert "larry is silent and lacked 3" in lines[first]
+    assert "larry is silent and lacks 3" in lines[first]
     assert lines[first + 1 : first + 7] == [
         "NODE \\ ORIGIN gary harry larry STATE AS OF ROOT",
         "* gary 20 20 20 current now abababab",
         "harry 20 20 20 current now abababab",
-        "larry 18 -2 19 -1 20 lacked 3 14s ago abababab",
+        "larry 18 -2 19 -1 20 lacks 3 14s ago abababab",
         "received push 40, gap repair 2, anti-entropy 3, snapshot 0",
         "kept 3 log events, 45000 tombstones; waiting for larry",
     ]
@@ -120,8 +120,8 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
     lines = words(model, size, CHOSEN)
     shown = "\n".join(lines)
     for name in TEN:
-        assert re.search(rf"{name} .*(current|lacked 3112)", shown), name
-    (behind,) = (each for each in lines if re.search("lacked 3112 14s", each))
+        assert re.search(rf"{name} .*(current|lacks 3112)", shown), name
+    (behind,) = (each for each in lines if re.search("lacks 3112 14s", each))
     assert len(re.findall(r"[ -]345 ", behind.replace(" ", "  "))) == 9
     for phrase in ("old: 312 former ids", "push 40", "1000+ wait for parkingd-7"):
         assert phrase in shown
@@ -130,14 +130,14 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
 
 def test_the_default_view_of_ten_nodes_shows_the_one_that_is_behind() -> None:
     model = showing(answer(TEN, **{TEN[7]: cut_off({TEN[0]: 5})}))
-    assert re.search(r"8 parkingd-7 .* lacked 5", text(model))
+    assert re.search(r"8 parkingd-7 .* lacks 5", text(model))
 
 
 def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
     names = [f"node-{number:02}" for number in range(30)]
     model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
     shown = text(model, ui=CHOSEN)
-    assert re.search(r"node-01 .* 77 lacked 77", shown)
+    assert re.search(r"node-01 .* 77 lacks 77", shown)
     assert re.search(r"\d+ origins do not fit", shown)
 
 
@@ -157,7 +157,7 @@ def test_the_isolation_of_a_local_member_is_named() -> None:
     lines = words(showing(PARTITION, larry=27.5))
     assert "larry cut off" in lines[0]
     assert lines[1].startswith("larry is isolated for another 27s")
-    assert any("larry is isolated (27s left) and lacked 3" in each for each in lines)
+    assert any("larry is isolated (27s left) and lacks 3" in each for each in lines)
 
 
 def test_the_isolation_of_the_watched_node_has_a_badge_until_it_ends() -> None:
@@ -180,12 +180,12 @@ def test_another_node_is_announced_and_does_not_inherit_the_vectors() -> None:
 
 def test_the_command_prints_the_same_figures() -> None:
     assert list(as_table(PARTITION, False)) == [
-        "larry is silent and lacked 3",
+        "larry is silent and lacks 3",
         "",
-        "NODE \\ ORIGIN  gary   harry  larry  STATE     AS OF    ROOT",
-        "gary           20     20     20     current   now      abababab",
-        "harry          20     20     20     current   now      abababab",
-        "larry          18 -2  19 -1  20     lacked 3  14s ago  abababab",
+        "NODE \\ ORIGIN  gary   harry  larry  STATE    AS OF    ROOT",
+        "gary           20     20     20     current  now      abababab",
+        "harry          20     20     20     current  now      abababab",
+        "larry          18 -2  19 -1  20     lacks 3  14s ago  abababab",
         "",
         "received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
         "kept      3 log events (3 wait for larry)",
