@@ -20,8 +20,9 @@ from parkingd.cli.demo.lanes import HOST, Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
-from parkingd.core.events.terms import NO_TERMS
+from parkingd.core.events.terms import Terms
 from parkingd.core.time.zones import DAY_MS
+from parkingd.formats.lists.import_rows import listed_row
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
@@ -58,12 +59,10 @@ class DemoOffice:
     def issue_tickets(self, plates: Iterable[str]) -> None:
         """Admit only these cars and the driver. Their tickets end in the course of a year."""
         holders = {it: f"Flat {number}" for number, it in enumerate(sorted(set(plates)), 1)}
-        rows: list[list[object]] = []
+        rows = []
         for row, (plate, holder) in enumerate((holders | {DRIVER: "Example Ltd"}).items(), 1):
             until_ms = wall_ms() + (7 + row % 358) * DAY_MS
-            rows.append(
-                [row, plate, False, until_ms, "", "", *NO_TERMS._replace(holder=holder), []]
-            )
+            rows.append(listed_row(row, plate, False, until_ms, "", "", Terms(holder=holder)))
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             self._lanes.call(NAMES[0], "list_rows", {"rows": rows[start : start + IMPORT_ROWS_MAX]})
         self._lanes.call(NAMES[0], "set_admit", {"admit": "known"})
