@@ -36,6 +36,7 @@ def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
             f"run http://{host}:{port}/v1/openapi.json --exclude-path /v1/events --no-color"
             f" {' '.join(f'--exclude-path /v1/{verb}' for verb in AIMED)}"
             f" --checks {','.join(CHECKS)} --max-examples 20 --generation-deterministic"
+            " --request-timeout 60"  # The default of 10 s would measure the machine's load.
         )
         token = f"Authorization: Bearer {TOKENS[OPERATOR]}"
         done = subprocess.run(

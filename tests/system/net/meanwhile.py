@@ -174,6 +174,7 @@ class Caller:
         self._controls = [*controls[first:], *controls[:first]]
         self._troubles = troubles
         self._clients: dict[Path, ControlClient] = {}
+        self._unreachable: set[Path] = set()
 
     def close(self) -> None:
         """Close all connections."""
@@ -197,9 +198,16 @@ class Caller:
         if client is None:
             made = ControlClient.connect(control, ASK_S)
             if isinstance(made, Trouble):
+                self._unreachable.add(control)
                 return made
             client = self._clients[control] = made
         answer = client.call(verb, args)
         if isinstance(answer, Trouble):
             self._clients.pop(control).close()
+        elif control in self._unreachable:
+            # The first request to a starting daemon may spend its deadline in the socket's queue.
+            # The manual tells clients to retry these denials.
+            self._unreachable.remove(control)
+            if answer.get("reason") in ("no_owner", "not_ready"):
+                return Trouble(answer["reason"], "the daemon was starting", "")
         return answer
