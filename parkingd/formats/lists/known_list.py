@@ -373,7 +373,10 @@ class KnownList:
                     lines.setdefault(column.cell(record), record.line)
         chosen = {it.reference for it in layout.chosen}
         for name, lines in unclear.items():
-            raise unclear_words(name, lines, KNOWN_PLATES, is_chosen=name in chosen)
+            question = unclear_words(name, lines, KNOWN_PLATES, is_chosen=name in chosen)
+            if error := next(filter(is_error, lines), None):
+                question.hint = f"{error_reason(error)}; otherwise {question.hint}"
+            raise question
         for name, lines in doubtful.items():
             self.doubts.append(unclear_words(name, lines, KNOWN_PLATES, is_chosen=True))
 

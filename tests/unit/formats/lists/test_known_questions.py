@@ -138,3 +138,8 @@ def test_a_refusal_also_names_the_columns_that_would_only_cause_a_warning():
 def test_merged_cells_that_were_saved_as_text_get_a_warning(rows, lines):
     warnings = known(f"Plate,Holder,Valid until,Blocked\n{rows}").warnings
     assert [it.values["lines"] for it in warnings] == lines
+
+
+def test_the_first_advice_for_an_error_among_blocks_is_to_correct_it():
+    said = hint("Plate,Blocked\nAB12CDE,yes\nFG34HIJ,#DIV/0!")
+    assert said.startswith("'#DIV/0!' is a spreadsheet's error or formula: put the value")
