@@ -30,6 +30,8 @@ FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, which neither sends nor records one."""
 LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
 """The first level whose checksums hash the canonical encoding: see `core.state.checksums`."""
+LEVEL_OF_TIMETABLES: Final = 6
+"""The first level that knows timetables, modes with an end, and the limits of groups."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 4_096

@@ -41,7 +41,7 @@ from parkingd.core.lot.registers import (
 )
 from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.core.time.ids import Dot, Now
+from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS, NO_ZONE, offset_at, zone_name, zone_rule
 from parkingd.protocol.api.commands import (
     DismissDriver,
@@ -68,8 +68,8 @@ from parkingd.protocol.api.outcomes import (
     SettingRow,
     no_barrier,
 )
-from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.register_writes import write_registers
 from parkingd.protocol.operator.waiting_drivers import dismiss_driver, end_wait
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.values.limits import GROUPS_MAX
@@ -249,37 +249,11 @@ class LotSettings:
         now: Now,
         changes: tuple[SettingChange, ...] = (),
     ) -> Outcome:
-        """Write these registers, unless the request is a retry. ``current``: the value that the
-        first register must have, or None for any. ``changes``: the values to display, where they
-        differ from the stored form."""
-        shared = self._shared
+        """See `write_registers`. ``changes`` is needed only if the stored form differs."""
         changes = changes or tuple(
             [SettingChange(shown(key), self._value(key), new) for key, new in values]
         )
-        first = changes[0]
-        first_key, _ = values[0]
-        effect = repeated(shared.replica.state, command.request, VERB_SET, first_key.upper())
-        if isinstance(effect, Failure):
-            return effect
-        if effect is not None:
-            return Change((), (), (WARNING_REPEATED,), f"{first.key} is {first.old}")
-        if current is not None and first.old != current:
-            return Failure(
-                ErrorCode.NOT_CURRENT,
-                f"{first.key} is {first.old}, not {current}: nothing was changed",
-                "look at it with `parkingd-ctl settings`, then decide again",
-            )
-        created: list[Dot] = []
-        for (key, new), change in zip(values, changes, strict=True):
-            estimating.before_setting(shared, key, new, now)
-            # Only the first event carries the request id: one request has one effect.
-            body = Setting(
-                key, new, None if created else command.request, command.reason, change.old
-            )
-            event = shared.replica.mint(body, shared.event_time_ms(now))
-            created.append((event.origin, event.seq))
-        what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
-        return Change((), tuple(created), (), what, changes)
+        return write_registers(self._shared, command, values, changes, current, now)
 
     def _pair(self, command: SetThreshold) -> tuple[tuple[str, int], ...] | Failure:
         """Both registers of a threshold. Without ``clear``, the hysteresis keeps its width."""
