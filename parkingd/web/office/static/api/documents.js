@@ -48,9 +48,18 @@
  * @property {number} [inside]
  * @property {string} [key]
  * @property {string | number} [new]
+ * @property {string} [until]
+ * @property {string} [hours]
+ * @property {number} [limit]
  * @property {string} [verb]
  * @property {Dot} [dot]
  * @property {string} [name]
+ */
+
+/**
+ * @typedef {{days: string, hours: string, zone: string}} WeeklyHours
+ * @typedef {WeeklyHours & {value: "open" | "closed"}} GateHours
+ * @typedef {"default" | "person" | "timetable" | "clock"} Source
  */
 
 /**
@@ -64,6 +73,10 @@
  * @property {string} mode_reason
  * @property {string | null} mode_by
  * @property {string | null} mode_since
+ * @property {Source} mode_source
+ * @property {string | null} mode_until
+ * @property {Gate["mode"] | null} mode_next
+ * @property {GateHours[]} timetable
  * @property {number} entries_today
  * @property {number} exits_today
  * @property {JournalEvent[]} cars
@@ -71,11 +84,14 @@
 
 /**
  * @typedef {{group: string, spaces: number, inside: number}} Group
+ * @typedef {{group: string, limit: number, used: number, beyond: number}} Limit
  * @typedef {{recorded: number, probably_gone: number, without_plate: number, reserved: number,
  *   counted_by_hand: number | null, counted_at: string | null,
  *   loop_errors_add_up: boolean}} CountParts
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
- *   parts: CountParts, groups: Group[], time_zone?: string | null}} Lot
+ *   parts: CountParts, groups: Group[], limits: Limit[], time_zone?: string | null,
+ *   admit: "all" | "known", admit_source: Source, admit_until: string | null,
+ *   admit_hours: (WeeklyHours & {value: Lot["admit"]}) | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
  *   time: string | null} & Reason} Device
  * @typedef {{code: string, text: string, remedy: string, severity: string, device: string | null,

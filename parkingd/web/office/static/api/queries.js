@@ -79,8 +79,21 @@ export function office() {
     lastDelayMs = performance.now() - unansweredSinceMs;
     unansweredSinceMs = Infinity;
     clockOffsetMs = Date.parse(answer.at) - Date.now();
-    return answer;
+    return withDefaults(answer);
   });
+}
+
+/**
+ * During an upgrade, the shared address may move to a node of 0.5.0 while the page is open.
+ * @param {Reads["office"]} answer
+ */
+function withDefaults(answer) {
+  if (answer.lot) answer.lot.limits ??= [];
+  for (const gate of answer.gates) {
+    gate.timetable ??= [];
+    gate.mode_source ??= gate.mode === "auto" ? "default" : "person";
+  }
+  return answer;
 }
 
 export function isLost() {

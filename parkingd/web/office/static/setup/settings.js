@@ -1,4 +1,4 @@
-/** The settings of the car park, the names of its gates, and the spaces of groups. */
+/** The settings of the car park, and the names of its gates. */
 
 import { RULES } from "../api/choices.js";
 import { change } from "../api/client.js";
@@ -7,10 +7,12 @@ import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { BROWSER_ZONE } from "../text/format.js";
 import { lookUp, t } from "../text/translate.js";
-import { actionButton, button, choice, field, reasonField } from "../widgets/controls.js";
+import { actionButton, field, radio, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { banner, card, empty, loaded, table } from "../widgets/panels.js";
-import { rowButton } from "./access.js";
+import { banner, card, loaded } from "../widgets/panels.js";
+import { groupsCard } from "./groups.js";
+import { settingsTable } from "./settings-table.js";
+import { admissionRow, timetableCard } from "./timetable.js";
 
 /**
  * @typedef {object} Setting
@@ -39,6 +41,8 @@ const SETTINGS = /** @type {const} */ ([
   "reread-seconds",
   "apart",
 ]);
+/** A small site never changes these, so they are folded away. */
+const ADVANCED = ["almost-full", "full", "policy", "count", "reread-seconds", "apart"];
 /** The verbs of these settings take `percent`. Any other argument has the name of its setting. */
 const THRESHOLDS = ["almost-full", "full"];
 
@@ -91,27 +95,27 @@ function sections({ gates, lot }) {
   const general = loaded(query("settings"), ({ items }) => {
     const stored = new Map(items.map(({ key, value }) => [key, value]));
     const keys = SETTINGS.filter((key) => key !== "stay-hours" || stored.has(key));
-    const zone = zoneSetting(lot?.time_zone ?? "");
-    return list(
-      keys.map((key) => (key === "time-zone" ? zone : generalSetting(key, stored.get(key)))),
-    );
+    const rowOf = (/** @type {(typeof SETTINGS)[number]} */ key) => {
+      if (key === "admit" && lot) return admissionRow(lot);
+      if (key === "time-zone") return settingRow(zoneSetting(lot?.time_zone ?? ""));
+      return settingRow(generalSetting(key, stored.get(key)));
+    };
+    const basic = keys.filter((key) => !ADVANCED.includes(key)).map(rowOf);
+    const advanced = keys.filter((key) => ADVANCED.includes(key)).map(rowOf);
+    return [
+      settingsTable(basic),
+      h("details", {}, h("summary", {}, t("settings.advanced")), settingsTable(advanced)),
+    ];
   });
-  const names = list(
-    gates.map(({ gate, name: value }) => ({
-      title: t("gate.numbered", { number: gate }),
-      value,
-      verb: "name_gate",
-      args: (name) => ({ gate, name }),
-    })),
-  );
-  const groups = (lot?.groups ?? []).map(
-    /** @returns {Setting} */
-    ({ group, spaces: value }) => ({
-      title: group,
-      value,
-      verb: "set_group_spaces",
-      args: (spaces) => ({ group, spaces }),
-    }),
+  const names = settingsTable(
+    gates.map(({ gate, name: value }) =>
+      settingRow({
+        title: t("gate.numbered", { number: gate }),
+        value,
+        verb: "name_gate",
+        args: (name) => ({ gate, name }),
+      }),
+    ),
   );
   return h(
     "div.columns",
@@ -123,39 +127,17 @@ function sections({ gates, lot }) {
     h(
       "div.stack",
       {},
+      lot && [timetableCard(gates), groupsCard(lot)],
       card(t("settings.gate_names"), null, names),
-      card(
-        t("settings.groups"),
-        button(t("form.add"), openGroupDialog),
-        groups.length > 0
-          ? list(groups)
-          : empty("list", t("settings.no_groups"), t("settings.groups.hint")),
-      ),
     ),
   );
 }
 
-/** @param {Setting[]} settings */
-function list(settings) {
-  const shown = (/** @type {Setting} */ { value, choices }) =>
-    choices?.find(([name]) => name === value)?.[1] ?? value;
-  return table(
-    [
-      {
-        title: t("access.name"),
-        cell: ({ title, hint }) => [title, hint && h("small.wide", {}, hint)],
-      },
-      { title: t("settings.value"), cell: shown },
-      {
-        title: t("form.change"),
-        cell: (setting) =>
-          rowButton(t("form.change"), setting.title, () => openSettingDialog(setting)),
-        style: "actions",
-      },
-    ],
-    settings,
-    (setting) => setting.title,
-  );
+/** @param {Setting} setting */
+function settingRow(setting) {
+  const { value, choices } = setting;
+  const shown = choices?.find(([name]) => name === value)?.[1] ?? value;
+  return { ...setting, shown, open: () => openSettingDialog(setting) };
 }
 
 /** @param {Setting} setting */
@@ -173,9 +155,7 @@ function openSettingDialog({ title, hint, value, choices = [], verb, args }) {
     body: () => [
       hint && h("p.soft", {}, hint),
       choices.length > 0
-        ? choices.map(([name, label]) =>
-            choice(label, { type: "radio", name: "value", value: name, checked: name === value }),
-          )
+        ? choices.map(([name, label]) => radio(label, "value", name, value))
         : field(t("settings.value"), typed),
       reasonField(),
     ],
@@ -186,21 +166,5 @@ function openSettingDialog({ title, hint, value, choices = [], verb, args }) {
       });
       showDone(t("settings.saved"), answer);
     },
-  });
-}
-
-function openGroupDialog() {
-  openDialog({
-    title: t("settings.groups"),
-    body: () => [
-      h("p.soft", {}, t("settings.groups.hint")),
-      field(t("plates.group"), { name: "group", required: true, autofocus: true }),
-      field(t("setting.spaces"), { name: "spaces", type: "number", min: 0, required: true }),
-    ],
-    submit: async ({ group, spaces }) =>
-      showDone(
-        t("settings.saved"),
-        await change("set_group_spaces", { group, spaces: Number(spaces) }),
-      ),
   });
 }

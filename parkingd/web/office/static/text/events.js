@@ -2,6 +2,7 @@
 
 import { office, session } from "../api/queries.js";
 import { dayOrMoment, duration, moment, translatedDays } from "./format.js";
+import { loggedHoursText } from "./hours.js";
 import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
@@ -108,6 +109,7 @@ function decision(event) {
       const detail = joined(
         !(cause === "permit_in_use" && event.used_by) && why,
         permitText(event),
+        lookUp("group.at_limit", { group: event.group, limit: event.limit }),
         plates.length > 0 && t("denied.like", { plates: entry?.plate ?? plates.join(", ") }),
         entry && entryText(entry),
       );
@@ -204,15 +206,41 @@ export function changeText(event) {
     value: lookUp(`choice.${setting}.${event.new}`) ?? event.new ?? "",
   };
   if (event.moved_to) return t("change.moved", { ...values, to: event.moved_to });
-  const gateOfMode = event.key?.match(/^gate-?(\d+)$/)?.[1];
-  if (gateOfMode) return lookUp(`change.mode.${event.new}`, { gate: gateName(Number(gateOfMode)) });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
-  const group = event.key?.match(/^spaces-(.+)/)?.[1];
-  if (group) return t("change.group_spaces", { group, count: event.new });
   const type = event.access === "deny" && event.type === "listed" ? "blocked" : event.type;
   return (
-    tableChange(event) ?? lookUp(`change.${type}`, values) ?? lookUp(`change.${event.verb}`, values)
+    timeChange(event) ??
+    groupChange(event) ??
+    tableChange(event) ??
+    lookUp(`change.${type}`, values) ??
+    lookUp(`change.${event.verb}`, values)
   );
+}
+
+/**
+ * The change of a gate's mode, or of something that follows weekly hours.
+ * @param {JournalEvent} event
+ */
+function timeChange({ type, key = "", gate, new: value, hours, until }) {
+  if (type === "mode_changed") return lookUp(`change.by_time.${value}`, { gate: gateName(gate) });
+  if (key === "admit" && hours)
+    return lookUp(`change.admit.${value}`, { hours: loggedHoursText(hours) });
+  const [, kind, number] = key.match(/^(gate|open-hours|closed-hours)-?(\d+)$/) ?? [];
+  if (!kind) return undefined;
+  const name = gateName(Number(number));
+  if (kind === "gate" && until)
+    return lookUp(`change.mode.${value}.until`, { gate: name, until: moment(until) });
+  if (kind === "gate") return lookUp(`change.mode.${value}`, { gate: name });
+  if (value === "none") return lookUp(`change.${kind}.none`, { gate: name });
+  return lookUp(`change.${kind}`, { gate: name, hours: loggedHoursText(`${value}`) });
+}
+
+/** @param {JournalEvent} event */
+function groupChange({ key = "", new: count }) {
+  const [, kind, group] = key.match(/^(spaces|limit)-(.+)/) ?? [];
+  if (!kind) return undefined;
+  if (count === "none") return t("change.group_limit.none", { group });
+  return lookUp(`change.group_${kind}`, { group, count });
 }
 
 /**

@@ -9,12 +9,14 @@ import { REMARKS } from "./tables/remarks.js";
 import { REPORTS } from "./tables/reports.js";
 import { SETTINGS } from "./tables/settings.js";
 import { SETUP } from "./tables/setup.js";
+import { TIMETABLE } from "./tables/timetable.js";
 import { WARNINGS } from "./tables/warnings.js";
 
 /** @satisfies {Record<string, {en: string, de: string}>} */
 export const TEXTS = {
   ...FRAME,
   ...GATES,
+  ...TIMETABLE,
   ...PLATES,
   ...REPORTS,
   ...SETUP,

@@ -6,12 +6,15 @@ import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { moment, number } from "../text/format.js";
+import { groupsOf, useText } from "../text/groups.js";
 import { t } from "../text/translate.js";
 import { button, field, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 
 /** @typedef {import("../api/documents.js").Lot} Lot */
+
+const UNFOLDED_GROUPS_MAX = 6;
 
 /** @param {Lot} lot */
 export function countCard(lot) {
@@ -36,8 +39,20 @@ export function countCard(lot) {
       sum(parts),
       reserved > 0 && h("p.soft", {}, t("count.reserved", { count: reserved })),
     ),
+    groupUse(lot),
     button(t("count.set"), () => openCountDialog(lot)),
   );
+}
+
+/** @param {Lot} lot */
+function groupUse(lot) {
+  const lines = groupsOf(lot).map((it) =>
+    h("li", {}, h("a", { href: href("inside", `0 ${it.group}`) }, it.group), `: ${useText(it)}`),
+  );
+  if (lines.length === 0) return null;
+  const list = h("ul.groups.small", {}, lines);
+  if (lines.length <= UNFOLDED_GROUPS_MAX) return list;
+  return h("details", {}, h("summary", {}, t("settings.groups")), list);
 }
 
 /** @param {import("../api/documents.js").CountParts} parts */

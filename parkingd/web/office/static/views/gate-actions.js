@@ -1,6 +1,5 @@
 /** What an attendant can do at a gate. */
 
-import { GATE_MODES } from "../api/choices.js";
 import { change, get } from "../api/client.js";
 import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
@@ -8,15 +7,12 @@ import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { t } from "../text/translate.js";
-import { actionButton, choice, reasonField, withFirst } from "../widgets/controls.js";
+import { actionButton, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 
-/** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-
-const MODES = withFirst(GATE_MODES, ["auto"]);
 
 /** @param {JournalEvent | undefined} last A car's last passage. */
 export function isWaiting(last) {
@@ -48,7 +44,7 @@ export function waitingCars() {
  * @param {number} gate
  * @param {(ListedPlate | null | undefined)[]} [more]
  */
-function blocksAt(gate, more = []) {
+export function blocksAt(gate, more = []) {
   const car = waitingCars().find((each) => each.gate === gate);
   const texts = [...more, car?.listed, ...(car?.alike ?? [])].flatMap((entry) =>
     entry?.state === "blocked" ? `${entry.plate}: ${entryText(entry)}` : [],
@@ -161,34 +157,4 @@ export function missedExitButton(denial) {
     },
     { class: "missed-exit" },
   );
-}
-
-/**
- * @param {number} gate
- * @param {Gate["mode"]} mode
- * @param {string} [reason]
- */
-export async function setMode(gate, mode, reason) {
-  const answer = await change("set_mode", { gate, mode, reason: reason || null });
-  showDone(t(`mode.${mode}.done`, { gate: gateName(gate) }), answer);
-}
-
-/** @param {Gate} gate */
-export function openModeDialog({ gate, mode: current }) {
-  const radio = (/** @type {Gate["mode"]} */ mode) => {
-    const isCurrent = mode === current;
-    const attributes = {
-      type: "radio",
-      name: "mode",
-      value: mode,
-      checked: isCurrent,
-      autofocus: isCurrent,
-    };
-    return choice(t(`mode.${mode}`), attributes, t(`mode.${mode}.hint`));
-  };
-  openDialog({
-    title: gateName(gate),
-    body: ({ mode }) => [MODES.map(radio), mode === "open" && blocksAt(gate), reasonField()],
-    submit: ({ mode, reason }) => setMode(gate, /** @type {Gate["mode"]} */ (mode), reason),
-  });
 }

@@ -30,10 +30,9 @@ import {
   letInButton,
   likelyTicket,
   missedExitButton,
-  openModeDialog,
   pulse,
-  setMode,
 } from "./gate-actions.js";
+import { openModeDialog, overrideNote, timetableNote } from "./gate-mode.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
@@ -44,12 +43,26 @@ export function gatesView() {
     loaded(office(), ({ lot, gates, changes }) =>
       lot
         ? [
+            admissionNote(lot),
             h("div.gates", {}, gates.map(gateCard)),
             h("div.overview", {}, countCard(lot), dayCard(lot.spaces), changesCard(changes)),
           ]
         : empty("gate", t("gate.no_lot"), t("gate.no_lot.hint")),
     ),
   ];
+}
+
+/**
+ * Who may come in now, if that depends on the time.
+ * @param {import("../api/documents.js").Lot} lot
+ */
+function admissionNote({ admit, admit_hours: weekly, admit_source: source, admit_until: until }) {
+  if (!weekly) return null;
+  const text = until
+    ? t(`admit.${admit}.until`, { until: moment(until) })
+    : t(`admit.${admit}.now`);
+  const suspended = source === "clock" && h("span.warn", {}, ` ${t("timetable.suspended")}`);
+  return h("p.admission", { key: "admission" }, icon("enter"), ` ${text}`, suspended);
 }
 
 /** @param {Gate} gate */
@@ -65,6 +78,9 @@ function gateCard(gate) {
   ];
   const passages = { href: href("passages", `gate=${gate.gate}`), title: t("gate.passages") };
   const about = (/** @type {string} */ label) => ({ "aria-label": `${label}: ${name}` });
+  const advice =
+    gate.mode === "auto" ? (misreadAdvice(last) ?? permitAdvice(last) ?? limitAdvice(last)) : null;
+  const earlierCars = h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar));
   return h(
     "section.card.gate",
     { key: gate.gate, class: style.filter(Boolean).join(" "), "aria-label": name, tabindex: -1 },
@@ -95,11 +111,13 @@ function gateCard(gate) {
     ),
     office().value?.has_pictures &&
       (carPicture(last) ?? h("p.picture.soft.small", {}, t("picture.none"))),
-    gate.mode === "auto"
-      ? (misreadAdvice(last) ??
-          permitAdvice(last) ??
-          h("ul.earlier.small", {}, earlier.slice(0, 3).map(earlierCar)))
-      : modeNote(gate),
+    h(
+      "div",
+      { key: "notes" },
+      timetableNote(gate),
+      overrideNote(gate),
+      advice ?? (gate.mode_source !== "person" && earlierCars),
+    ),
     h("footer.small", {}, down && !isLost() ? h("b.bad", {}, causeText(down)) : gateDevices(gate)),
   );
 }
@@ -132,16 +150,22 @@ function waitingButton(denial) {
 }
 
 /** @param {Gate} gate */
-function gateBadge({ gate, mode, owner, direction, entries_today: entries, exits_today: exits }) {
+function gateBadge({ gate, mode, mode_source, owner, direction, entries_today, exits_today }) {
   const scope = laneDown(gate)?.values.scope;
   if (scope) return h("span.badge", {}, scope === "all" ? t("gate.down") : t("gate.faulty"));
-  if (mode !== "auto") return h("span.badge", {}, t(`mode.${mode}.badge`));
   // A gate that moves to another node has no owner for a moment, which is not worth a warning.
   const isReported = currentWarnings().some(({ code }) => code === "gates_unowned");
   if (owner === null && isReported) return h("span.badge", {}, t("gate.down"));
-  let cars = entries + exits;
-  if (direction === "in") cars = entries;
-  if (direction === "out") cars = exits;
+  if (mode !== "auto") {
+    return h(
+      "span.badge",
+      { class: mode_source === "timetable" && "is-planned" },
+      t(`mode.${mode}.badge`),
+    );
+  }
+  let cars = entries_today + exits_today;
+  if (direction === "in") cars = entries_today;
+  if (direction === "out") cars = exits_today;
   return h("span.soft.small", {}, h("b", {}, number(cars)), ` ${t("gate.today")}`);
 }
 
@@ -189,6 +213,13 @@ function permitAdvice(last) {
   return control && h("div.advice", { key: "permit" }, question, control);
 }
 
+/** @param {JournalEvent | undefined} last */
+function limitAdvice(last) {
+  if (last?.reason !== "group_full" || !isWaiting(last)) return null;
+  const cars = h("a", { href: href("inside", `0 ${last.group}`) }, t("group.advice.cars"));
+  return h("p.advice.small", {}, t("group.advice"), " ", cars);
+}
+
 /** @param {JournalEvent} event */
 function earlierCar(event) {
   const seen = passage(event);
@@ -210,19 +241,6 @@ function earlierCar(event) {
 function shortTime(time) {
   const text = isToday(time) ? clock(time) : formatted(time, { day: "numeric", month: "numeric" });
   return h("time.soft", { datetime: time, title: moment(time) }, text);
-}
-
-/** @param {Gate} gate */
-function modeNote({ gate, mode, mode_by: name, mode_since: since, mode_reason: reason }) {
-  const values = { name: name ?? "?", since: since ? moment(since) : "?" };
-  const end = actionButton(`auto ${gate}`, t("mode.end"), () => setMode(gate, "auto"));
-  const text = t(mode === "open" ? "mode.open.note" : "mode.closed.note", values);
-  return h(
-    "div.mode.small",
-    { key: "mode" },
-    h("p", {}, text, reason && [": ", h("q", {}, reason)]),
-    end,
-  );
 }
 
 /** @param {Gate} gate */

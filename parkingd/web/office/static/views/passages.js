@@ -159,12 +159,14 @@ function rowsOf(events, { manual }) {
     .map((event) => {
       const car = manual ? undefined : passage(event);
       const deed = event.type === "gate_pulsed" ? "pulse" : (event.new ?? "let_in");
+      const until = event.until && `${date(event.until)}, ${clock(event.until)}`;
       const action = event.type === "entered" ? beside(event, 1) : event;
       return {
         event,
         car,
         gate: gateName(event.gate ?? Number((event.key ?? event.name)?.replace("gate", ""))),
-        what: car?.title ?? lookUp(`passages.${deed}`),
+        what:
+          car?.title ?? lookUp(`passages.${deed}.until`, { until }) ?? lookUp(`passages.${deed}`),
         detail: car ? car.detail : action?.reason,
         person: manual && actor(event),
       };
@@ -194,7 +196,7 @@ function passageTable(rows, entryOf) {
           [what, person].filter(Boolean).join(": "),
           h(
             "p.soft.small",
-            { class: car && !event.used_by && "wide" },
+            { class: car && !event.used_by && event.limit === undefined && "wide" },
             withPlateLink(detail ?? "", event.used_by),
           ),
         ],

@@ -47,10 +47,8 @@ export function periodFields(initial, typed, zone, needsStart = false) {
   const day = { type: "date", max: "9999-12-30" };
   const start = needsStart && { required: true, min: localDate(nowMs()) };
   const group = { list: "groups", placeholder: t("plates.group.example") };
-  const zoneHint = t("plates.zone", { zone: zone || zoneName() });
   const isLimited = typed.access && (typed.until || typed.days || typed.hours);
   const becomesEndless = initial.access === "deny" && !typed.access && typed.until === "";
-  const groups = groupNames().map((value) => h("option", { value }));
   return [
     field(t("plates.holder"), input("holder", { maxlength: HOLDER_LENGTH_MAX })),
     h(
@@ -64,7 +62,7 @@ export function periodFields(initial, typed, zone, needsStart = false) {
         input("until", { ...day, autofocus: needsStart, required: needsStart }),
       ),
     ),
-    h("datalist", { id: "groups" }, groups),
+    groupOptions(),
     choice(t("plates.block"), {
       name: "access",
       value: "deny",
@@ -76,13 +74,22 @@ export function periodFields(initial, typed, zone, needsStart = false) {
       "details",
       { open: Boolean(initial.days || initial.hours || initial.permit) },
       h("summary", {}, t("plates.terms")),
-      h(
-        "div.pair",
-        {},
-        field(t("plates.days"), input("days", { placeholder: translatedDays("mon-fri") })),
-        field(t("plates.hours"), input("hours", { placeholder: "08:00-18:00" }), zoneHint),
-        field(t("plates.permit"), input("permit")),
-      ),
+      h("div.pair", {}, weeklyFields(initial, zone), field(t("plates.permit"), input("permit"))),
+    ),
+  ];
+}
+
+/**
+ * @param {Values} initial
+ * @param {string} [zone]
+ */
+export function weeklyFields({ days, hours }, zone, needsHours = false) {
+  return [
+    field(t("plates.days"), { name: "days", value: days, placeholder: translatedDays("mon-fri") }),
+    field(
+      t("plates.hours"),
+      { name: "hours", value: hours, placeholder: "08:00-18:00", required: needsHours },
+      t("plates.zone", { zone: zone || zoneName() }),
     ),
   ];
 }
@@ -97,10 +104,17 @@ export function edits(initial, typed) {
   return Object.fromEntries(fields.filter(([name, value]) => value !== initial[name]));
 }
 
-function groupNames() {
+/** The suggestions for a field with `list: "groups"`. */
+export function groupOptions() {
   const used = [
     ...(office().value?.lot?.groups ?? []),
+    ...(office().value?.lot?.limits ?? []),
     ...(query("list", {}, 30_000).value?.items ?? []),
   ];
-  return [...new Set(used.map((each) => each.group))].filter(Boolean).sort();
+  const names = [...new Set(used.map((each) => each.group))].filter(Boolean).sort();
+  return h(
+    "datalist",
+    { id: "groups" },
+    names.map((value) => h("option", { value })),
+  );
 }

@@ -139,7 +139,7 @@ export function reasonField() {
  */
 export function select(label, name, options, initial) {
   const items = options.map(([value, text]) =>
-    h("option", { value, selected: value === initial }, text),
+    h("option", { key: value, value, selected: value === initial }, text),
   );
   return labelled(label, h("select", { name }, items));
 }
@@ -153,6 +153,19 @@ export function select(label, name, options, initial) {
 export function choice(label, attributes, hint) {
   const text = h("span", {}, label, hint && h("small", {}, hint));
   return h("label.choice", { key: label }, h("input", { type: "checkbox", ...attributes }), text);
+}
+
+/**
+ * A radio button. That with the initial value is checked, and gets the focus.
+ * @param {string} label
+ * @param {string} name
+ * @param {string} value
+ * @param {string | number} initial
+ * @param {string} [hint]
+ */
+export function radio(label, name, value, initial, hint) {
+  const checked = value === initial;
+  return choice(label, { type: "radio", name, value, checked, autofocus: checked }, hint);
 }
 
 /**

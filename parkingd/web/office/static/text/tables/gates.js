@@ -57,8 +57,8 @@ export const GATES = {
   "mode.auto.done": { en: "{gate} is back to normal.", de: "{gate} ist wieder im Normalbetrieb." },
   "mode.open": { en: "Hold open", de: "Offen halten" },
   "mode.open.hint": {
-    en: "The barrier stays up. Cars are still counted.",
-    de: "Die Schranke bleibt oben. Fahrzeuge werden weiter gezählt.",
+    en: "The barrier stays up. Cars are still counted, but blocked cars get in too.",
+    de: "Die Schranke bleibt oben. Fahrzeuge werden weiter gezählt, aber auch gesperrte kommen herein.",
   },
   "mode.open.done": { en: "{gate} is held open.", de: "{gate} wird offen gehalten." },
   "mode.open.badge": { en: "Held open", de: "Daueroffen" },
@@ -74,7 +74,25 @@ export const GATES = {
     en: "Closed by {name} since {since}",
     de: "Von {name} gesperrt seit {since}",
   },
-  "mode.end": { en: "Back to normal", de: "Beenden" },
+  "mode.auto.note": {
+    en: "Timetable paused by {name} since {since}",
+    de: "Zeitplan von {name} ausgesetzt seit {since}",
+  },
+  "mode.auto.back": { en: "Back to normal", de: "Beenden" },
+  "mode.holiday.hint": {
+    en: "The rules decide about each car, without this gate’s timetable. For a holiday, for example.",
+    de: "Die Regeln entscheiden über jedes Fahrzeug, ohne den Zeitplan dieser Schranke. Etwa für einen Feiertag.",
+  },
+  "mode.timetable": { en: "Follow the timetable", de: "Nach Zeitplan" },
+  "mode.timetable.done": { en: "{gate} follows its timetable.", de: "{gate} folgt dem Zeitplan." },
+  "mode.timetable.back": { en: "Back to timetable", de: "Zurück zum Plan" },
+  "mode.duration": { en: "For how long?", de: "Wie lange?" },
+  "mode.no_end": { en: "No end", de: "Unbefristet" },
+  "mode.hours": { en: "{count} hour|{count} hours", de: "{count} Stunde|{count} Stunden" },
+  "mode.midnight": { en: "Until midnight", de: "Bis Mitternacht" },
+  "mode.choose_end": { en: "Until a date and time", de: "Bis zu einem Zeitpunkt" },
+  "mode.end": { en: "End", de: "Ende" },
+  "mode.until": { en: "Until {until}", de: "Bis {until}" },
 
   // What happened to a car
   "event.admitted": { en: "Admitted", de: "Eingelassen" },
@@ -161,6 +179,7 @@ export const GATES = {
     en: "Another car with its permit is inside.",
     de: "Ein anderes Fahrzeug mit diesem Ausweis parkt schon.",
   },
+  "denied.group_full.brief": { en: "group full", de: "Gruppe voll" },
   "denied.no_owner": {
     en: "No machine served the gate at that moment.",
     de: "Kein Rechner bediente gerade die Schranke.",
@@ -207,6 +226,14 @@ export const GATES = {
   "change.group_spaces": {
     en: "reserved {count} space for {group}|reserved {count} spaces for {group}",
     de: "reservierte {count} Platz für {group}|reservierte {count} Plätze für {group}",
+  },
+  "change.group_limit": {
+    en: "limited {group} to {count} car|limited {group} to {count} cars",
+    de: "begrenzte {group} auf {count} Fahrzeug|begrenzte {group} auf {count} Fahrzeuge",
+  },
+  "change.group_limit.none": {
+    en: "removed the limit of {group}",
+    de: "hob das Limit von {group} auf",
   },
   "change.table.gates": {
     en: "changed the devices of {gate}",

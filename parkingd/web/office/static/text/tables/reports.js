@@ -45,6 +45,12 @@ export const REPORTS = {
   "passages.open": { en: "Held open", de: "Offen gehalten" },
   "passages.closed": { en: "Closed", de: "Gesperrt" },
   "passages.auto": { en: "Back to normal", de: "Wieder Normalbetrieb" },
+  "passages.open.until": { en: "Held open until {until}", de: "Offen gehalten bis {until}" },
+  "passages.closed.until": { en: "Closed until {until}", de: "Gesperrt bis {until}" },
+  "passages.auto.until": {
+    en: "Timetable paused until {until}",
+    de: "Zeitplan ausgesetzt bis {until}",
+  },
   "passages.older": { en: "Earlier passages", de: "Frühere Einträge" },
   "passages.newest": { en: "Back to the latest", de: "Zu den neuesten" },
   "passages.backwards": { en: "“To” is earlier than “From”", de: "„Bis“ liegt vor „Von“" },

@@ -4,12 +4,12 @@ export const SETTINGS = {
   // Set-up: settings
   "settings.general": { en: "Car park", de: "Anlage" },
   "settings.gate_names": { en: "Names of the gates", de: "Namen der Schranken" },
-  "settings.groups": { en: "Reserved spaces", de: "Reservierte Plätze" },
-  "settings.groups.hint": {
-    en: "Visitors cannot take the spaces that are reserved for a group of known plates.",
-    de: "Plätze, die für eine Gruppe reserviert sind, bleiben für Besucher gesperrt.",
+  "settings.advanced": { en: "Advanced settings", de: "Erweiterte Einstellungen" },
+  "settings.groups": { en: "Groups", de: "Gruppen" },
+  "settings.no_groups": {
+    en: "No group has reserved spaces or a limit.",
+    de: "Keine Gruppe hat reservierte Plätze oder ein Limit.",
   },
-  "settings.no_groups": { en: "No spaces are reserved", de: "Keine Plätze reserviert" },
   "settings.value": { en: "Value", de: "Wert" },
   "settings.saved": { en: "The setting has been saved.", de: "Die Einstellung wurde gespeichert." },
   "setting.title": { en: "Name of the car park", de: "Name der Anlage" },
@@ -36,8 +36,8 @@ export const SETTINGS = {
   },
   "setting.admit": { en: "Who may come in", de: "Wer einfahren darf" },
   "setting.admit.hint": {
-    en: "A blocked plate is always denied.",
-    de: "Ein gesperrtes Kennzeichen wird immer abgewiesen.",
+    en: "A blocked plate is denied, unless the gate is held open.",
+    de: "Ein gesperrtes Kennzeichen wird abgewiesen, außer die Schranke wird offen gehalten.",
   },
   "choice.admit.all": { en: "Everybody", de: "Alle" },
   "choice.admit.known": { en: "Only known plates", de: "Nur bekannte Kennzeichen" },
@@ -128,4 +128,38 @@ export const SETTINGS = {
   },
   "choice.pictures.off": { en: "Off", de: "Aus" },
   "choice.pictures.on": { en: "On", de: "An" },
+
+  // Groups
+  "group.add": { en: "Add a group", de: "Neue Gruppe" },
+  "group.reserved": { en: "Reserved", de: "Reserviert" },
+  "group.spaces": { en: "Reserved spaces", de: "Reservierte Plätze" },
+  "group.spaces.hint": {
+    en: "Kept free for the group’s known plates. Visitors cannot take them.",
+    de: "Bleiben für die Kennzeichen der Gruppe frei und sind für Besucher gesperrt.",
+  },
+  "group.spaces.saved": {
+    en: "The reserved spaces have been saved.",
+    de: "Die reservierten Plätze wurden gespeichert.",
+  },
+  "group.limit": { en: "Limit", de: "Limit" },
+  "group.limit.hint": {
+    en: "How many of its cars may park at once. A further car is a visitor, and gets in only when visitors do. Empty: no limit.",
+    de: "So viele ihrer Fahrzeuge dürfen gleichzeitig parken. Jedes weitere gilt als Besucher und kommt nur herein, wenn Besucher es dürfen. Leer: kein Limit.",
+  },
+  "group.cars": { en: "Cars of {group} inside", de: "Parkende Fahrzeuge von {group}" },
+  "group.at_limit": {
+    en: "The group {group} had reached its limit of {limit}.",
+    de: "Die Gruppe {group} hatte ihr Limit von {limit} erreicht.",
+  },
+  "group.inside": { en: "{used} inside", de: "{used} anwesend" },
+  "group.used": { en: "{used} of {limit} in use", de: "{used} von {limit} belegt" },
+  "group.beyond": {
+    en: "{used} of {limit} in use, {count} more as a visitor|{used} of {limit} in use, {count} more as visitors",
+    de: "{used} von {limit} belegt, dazu {count} als Besucher",
+  },
+  "group.advice": {
+    en: "If you let it in, it is a visitor until a car of its group leaves.",
+    de: "Wenn Sie es einlassen, gilt es als Besucher, bis ein Fahrzeug der Gruppe ausfährt.",
+  },
+  "group.advice.cars": { en: "Look for a missed exit", de: "Fehlende Ausfahrt suchen" },
 };

@@ -132,8 +132,8 @@ export const WARNINGS = {
     de: "Binden Sie den Datenträger wieder ein, und starten Sie parkingd neu.",
   },
   "warning.count_drifting": {
-    en: "Cars that have left still seem to count. Change the settings “Counting” and “Missed exits”.",
-    de: "Ausgefahrene Fahrzeuge zählen wohl noch. Ändern Sie die Einstellungen „Zählweise“ und „Fehlende Ausfahrten“.",
+    en: "Cars that have left still seem to count. Change the advanced settings “Counting” and “Missed exits”.",
+    de: "Ausgefahrene Fahrzeuge zählen wohl noch. Ändern Sie die erweiterten Einstellungen „Zählweise“ und „Fehlende Ausfahrten“.",
   },
   "warning.no_exits.silent": {
     en: "{gate} has recorded no exit for unusually long. Check its camera or loop. Then count the cars by hand, and press “Set the count”.",

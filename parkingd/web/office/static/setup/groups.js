@@ -1,0 +1,77 @@
+/** The reserved spaces and the limits of groups. */
+
+import { change } from "../api/client.js";
+import { showDone } from "../app/actions.js";
+import { h } from "../app/dom.js";
+import { number } from "../text/format.js";
+import { groupsOf, useText } from "../text/groups.js";
+import { t } from "../text/translate.js";
+import { groupOptions } from "../views/period-fields.js";
+import { button, field, reasonField } from "../widgets/controls.js";
+import { openDialog } from "../widgets/dialog.js";
+import { banner, card, table } from "../widgets/panels.js";
+import { changeColumn } from "./settings-table.js";
+
+/** @typedef {import("../text/groups.js").GroupUse} GroupUse */
+
+/** @param {import("../api/documents.js").Lot} lot */
+export function groupsCard(lot) {
+  const rows = groupsOf(lot);
+  const nameOf = (/** @type {GroupUse} */ { group }) => group;
+  /** @type {import("../widgets/panels.js").Column<GroupUse>[]} */
+  const columns = [
+    {
+      title: t("plates.group"),
+      cell: (row) => [row.group, h("small", {}, useText(row))],
+      style: "group",
+    },
+    { title: t("group.reserved"), cell: ({ spaces }) => number(spaces || null) },
+    { title: t("group.limit"), cell: ({ limit }) => number(limit) },
+    changeColumn(nameOf, openGroupDialog),
+  ];
+  return card(
+    t("settings.groups"),
+    button(t("group.add"), openGroupDialog),
+    rows.length > 0 ? table(columns, rows, nameOf) : h("p.soft", {}, t("settings.no_groups")),
+  );
+}
+
+/**
+ * Each number has its own request, which is sent only if the number was edited.
+ * @param {GroupUse} [row]
+ */
+function openGroupDialog(row) {
+  const initial = { spaces: `${row?.spaces || ""}`, limit: `${row?.limit ?? ""}` };
+  let savedSpaces = initial.spaces;
+  const numberField = (/** @type {"spaces" | "limit"} */ name, required = false) =>
+    field(
+      t(`group.${name}`),
+      { name, type: "number", min: 0, value: initial[name], required },
+      t(`group.${name}.hint`),
+    );
+  openDialog({
+    title: row?.group ?? t("group.add"),
+    body: ({ spaces }) => [
+      !row && [
+        field(t("plates.group"), { name: "group", list: "groups", required: true }),
+        groupOptions(),
+      ],
+      numberField("spaces"),
+      numberField("limit", !row && !spaces),
+      reasonField(),
+      savedSpaces !== initial.spaces && banner("good", t("group.spaces.saved")),
+    ],
+    submit: async ({ group = row?.group, spaces = "", limit, reason }) => {
+      const args = { group, reason: reason || null };
+      let answer; // The warnings of the last one cover both numbers.
+      if (spaces !== initial.spaces || spaces !== savedSpaces) {
+        answer = await change("set_group_spaces", { ...args, spaces: Number(spaces) });
+        savedSpaces = spaces;
+      }
+      if (limit !== initial.limit) {
+        answer = await change("set_limit", { ...args, limit: limit ? Number(limit) : null });
+      }
+      showDone(t("settings.saved"), answer);
+    },
+  });
+}

@@ -1,0 +1,142 @@
+/** The mode of a gate: what its card says about it, and the dialog that changes it. */
+
+import { GATE_MODES } from "../api/choices.js";
+import { change } from "../api/client.js";
+import { nowMs } from "../api/queries.js";
+import { showDone } from "../app/actions.js";
+import { h } from "../app/dom.js";
+import { gateName } from "../text/events.js";
+import { localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
+import { gateHoursText } from "../text/hours.js";
+import { t } from "../text/translate.js";
+import { actionButton, field, radio, reasonField, select, withFirst } from "../widgets/controls.js";
+import { openDialog } from "../widgets/dialog.js";
+import { blocksAt } from "./gate-actions.js";
+import { endOfDayMs } from "./period-fields.js";
+
+/** @typedef {import("../api/documents.js").Gate} Gate */
+/** @typedef {import("../app/state.js").Values} Values */
+/** @typedef {Gate["mode"] | "timetable"} Choice `timetable` is the mode `auto` without an end. */
+
+const MODES = withFirst(GATE_MODES, ["auto"]);
+const DURATION_HOURS = [1, 3, 8];
+
+/**
+ * Who has set the mode and until when, with the button that ends it.
+ * @param {Gate} gate
+ */
+export function overrideNote(gate) {
+  const { mode, mode_by: name, mode_since: since, mode_until: until, mode_reason: reason } = gate;
+  if (gate.mode_source !== "person") return null;
+  const usual = usualChoice(gate);
+  const text = t(`mode.${mode}.note`, { name: name ?? "?", since: since ? moment(since) : "?" });
+  const end = until ? t("mode.until", { until: moment(until) }) : t("mode.no_end");
+  return h(
+    "div.mode.small",
+    { key: "mode" },
+    h("p", { title: reason }, h("b", {}, end), text, reason && [": ", h("q", {}, reason)]),
+    actionButton(`auto ${gate.gate}`, t(`mode.${usual}.back`), () => setMode(gate.gate, usual)),
+  );
+}
+
+/**
+ * What the timetable says now, and its next change.
+ * @param {Gate} gate
+ */
+export function timetableNote({ mode, mode_source, mode_until: until, mode_next, timetable }) {
+  if (mode_source === "clock") return h("p.timetable.small.warn", {}, t("timetable.suspended"));
+  if (mode_source === "person" || timetable.length === 0) return null;
+  const values = {
+    mode: t(`timetable.is.${mode}`),
+    next: t(`timetable.is.${mode_next ?? "auto"}`),
+  };
+  const text = until
+    ? t("timetable.until", { ...values, until: moment(until) })
+    : t("timetable.always", values);
+  return h("p.timetable.small", {}, text);
+}
+
+/** @param {Gate} gate */
+export function openModeDialog(gate) {
+  const usual = usualChoice(gate);
+  const isOverridden = gate.mode_source === "person";
+  const current = isOverridden ? gate.mode : usual;
+  const hint = (/** @type {Choice} */ mode) => {
+    if (mode === "timetable") return gate.timetable.map(gateHoursText).join("; ");
+    return t(mode === "auto" && usual === "timetable" ? "mode.holiday.hint" : `mode.${mode}.hint`);
+  };
+  const radios = [...new Set([usual, ...MODES])].map((mode) =>
+    radio(t(`mode.${mode}`), "mode", mode, current, hint(mode)),
+  );
+  openDialog({
+    title: gateName(gate.gate),
+    body: ({ mode = current, duration }) => [
+      radios,
+      mode === "open" && blocksAt(gate.gate),
+      mode !== usual && endFields(isOverridden ? gate.mode_until : null, duration, mode === "auto"),
+      reasonField(),
+    ],
+    submit: (values) =>
+      setMode(gate.gate, /** @type {Choice} */ (values.mode), {
+        ...endArguments(values),
+        reason: values.reason || null,
+      }),
+  });
+}
+
+/**
+ * What applies while no person has set a mode.
+ * @param {Gate} gate
+ * @returns {"timetable" | "auto"}
+ */
+function usualChoice({ timetable }) {
+  return timetable.length > 0 ? "timetable" : "auto";
+}
+
+/**
+ * @param {string | null} end That of the present mode, which the fields propose.
+ * @param {string | undefined} duration What has been chosen.
+ * @param {boolean} needsEnd
+ */
+function endFields(end, duration, needsEnd) {
+  /** @type {[string, string][]} */
+  const options = needsEnd ? [] : [["endless", t("mode.no_end")]];
+  for (const count of DURATION_HOURS) options.push([`${count}`, t("mode.hours", { count })]);
+  options.push(["midnight", t("mode.midnight")], ["until", t("mode.choose_end")]);
+  const usual = needsEnd ? "midnight" : "endless";
+  const initial = end ? "until" : usual;
+  const fieldValue = (/** @type {string | number} */ time) =>
+    localTime(time).slice(0, 16).replace(" ", "T");
+  const until = {
+    name: "until",
+    type: "datetime-local",
+    value: fieldValue(end ?? endOfDayMs(localDate(nowMs())) - 1),
+    max: "2999-12-31T23:59",
+    required: true,
+  };
+  return [
+    select(t("mode.duration"), "duration", options, initial),
+    (duration ?? initial) === "until" &&
+      field(t("mode.end"), until, t("plates.zone", { zone: zoneName() })),
+  ];
+}
+
+/** @param {Values} values Those of `endFields`. */
+function endArguments({ duration = "endless", until = "" }) {
+  if (duration === "endless") return {};
+  if (Number(duration)) return { for_s: Number(duration) * 3600 };
+  const [day = "", time] = until.split("T");
+  const endMs = duration === "midnight" ? endOfDayMs(localDate(nowMs())) : localMs(day, time);
+  return { until: new Date(endMs).toISOString() };
+}
+
+/**
+ * @param {number} gate
+ * @param {Choice} chosen
+ * @param {object} [more] Further arguments.
+ */
+async function setMode(gate, chosen, more) {
+  const mode = chosen === "timetable" ? "auto" : chosen;
+  const answer = await change("set_mode", { gate, mode, ...more });
+  showDone(t(`mode.${chosen}.done`, { gate: gateName(gate) }), answer);
+}
