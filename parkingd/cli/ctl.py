@@ -106,10 +106,8 @@ def _follow_time_zone(command: str, session: Session) -> None:
         return
     ControlClient.on_zone = use_zone
     has_period = any(isinstance(given.get(name), str) for name in PERIOD_ARGUMENTS)
-    has_ticket_times = command == "list" and (
-        given["action"] == "import" or given["days"] or given["hours"]
-    )
-    if has_period or has_ticket_times:
+    is_list_import = command == "list" and given["action"] == "import"
+    if has_period or is_list_import or given.get("days") or given.get("hours"):
         session.greet()
 
 

@@ -99,6 +99,16 @@ class Decision(Answer):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class WeeklyHours:
+    """The days and hours at which a mode applies."""
+
+    value: str
+    days: str
+    hours: str
+    zone: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Gate:
     """One gate as this node sees it."""
 
@@ -111,6 +121,10 @@ class Gate:
     mode: str = "auto"
     mode_reason: str = ""
     name: str = ""
+    mode_source: str | None = None
+    mode_until: datetime | None = None
+    mode_next: str | None = None
+    timetable: tuple[WeeklyHours, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -187,6 +201,9 @@ class LotCounts:
     listed: int = 0
     warnings: tuple[str, ...] = ()
     admit: str = "all"
+    admit_source: str | None = None
+    admit_until: datetime | None = None
+    admit_hours: WeeklyHours | None = None
     time_zone: str | None = None
     time_zone_rule: str | None = None
     parts: CountParts | None = None
@@ -677,6 +694,8 @@ class Setting:
     by: str | None
     time: datetime | None
     reason: str
+    source: str | None = None
+    until: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -1008,6 +1027,10 @@ class OfficeGate:
     entries_today: int
     exits_today: int
     cars: tuple[GateEvent, ...]
+    mode_source: str | None = None
+    mode_until: datetime | None = None
+    mode_next: str | None = None
+    timetable: tuple[WeeklyHours, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

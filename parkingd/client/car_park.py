@@ -367,12 +367,16 @@ class Requests:
         clear: int | None = None,
         current: int | str | None = None,
         group: str | None = None,
+        days: str | None = None,
+        hours: str | None = None,
+        zone: str | None = None,
         reason: str = "",
         request: str | None = None,
     ) -> Change:
         """Change a setting, like ``parkingd-ctl set``. With ``current`` it is a compare-and-set:
         the change is made only if the setting has that value.
 
+        ``days``, ``hours``, ``zone``: for ``admit``, when the value applies instead of the other.
         ``clear``: for ``almost-full`` and ``full``, the percentage below which the state clears.
         ``group``: for ``spaces``, the group of known plates for which they are reserved.
         """
@@ -380,7 +384,8 @@ class Requests:
             verb, args = setting_of(what, value, group)
         except UsageError as error:
             raise senseless(error) from None
-        return self._set(verb, request, reason, clear=clear, current=current, **args)
+        terms = {"days": days, "hours": hours, "zone": zone}
+        return self._set(verb, request, reason, clear=clear, current=current, **args, **terms)
 
     @_request
     def set_mode(
@@ -388,12 +393,35 @@ class Requests:
         gate: int,
         mode: str,
         *,
+        until: datetime | timedelta | None = None,
         current: str | None = None,
         reason: str = "",
         request: str | None = None,
     ) -> Change:
-        """Hold a gate ``open`` or ``closed``, or return it to normal operation with ``auto``."""
-        return self._set("set_mode", request, reason, gate=gate, mode=mode, current=current)
+        """Hold a gate ``open`` or ``closed``, or return it to normal operation with ``auto``. With
+        ``until``, the mode overrides the gate's timetable until that time, or for that long."""
+        if isinstance(until, timedelta):
+            end: dict[str, int | None] = {"for_s": round(until.total_seconds())}
+        else:
+            end = {"until_ms": _bound_ms(until)}
+        return self._set("set_mode", request, reason, gate=gate, mode=mode, current=current, **end)
+
+    @_request
+    def set_timetable(
+        self,
+        gate: int,
+        mode: str,
+        *,
+        days: str | None = None,
+        hours: str | None = None,
+        zone: str | None = None,
+        reason: str = "",
+        request: str | None = None,
+    ) -> Change:
+        """Keep a gate ``open`` or ``closed`` on ``days`` such as ``"mon-fri"``, at ``hours`` such
+        as ``"6-19"``. This replaces the hours of that mode, and ``hours="none"`` removes them."""
+        terms = {"days": days, "hours": hours, "zone": zone}
+        return self._set("set_timetable", request, reason, gate=gate, mode=mode, **terms)
 
     @_request
     def let_in(

@@ -5,17 +5,20 @@ from __future__ import annotations
 import os
 from dataclasses import replace
 from functools import cache, partial
+from typing import TypeAlias
 
 from parkingd.core.lot.registers import TIME_ZONE
 from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import NO_ZONE, NamedZones
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule
+from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule, SetTimetable
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.system.time_zones import stored_zone
 
+WithZone: TypeAlias = ListPlate | ListPlates | SetRule | SetTimetable
 
-def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | ListPlates | SetRule:
+
+def with_zone_rules(command: WithZone) -> WithZone:
     """The command with each time zone in its stored form: name and rule. Raises UsageError."""
     stored = cache(partial(stored_zone, environ=os.environ))
 
@@ -23,7 +26,12 @@ def with_zone_rules(command: ListPlate | ListPlates | SetRule) -> ListPlate | Li
         zone = stored(row.terms.zone) if row.terms.is_weekly or row.terms.zone else ""
         return row if zone == row.terms.zone else row._replace(terms=row.terms._replace(zone=zone))
 
+    if isinstance(command, SetTimetable):
+        terms = command.terms
+        return replace(command, terms=terms and terms._replace(zone=stored(terms.zone)))
     if isinstance(command, SetRule):
+        if command.terms.is_weekly:
+            return replace(command, terms=command.terms._replace(zone=stored(command.terms.zone)))
         if command.key != TIME_ZONE or command.value == NO_ZONE:
             return command
         zone = stored(str(command.value)) if command.value else ""

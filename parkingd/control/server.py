@@ -33,7 +33,7 @@ from typing import Any, Final, TypeAlias
 
 from parkingd.control.deadlines import POLL_MS, DeadlineTracker, has_waited
 from parkingd.control.import_pace import ImportPace
-from parkingd.control.list_zones import with_zone_rules
+from parkingd.control.list_zones import WithZone, with_zone_rules
 from parkingd.control.listener import Client, Listener
 from parkingd.errors import ConfigError, UsageError, WireError
 from parkingd.formats.control.control_wire import (
@@ -48,9 +48,7 @@ from parkingd.protocol.api.commands import (
     Command,
     Direct,
     ImportRows,
-    ListPlate,
     ListPlates,
-    SetRule,
 )
 from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, ImportResult, Outcome
 from parkingd.system.clock import boot_ms, wall_ms
@@ -361,7 +359,7 @@ class ControlServer:
             until_ms = now_ms  # A `track` is recorded either way.
         try:
             command = parse_command(verb, args, asked_ms)
-            if isinstance(command, (ListPlate, ListPlates, SetRule)):
+            if isinstance(command, WithZone):
                 command = with_zone_rules(command)
             if not isinstance(command, Direct):
                 # A late reading is recorded, and its client may still read the reply.

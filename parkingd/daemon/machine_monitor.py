@@ -24,6 +24,7 @@ from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
 from parkingd.protocol.api.facts import (
     ApiPort,
+    ClockSet,
     Fact,
     MachineChecked,
     MachineWarnings,
@@ -34,7 +35,7 @@ from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.storage.disk.files import SPARE_BYTES
-from parkingd.system.clock import read_now
+from parkingd.system.clock import is_clock_unset, read_now
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.rundir import ControlLock
 from parkingd.system.service import replaced_python
@@ -76,7 +77,11 @@ class MachineMonitor:
 
     async def watch(self, node: Node, tokens: Tokens | None, api: Address | None) -> None:
         """Run the checks until the task is cancelled."""
+        awaits_clock = node.settings.is_clock_unset
         while True:
+            if awaits_clock and not is_clock_unset():
+                awaits_clock = False
+                self._observe(ClockSet())
             self._check_cameras(node, tokens)
             self._check_address(node, tokens, api)
             self._check_disk()

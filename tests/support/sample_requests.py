@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
+from parkingd.core.events.terms import Terms
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api import access_commands as access
@@ -51,6 +52,7 @@ from parkingd.protocol.api.commands import (
     SetRule,
     SetSpaces,
     SetThreshold,
+    SetTimetable,
     Track,
     UnlistExpired,
     UnlistPlate,
@@ -118,6 +120,17 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
         "set_mode",
         {"gate": 3, "mode": "open", "current": "closed"},
         SetMode(3, "open", None, "", "closed"),
+    ),
+    ("set_mode", {"gate": 3, "mode": "open", "for_s": 60}, SetMode(3, "open", None, for_s=60)),
+    (
+        "set_timetable",
+        {"gate": 3, "mode": "open", "days": "weekdays", "hours": "6-19", "zone": "UTC UTC0"},
+        SetTimetable(3, "open", Terms(None, "mon-fri", "06:00-19:00", "UTC UTC0"), None),
+    ),
+    (
+        "set_timetable",
+        {"gate": 3, "mode": "closed", "hours": "none"},
+        SetTimetable(3, "closed", None, None),
     ),
     ("name_gate", {"gate": 3, "name": " Nord  1 ", "request": ID}, NameGate(3, "Nord 1", ID)),
     ("let_in", {"plate": "A1", "gate": 3, "request": ID}, LetIn("A1", 3, ID)),

@@ -24,7 +24,7 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.times import parse_event_time
+from parkingd.cli.text.times import duration_s, parse_event_time, parse_next
 from parkingd.client.control.client import CODE_NO_DAEMON, Trouble
 from parkingd.client.operations.conventions import (
     CONDITION_FORMS,
@@ -37,7 +37,9 @@ from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
+from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import ENDED_WAIT_S, await_end
+from parkingd.system.time_zones import stored_zone
 
 START_POLL_S: Final = 0.1
 """How often `wait` polls for a daemon that has not started yet."""
@@ -198,7 +200,7 @@ def _set(session: Session) -> int:
     verb, args = setting_of(given.what, given.number, given.group)
     if given.what in THRESHOLDS:
         args["clear"] = given.clear
-    args |= {"current": given.if_current, "reason": given.reason}
+    args |= {"current": given.if_current, "reason": given.reason} | _weekly(session)
     return session.emit(session.change(verb, args))
 
 
@@ -208,8 +210,31 @@ def _gate(session: Session) -> int:
         args = {"gate": given.gate, "reason": given.reason}
         return session.emit(session.change(verb, args))
     mode = "closed" if given.mode == "close" else given.mode
-    args = {"gate": given.gate, "mode": mode, "current": given.if_current, "reason": given.reason}
+    args = {"gate": given.gate, "mode": mode, "reason": given.reason}
+    if weekly := _weekly(session):
+        return session.emit(session.change("set_timetable", args | weekly))
+    args |= {"current": given.if_current} | _end(session)
     return session.emit(session.change("set_mode", args))
+
+
+def _weekly(session: Session) -> dict[str, str]:
+    """The arguments for --days and --hours. The zone is sent with its POSIX rule, because the
+    daemon's machine may have no zone files."""
+    given = session.args
+    if given.days is None and given.hours is None:
+        return {}
+    zone = stored_zone(given.zone or "", os.environ)
+    return {"days": given.days, "hours": given.hours, "zone": zone}
+
+
+def _end(session: Session) -> dict[str, int]:
+    """The argument for --for or --until."""
+    length, until = getattr(session.args, "for"), session.args.until
+    if length is None:
+        return {} if until is None else {"until_ms": parse_next("--until", until, wall_ms())}
+    if not (for_s := duration_s(length)):
+        raise UsageError(f"--for: {length!r} is not a valid duration", "such as 90m, 3h or 2d")
+    return {"for_s": for_s}
 
 
 def _correct(session: Session) -> int:

@@ -164,10 +164,13 @@ _EVERYDAY: Final = {
     ),
     "gate": CommandHelp(
         f"{'|'.join(lot_arguments.MODES)} N",
-        "Hold a gate open or closed, or open it once.",
+        "Open or close a gate, now or every week.",
         (
             "gate close 2 --reason 'barrier is broken'",
             "gate open 1 --reason fire",
+            "gate open 1 --for 3h",
+            "gate open 1 --days mon-fri --hours 6-19",
+            "gate open 1 --hours none",
             "gate auto 1",
             "gate pulse 1 --reason delivery",
             "gate dismiss 1",
@@ -331,6 +334,7 @@ _SETUP: Final = {
             "set title 'Market Street'",
             "set time-zone Europe/Berlin",
             "set policy strict",
+            "set admit known --hours 19-7",
             "set spaces 120 --if-current 100 --json",
         ),
         lot_arguments.add_set,

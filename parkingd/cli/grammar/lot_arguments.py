@@ -79,6 +79,11 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         help="for almost-full and full, the occupancy below which that state ends; default:"
         " the same distance below the threshold as now",
     )
+    _add_weekly(
+        parser,
+        "for admit, the hours at which the value applies, such as 19-7; the other value"
+        " applies at other times; default: always",
+    )
     parser.add_argument(
         "--if-current",
         metavar="OLD",
@@ -86,6 +91,37 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         help="change the setting only if it is OLD, else exit with status 6; default: always",
     )
     add_reason(parser)
+
+
+def _add_weekly(parser: argparse.ArgumentParser, about_hours: str) -> None:
+    parser.add_argument("--hours", metavar="HOURS", help=about_hours)
+    parser.add_argument(
+        "--days",
+        metavar="DAYS",
+        help="the weekdays on which those hours begin: mon-fri or sat,sun; default: every day",
+    )
+    parser.add_argument(
+        "--zone",
+        metavar="ZONE",
+        help="the time zone of the days and hours; default: that of the car park, or else of this"
+        " machine",
+    )
+
+
+def _given_flags(given: argparse.Namespace, *names: str) -> list[str]:
+    """Those of these flags that were given. Raises UsageError for an empty value, which may be an
+    unset variable of a script."""
+    for name in names:
+        if (value := getattr(given, name)) is not None and not value.strip():
+            raise UsageError(f"--{name} is empty", f"give a value, or omit --{name}")
+    return ["--" + name.replace("_", "-") for name in names if getattr(given, name) is not None]
+
+
+def _weekly_flags(given: argparse.Namespace) -> list[str]:
+    flags = _given_flags(given, "hours", "days", "zone")
+    if flags == ["--zone"]:
+        raise UsageError("--zone needs --hours or --days", "omit --zone")
+    return flags
 
 
 def _number_or_word(text: str) -> int | str:
@@ -132,6 +168,9 @@ def check_set(_: str, given: argparse.Namespace) -> None:
             f"{PROGRAM} set gate-name 1 'Nord 1'",
         )
     _check_values(given, hint)
+    if (weekly := _weekly_flags(given)) and given.what != registers.ADMIT:
+        example = f"{PROGRAM} set admit known --hours 19-7"
+        raise UsageError(f"{given.what} takes no {weekly[0]}", example)
     if given.what == GATE_NAME and given.if_current is not None:
         raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
     if given.group is not None and given.what != "spaces":
@@ -156,10 +195,24 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
         "mode",
         metavar="|".join(MODES),
         help="open: the gate admits every car that is not inside, and its barrier stays open;"
-        " close: it admits none; auto: it decides by the free spaces; pulse: its barrier opens"
-        " once; dismiss: the denied driver has left, and no longer waits in the office",
+        " close: it admits none; auto: it follows its timetable and the normal rules, or with an"
+        " end only the normal rules; pulse: its barrier opens once;"
+        " dismiss: the denied driver has left, and no longer waits in the office",
     )
     parser.add_argument("gate", metavar="N", type=int, help="the gate number")
+    parser.add_argument(
+        "--for", metavar="DURATION", help="end the mode after 90m, 3h or 2d; default: never"
+    )
+    parser.add_argument(
+        "--until",
+        metavar="TIME",
+        help="end the mode at 23:00, 2027-12-24T14:00, or the end of 2027-12-26; default: never",
+    )
+    _add_weekly(
+        parser,
+        "set the gate's weekly open or closed hours instead of its mode: 6-19, 22-6 or"
+        " 7-9,16:30-18; none removes them; default with --days: all day",
+    )
     parser.add_argument(
         "--if-current",
         metavar="OLD",
@@ -177,8 +230,18 @@ def check_gate(_: str, given: argparse.Namespace) -> None:
             f"unknown mode {given.mode!r}: gate takes {', '.join(MODES)}",
             did_you_mean(given.mode, MODES) or f"{PROGRAM} gate close 2",
         )
-    if given.mode in ("pulse", "dismiss") and given.if_current is not None:
-        raise UsageError(f"gate {given.mode} changes no mode", "omit --if-current")
+    weekly, ends = _weekly_flags(given), _given_flags(given, "for", "until")
+    of_hold = ends + _given_flags(given, "if_current")
+    if given.mode in ("pulse", "dismiss") and (flags := of_hold + weekly):
+        raise UsageError(f"gate {given.mode} changes no mode", f"omit {flags[0]}")
+    if len(ends) > 1:
+        raise UsageError("a mode has only one end", "give either --for or --until")
+    if weekly and of_hold:
+        hint = f"omit {of_hold[0]}; for a mode that lasts 3 hours, give only --for 3h"
+        raise UsageError(f"{weekly[0]} sets the timetable, which takes no {of_hold[0]}", hint)
+    if weekly and given.mode == "auto":
+        hint = f"`{PROGRAM} gate open {given.gate} --hours none` removes the open hours"
+        raise UsageError(f"gate auto takes no {weekly[0]}", hint)
 
 
 def add_members(parser: argparse.ArgumentParser) -> None:

@@ -18,6 +18,7 @@ from typing import Any, Final
 
 from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
+from parkingd.cli.text.modes import gate_mode_note, source_note, with_admission_note
 from parkingd.cli.text.report_table import report_rows
 from parkingd.cli.text.times import local_time
 from parkingd.formats.documents.document_values import ENVELOPE, Document
@@ -33,6 +34,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "Office": "gate name mode mode_by entries_today exits_today time type plate reason",
     "UnmatchedList": "time plate gate node dot alike since settle",
     "GateList": "gate owner epoch state claims target mode mode_reason name",
+    "SettingList": "key value old by time reason",
     "PlateList": "plate access group until reason by time valid_from days hours zone permit holder "
     "ticket_ends",
     "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
@@ -222,9 +224,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     if columns is None:
         yield from _object_table(document, colour)
         return
-    items = list(_items(document))
-    if kind == "PlateList":
-        items = [{"plate": it["plate"]} | period for it in items for period in (it, *it["later"])]
+    items = _table_items(document)
     unused = {
         it for it in _RARE_COLUMNS.intersection(columns) if not any(row.get(it) for row in items)
     }
@@ -248,6 +248,18 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
         yield from camera_notes(document)
 
 
+def _table_items(document: Document) -> list[Document]:
+    items = list(_items(document))
+    if document["kind"] == "PlateList":
+        return [{"plate": it["plate"]} | period for it in items for period in (it, *it["later"])]
+    return list(map(_with_mode_note, items)) if document["kind"] == "SettingList" else items
+
+
+def _with_mode_note(setting: Document) -> Document:
+    note = source_note(setting.get("source"), setting.get("until"))
+    return setting | {"reason": ": ".join(filter(None, (note, setting["reason"])))}
+
+
 def _report_table(report: Document) -> Iterator[str]:
     """The lines of a report, with its numbers aligned to the right."""
     rows = report_rows(report)
@@ -264,6 +276,9 @@ def _cell(field: str, value: object) -> str:
 
 
 def _object_table(document: Document, colour: bool) -> Iterator[str]:
+    document = with_admission_note(document)
+    if isinstance(document.get("lot"), dict):
+        document["lot"] = with_admission_note(document["lot"])
     fields = [
         (field, _formatted(field, value))
         for field, value in _flat(
@@ -322,14 +337,7 @@ def _decision(decision: Document, colour: bool) -> str:
 def _gate_note(gate: Document) -> str:
     """The name of a gate and anything unusual about its owner or mode; empty if there is
     neither."""
-    return "; ".join(filter(None, (gate.get("name"), _owner_note(gate), _mode_note(gate))))
-
-
-def _mode_note(gate: Document) -> str:
-    mode, reason = gate.get("mode", "auto"), gate.get("mode_reason")
-    if mode == "auto":
-        return ""
-    return f"held {mode}: {reason}" if reason else f"held {mode}"
+    return "; ".join(filter(None, (gate.get("name"), _owner_note(gate), gate_mode_note(gate))))
 
 
 def _owner_note(gate: Document) -> str:

@@ -9,7 +9,7 @@ can be pasted.
 from __future__ import annotations
 
 import re
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Final
 
 from parkingd.errors import UsageError
@@ -21,6 +21,8 @@ _UTC: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]{8,12}Z")
 _DAYS_AGO: Final = {"today": 0, "yesterday": 1}
 
 _DAY: Final = re.compile(r"[0-9]{4}-?[0-9]{2}-?[0-9]{2}")
+
+_TIME_OF_DAY: Final = re.compile(r"([01]?[0-9]|2[0-3]|24(?=:00)):([0-5][0-9])")
 
 END_FORMS: Final = "2026-12-31 (to the end of that day), 2026-12-31T18:00, 12h or 30d (from now)"
 FORMS: Final = "15m, 2h, 3d, today, yesterday, 2026-08-01, 2026-08-01T12:30 or 2026-08-01T12:30:00Z"
@@ -63,6 +65,21 @@ def parse_end(flag: str, text: str, now_ms: int) -> int:
     moment = _moment(flag, text, now_ms, END_FORMS)
     is_day = word in _DAYS_AGO or _DAY.fullmatch(word)
     return max(0, end_of_day_ms(moment.date()) if is_day else ms_of(moment))
+
+
+def parse_next(flag: str, text: str, now_ms: int) -> int:
+    """Like `parse_end`, but a time of day such as ``23:00`` means the next time that the clock
+    shows it. A time that a clock change skips is one hour later."""
+    clock = _TIME_OF_DAY.fullmatch(text.strip())
+    if clock is None:
+        try:
+            return parse_end(flag, text, now_ms)
+        except UsageError as error:
+            raise UsageError(str(error), f"23:00, {END_FORMS}") from None
+    midnight = _moment(flag, "today", now_ms, END_FORMS)
+    today = midnight + timedelta(hours=int(clock[1]), minutes=int(clock[2]))
+    moments = today, today.replace(fold=1), today + timedelta(days=1)
+    return next(ms for it in moments if (ms := int(it.timestamp()) * 1_000) > now_ms)
 
 
 def parse_time(flag: str, text: str, now_ms: int) -> int:

@@ -20,6 +20,9 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import shown_table
+from parkingd.core.lot.modes import (
+    shown_mode,
+)
 from parkingd.core.lot.registers import RULES, SPACES_MAX, TIME_ZONE
 from parkingd.core.time.zones import zone_name
 
@@ -67,13 +70,14 @@ def group_of(register: str, value: int | str) -> tuple[str, int] | None:
 
 
 def shown_setting(register: str, value: int | str) -> tuple[str, int | str]:
-    """The key and value of a register for display. It differs for groups, devices and zones."""
+    """The key and value of a register for display. They differ for groups, modes, devices and
+    zones."""
     if register == TIME_ZONE:
         return RULES[register].name, zone_name(str(value))
     if (group := group_of(register, value)) is not None:
         name, spaces = group
         return shown_group(name), spaces
-    return shown_table(register, value) or (register, value)
+    return shown_mode(register, value) or shown_table(register, value) or (register, value)
 
 
 def shown_group(name: str) -> str:

@@ -31,10 +31,12 @@ from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.lot.groups import group_key, group_of
 from parkingd.core.lot.hand_count import ESTIMATING, HAND_COUNT_KEYS, HandCount
+from parkingd.core.lot.modes import (
+    Modes,
+)
 from parkingd.core.lot.recipients import NOTIFIED, recipients_in
 from parkingd.core.lot.registers import (
     ACTION,
-    ADMIT,
     APART_KEY,
     AUTO,
     CLOSED,
@@ -43,10 +45,8 @@ from parkingd.core.lot.registers import (
     DISPLAY_NAME_MAX,
     GATES_MAX,
     HELD_KEYS,
-    KNOWN,
     LEVEL_3_RULES,
     LIKELY,
-    MODES,
     NEAR_MATCH,
     POLICY,
     REREAD,
@@ -60,14 +60,16 @@ from parkingd.core.lot.registers import (
     decommissioned_id,
     gate_key,
     gate_of,
+    hours_gate_of,
     is_recount_key,
     named_gate_of,
     pulsed_gate_of,
 )
 from parkingd.core.lot.texts import Texts, head_key, is_text_key
+from parkingd.core.lot.timetables import PERSON, SiteTime
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
-from parkingd.core.time.zones import NO_ZONE, zone_name
+from parkingd.core.time.zones import NO_ZONE, local_text, zone_name
 
 FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
 """Registers whose first value is the one in the founding."""
@@ -124,8 +126,7 @@ class LotMetadata:
         """Set by every change, and cleared by the code that saves the lot metadata."""
         self._found: Found | None = None
         self._registers: dict[str, int | str] = {}
-        self._modes: dict[int, str] = {}
-        """Gate -> its mode, for the gates whose mode was ever set."""
+        self.modes = Modes()
         self._gate_names: dict[int, str] = {}
         """Gate -> its display name."""
         self.groups: dict[str, tuple[str, int]] = {}
@@ -153,7 +154,6 @@ class LotMetadata:
         """The number of gates; 0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
-        self.admits_only_known = False
         self.time_zone = ""
         """A stored zone (see `core.time.zones`); empty if none is set."""
         self.near_match = str(self.rule(NEAR_MATCH))
@@ -243,9 +243,7 @@ class LotMetadata:
             self._forgotten[replica] = value == 1
             self._recompute_released()
             return
-        gate = gate_of(key)
-        if gate is not None:
-            self._modes[gate] = value if isinstance(value, str) and value in MODES else AUTO
+        if self.modes.absorb(key, value):
             return
         if is_recount_key(key):
             self._recounts[key] = clamped(value, -SPACES_MAX, SPACES_MAX, 0)
@@ -278,7 +276,6 @@ class LotMetadata:
             admission = registers.get("admission")
             mode = admission if isinstance(admission, str) else founding.admission
             self.admission = mode.removesuffix(LEVEL_3_RULES)
-        self.admits_only_known = self.rule(ADMIT) == KNOWN
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
@@ -298,7 +295,7 @@ class LotMetadata:
         self._limits = almost_full.limit(was_almost_full), full.limit(was_full)
 
     def rule(self, key: str) -> int | str:
-        """The effective value of this key of `registers.RULES`."""
+        """The effective value of this key of `registers.RULES`. For ``admit``, see `modes`."""
         return RULES[key].effective(self._registers.get(key))
 
     def latest_time(self, body: Body) -> HybridTime:
@@ -321,10 +318,6 @@ class LotMetadata:
     def founding_event(self) -> Event | None:
         """The event that created the lot."""
         return self.events.get(("found", 0, 0))
-
-    def mode(self, gate: int) -> str:
-        """``open``, ``closed`` or ``auto``."""
-        return self._modes.get(gate, AUTO)
 
     def gate_name(self, gate: int) -> str:
         """The display name of this gate; empty if it has none."""
@@ -372,25 +365,32 @@ class LotMetadata:
         _, spaces = self.groups.get(group_key(group), (group, 0))
         return spaces
 
-    def gates_in(self, mode: str) -> list[int]:
-        """The gates in this mode, ascending. Do not pass ``auto``: most gates have never left that
-        mode and are not stored."""
-        return sorted(gate for gate, it in self._modes.items() if it == mode and gate <= self.gates)
+    def gates_in(self, mode: str, time: SiteTime) -> list[int]:
+        """The gates that are ``open``, or ``closed``, ascending."""
+        return [gate for gate in self.modes.gates_in(mode, time) if gate <= self.gates]
 
-    def mode_reason(self, gate: int) -> str:
-        """Why the gate has this mode; empty when no reason was given."""
-        if gate not in self._modes:
-            return ""
-        event = self.setting_event(gate_key(gate))
+    def mode_event(self, gate: int, time: SiteTime) -> Event | None:
+        """The event in which a person set the present mode of this gate, if a person did."""
+        timetable = self.modes.timetable(gate)
+        if timetable.is_timed and timetable.mode(time).source != PERSON:
+            return None
+        return self.setting_event(gate_key(gate))
+
+    def mode_reason(self, gate: int, time: SiteTime) -> str:
+        """Why a person set the present mode of this gate; empty when no reason was given."""
+        event = self.mode_event(gate, time)
         return event.body.reason if event is not None and isinstance(event.body, Setting) else ""
 
-    def is_closed(self) -> bool:
+    def until_text(self, until_ms: int | None) -> str:
+        """The end of a mode in the lot's time zone, to append to a sentence; empty for no end."""
+        return "" if until_ms is None else f" until {local_text(self.time_zone, until_ms)}"
+
+    def is_closed(self, time: SiteTime) -> bool:
         """Whether every gate is closed, apart from those that only lead out."""
-        if CLOSED not in self._modes.values():
+        if not (closed := set(self.gates_in(CLOSED, time))):
             return False
         gates = range(1, self.gates + 1)
-        entrances = [it for it in gates if not self.devices.is_exit(it)] or gates
-        return self.gates > 0 and all(self.mode(gate) == CLOSED for gate in entrances)
+        return closed.issuperset([it for it in gates if not self.devices.is_exit(it)] or gates)
 
     def fullness(self, inside: int) -> tuple[bool, bool]:
         """(almost full, full) with this many cars inside."""
@@ -403,13 +403,13 @@ class LotMetadata:
             [limit - 1 - inside for limit in self._limits if limit > inside], default=SPACES_MAX
         )
 
-    def state_word(self, inside: int) -> str:
+    def state_word(self, inside: int, time: SiteTime) -> str:
         """``open``, ``almost_full``, ``full`` or ``closed`` with this many cars inside."""
-        return self.word_of(self.fullness(inside))
+        return self.word_of(self.fullness(inside), time)
 
-    def word_of(self, fullness: tuple[bool, bool]) -> str:
+    def word_of(self, fullness: tuple[bool, bool], time: SiteTime) -> str:
         """``open``, ``almost_full``, ``full`` or ``closed`` for the given (almost full, full)."""
-        if self.is_closed():
+        if self.is_closed(time):
             return "closed"
         almost_full, full = fullness
         if full:
@@ -452,6 +452,7 @@ def is_known_register(key: str, value: int | str) -> bool:
     replica. The journal and the log show no other register: its value may be a secret."""
     subjects = (
         gate_of(key),
+        hours_gate_of(key),
         named_gate_of(key),
         pulsed_gate_of(key),
         decommissioned_id(key),
@@ -462,8 +463,8 @@ def is_known_register(key: str, value: int | str) -> bool:
 
 
 def value_of(metadata: LotMetadata, key: str) -> int | str:
-    """The effective value of this register: a founding value, a rule, a threshold, or the mode or
-    name of a gate."""
+    """The effective value of this register: a founding value, a rule, a threshold, or the stored
+    hold or the name of a gate."""
     named = named_gate_of(key)
     if named is not None:
         return metadata.gate_name(named)
@@ -481,7 +482,8 @@ def value_of(metadata: LotMetadata, key: str) -> int | str:
         case _ if key in THRESHOLD_KEYS:
             return metadata.thresholds[THRESHOLD_KEYS.index(key)]
         case _:
-            return metadata.mode(int(key.removeprefix("gate")))
+            hold = metadata.modes.timetable(int(key.removeprefix("gate"))).hold
+            return AUTO if hold is None else hold.stored
 
 
 def _key(event: Event) -> Key | None:

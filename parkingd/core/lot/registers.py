@@ -110,6 +110,7 @@ COUNT: Final = "count"
 LIKELY: Final = "likely"
 STAY_HOURS: Final = "stayhours"
 ADMIT: Final = "admit"
+ALL: Final = "all"
 KNOWN: Final = "known"
 NEAR_MATCH: Final = "nearmatch"
 OFF: Final = "off"
@@ -142,8 +143,8 @@ RULES: Final = {rule.key: rule for rule in (
     Rule(ADDRESS, ADDRESS, "the address that the nodes share; `parkingd install` applies it",
          HostAddresses(), default=NO_ADDRESS, about_value="A free IPv4 address, or none"),
     Rule(ADMIT, "admit", "which cars may come in",
-         {"all": "visitors too", KNOWN: "only cars whose entry in the list is in effect"},
-         default="all"),
+         {ALL: "visitors too", KNOWN: "only cars whose entry in the list is in effect"},
+         default=ALL),
     Rule(NEAR_MATCH, "near-match", "when a misread plate matches the only similar known plate",
          {OFF: "never",
           LOOK_ALIKES: "if they differ only in characters such as O and 0",
@@ -185,6 +186,7 @@ DISPLAY_NAME_MAX: Final = 40
 
 _KEY: Final = re.compile(r"[A-Za-z0-9]{1,16}", re.ASCII)
 _GATE_KEY: Final = re.compile(r"gate([1-9][0-9]{0,3})", re.ASCII)
+_HOURS_KEY: Final = re.compile(r"(?:open|closed)([1-9][0-9]{0,3})", re.ASCII)
 _PULSE_KEY: Final = re.compile(r"pulse([1-9][0-9]{0,3})", re.ASCII)
 _GATE_NAME_KEY: Final = re.compile(r"name([1-9][0-9]{0,3})", re.ASCII)
 
@@ -288,6 +290,16 @@ def gate_key(gate: int) -> str:
 def gate_of(key: str) -> int | None:
     """The gate whose mode this register is; None for every other register."""
     return _gate_in(_GATE_KEY.fullmatch(key))
+
+
+def hours_key(mode: str, gate: int) -> str:
+    """The register of the weekly hours in which this gate is `OPEN`, or `CLOSED`."""
+    return f"{mode}{gate}"
+
+
+def hours_gate_of(key: str) -> int | None:
+    """The gate whose weekly hours this register holds; None for every other register."""
+    return _gate_in(_HOURS_KEY.fullmatch(key))
 
 
 def gate_name_key(gate: int) -> str:

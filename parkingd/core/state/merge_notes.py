@@ -23,6 +23,7 @@ from parkingd.core.lot.registers import (
     DEFAULT_THRESHOLDS,
     THRESHOLD_KEYS,
     gate_of,
+    hours_gate_of,
 )
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.merge_rules import Proposal, Source, Values, Weight
@@ -105,11 +106,17 @@ def keys_of(metadata: LotMetadata) -> list[Keys]:
 
 def defended_keys(metadata: LotMetadata) -> list[Keys]:
     """The registers that the winning lot of a merge writes again."""
-    return [*keys_of(metadata), HORIZON_KEYS]
+    written = [str(key) for kind, key, _ in metadata.events if kind == "setting"]
+    return [*keys_of(metadata), HORIZON_KEYS, *((key,) for key in written if hours_gate_of(key))]
+
+
+def fits_note(key: str) -> bool:
+    """Whether a note can name a dropped value of this register, for a warning."""
+    return key != HORIZON and hours_gate_of(key) is None
 
 
 def _value(metadata: LotMetadata, key: str) -> int | str:
-    if key != HORIZON:
+    if fits_note(key):
         return value_of(metadata, key)
     event = metadata.setting_event(key)
     return event.body.value if event is not None and isinstance(event.body, Setting) else AUTO

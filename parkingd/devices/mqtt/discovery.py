@@ -32,11 +32,15 @@ def discovery_message(
         "inside": _sensor("Cars inside", topics.lot, "inside") | count,
         "spaces": _sensor("Spaces", topics.lot, "spaces") | count,
         "state": _sensor("State", topics.lot, "state"),
+        "admit": _sensor("Admits", topics.lot, "admit"),
         "verdict": _sensor_with_attributes("Verdict", topics.verdict, "state"),
     }
     removed = {}
     for gate in gates:
         components[f"gate_{gate}"] = _sensor(f"Gate {gate}", f"{topics.gates}{gate}", "state")
+        components[f"mode_{gate}"] = _sensor_with_attributes(
+            f"Gate {gate} mode", f"{topics.gates}{gate}", "mode"
+        )
         components[f"decision_{gate}"] = _sensor_with_attributes(
             f"Gate {gate} last decision", f"{topics.last_decision}{gate}", "type"
         )

@@ -109,6 +109,7 @@ def _is_shared(event: Document) -> bool:
 def _is_without_plate(event: Document, key: str) -> bool:
     is_code = key == "reason" and event["type"] in _CODED_REASONS
     is_code |= key == "by" and event["type"] == "entered"  # Otherwise it names a person.
+    is_code |= event["type"] == "mode_changed" and key in ("old", "new", "reason")
     return is_code or key in _WITHOUT_PLATES or isinstance(event[key], int)
 
 

@@ -41,8 +41,28 @@ TAKEOVER_MS: Final = 60_000
 """The age above which an event is assumed to be published already, as long as there is an able
 publisher."""
 
-_LOT_FIELDS: Final = ("spaces", "inside", "free", "free_for_all", "overbooked", "state", "groups")
-_GATE_FIELDS: Final = ("gate", "name", "state", "mode", "owner")
+_LOT_FIELDS: Final = (
+    "spaces",
+    "inside",
+    "free",
+    "free_for_all",
+    "overbooked",
+    "state",
+    "groups",
+    "admit",
+    "admit_source",
+    "admit_until",
+)
+_GATE_FIELDS: Final = (
+    "gate",
+    "name",
+    "state",
+    "mode",
+    "owner",
+    "mode_source",
+    "mode_until",
+    "mode_next",
+)
 _DECISION_FIELDS: Final = ("gate", "type", "reason", "time")
 
 

@@ -143,7 +143,7 @@ class Arrivals:
         if before is None or before[GROUP] in ("", car.group):
             return None
         is_full = state.group_spaces(now_ms).room(car.group) <= 0
-        if is_full and state.metadata.mode(car.gate) != OPEN:
+        if is_full and self._shared.gate_mode(car.gate, now) != OPEN:
             return Refusal(Denial.FULL, "the first reading was admitted to a reserved space")
         return None
 

@@ -395,7 +395,8 @@ class Entering:
         False if the request stays pending."""
         state, arrivals = self._shared.replica.state, self._arrivals
         now_ms = self._shared.clock.cluster_time_ms(now)
-        refusal = arrivals.refusal(car, now) or refusal_of(state, car, now_ms)
+        time = self._shared.site_time(now)
+        refusal = arrivals.refusal(car, now) or refusal_of(state, car, now_ms, time)
         warnings: tuple[str, ...] = ()
         if car.waiting is not None:
             warnings = arrivals.record_again(car, now, is_denied=refusal is not None)

@@ -11,6 +11,7 @@ from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.rights import Rights, Standing
 from parkingd.core.events.records import DETAILS, REASON, Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.admission.passback import already_inside_hint, is_passback
@@ -38,16 +39,17 @@ def look_up(
     return listed, None
 
 
-def refusal_of(state: LotState, car: PendingEnter, now_ms: int) -> Refusal | None:
+def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) -> Refusal | None:
     """The first rule that denies the car: closed gate, denied plate, anti-passback, visitor."""
-    mode = state.metadata.mode(car.gate)
+    modes = state.metadata.modes
+    mode = modes.value(car.gate, time)
     if mode == CLOSED:
         return Refusal(Denial.GATE_CLOSED)
     if car.listed is not None and car.is_blocked and mode != OPEN:
         return Refusal(Denial.PLATE_DENIED, car.listed[DETAILS][REASON])
     if car.waiting is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
-    if car.listed is None and state.metadata.admits_only_known and mode != OPEN:
+    if car.listed is None and mode != OPEN and modes.admits_only_known(car.gate, time):
         return car.lapse or _unlisted(state, car.key)
     return None
 

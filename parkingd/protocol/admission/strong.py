@@ -32,7 +32,7 @@ class StrongAdmission:
         current one may take the last space, or may use this car's permit."""
         replica = self._shared.replica
         now_ms = self._shared.clock.cluster_time_ms(now)
-        if replica.state.metadata.mode(car.gate) == OPEN:
+        if self._shared.gate_mode(car.gate, now) == OPEN:
             return ModeResult.ADMIT
         if is_permit_drafted(replica.state, car, replica.drafts or (), now_ms):
             return ModeResult.WAIT

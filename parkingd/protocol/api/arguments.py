@@ -225,7 +225,7 @@ def _name(length_max: int) -> Text:
     return Text(0, length_max, lambda it, where: _label(it, length_max, f"{where} is not a name"))
 
 
-def _parsed(parse: Callable[[str], str], example: str) -> Text:
+def parsed_text(parse: Callable[[str], str], example: str) -> Text:
     """A text that ``parse`` makes canonical, or refuses with a ValueError."""
 
     def check(value: object, where: str) -> str:
@@ -340,8 +340,8 @@ DEVICE_FILE: Final = Text(
 REASON: Final = Text(0, TEXT_LENGTH_MAX, _reason)
 GROUP: Final = Text(0, GROUP_LENGTH_MAX, _group)
 NAMED_GROUP: Final = Text(1, GROUP_LENGTH_MAX, _named_group)
-DAYS: Final = _parsed(parse_days, "mon-fri")
-HOURS: Final = _parsed(parse_hours, "08:00-18:00")
+DAYS: Final = parsed_text(parse_days, "mon-fri")
+HOURS: Final = parsed_text(parse_hours, "08:00-18:00")
 ZONE: Final = _name(ZONE_LENGTH_MAX)
 HOLDER: Final = _name(HOLDER_LENGTH_MAX)
 PERMIT: Final = _name(PERMIT_LENGTH_MAX)

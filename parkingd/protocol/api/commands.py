@@ -12,9 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
+from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE
@@ -28,6 +30,7 @@ from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api import access_commands as access
 from parkingd.protocol.api import arguments as types
+from parkingd.protocol.api import mode_arguments
 from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.access_commands import AccessChange, AccessRead, Attributed
 from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
@@ -291,6 +294,8 @@ class SetRule(Attributed):
     current: int | str | None = None
     """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
+    terms: Terms = NO_TERMS
+    """For ``admit``: the days and hours at which the value applies."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -304,6 +309,21 @@ class SetMode(Attributed):
     reason: str = ""
     current: str | None = None
     """The value that the setting must have for the change to happen; None: any value."""
+    for_s: int | None = None
+    until_ms: int | None = None
+    """The end of the mode, as a length or as a wall time. At most one of the two is given."""
+
+
+@dataclass(frozen=True, slots=True)
+class SetTimetable(Attributed):
+    """Set the weekly hours in which a gate is open, or those in which it is closed."""
+
+    gate: int
+    mode: str
+    terms: Terms | None
+    """The days, the hours and their zone; None removes them."""
+    request: bytes | None
+    reason: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -618,6 +638,7 @@ SetLot: TypeAlias = (
     | SetThreshold
     | SetRule
     | SetMode
+    | SetTimetable
     | NameGate
     | PulseGate
     | DismissDriver
@@ -791,14 +812,15 @@ def _setting(
     *arguments: Argument,
     key: str | None = None,
     roles: tuple[str, ...] = _OPERATORS,
+    options: tuple[Argument, ...] = (),
+    prepare: Callable[[Fields], Fields] = dict,
 ) -> Verb:
     """A verb that changes a setting. The last of its ``arguments`` is the value. ``key``: the
-    register, if the command serves several."""
+    register, if the command serves several. ``prepare`` checks or combines the ``options``."""
     value = arguments[-1].type
     old = Number(0, SPACES_MAX) if isinstance(value, Number) else value
     current = Argument("current", old, "Change the setting only if it has this value")
-    arguments = (*arguments, current, _REASON, _REQUEST)
-    prepare = None if key is None else lambda fields: fields | {"key": key}
+    arguments = (*arguments, *options, current, _REASON, _REQUEST)
     return Verb(
         name,
         command,
@@ -807,7 +829,7 @@ def _setting(
         roles,
         arguments,
         changes=True,
-        prepare=prepare,
+        prepare=prepare if key is None else lambda fields: prepare(fields) | {"key": key},
     )
 
 
@@ -839,7 +861,10 @@ def _rule(rule: registers.Rule) -> Verb:
     elif values is not None:
         type_ = Choice(tuple(values))
     value = required(name, type_, rule.about_value, "value")
-    return _setting(f"set_{name}", SetRule, f"Set {rule.about}", value, key=rule.key)
+    verb = partial(_setting, f"set_{name}", SetRule, f"Set {rule.about}", value, key=rule.key)
+    if rule.key != registers.ADMIT:
+        return verb()
+    return verb(options=mode_arguments.WEEKLY_ARGUMENTS, prepare=mode_arguments.prepare_admission)
 
 
 def _prepare_reading(fields: Fields) -> Fields:
@@ -958,7 +983,13 @@ VERBS: Final = {verb.name: verb for verb in (
     _threshold("set_full", registers.FULL, "Set when the car park is shown as full"),
     *map(_rule, registers.RULES.values()),
     _setting("set_mode", SetMode, "Hold a gate open or closed, or return it to auto",
-             _GATE, required("mode", Choice(registers.MODES), "The mode"), roles=_STAFF),
+             _GATE, required("mode", Choice(registers.MODES), "The mode"), roles=_STAFF,
+             options=mode_arguments.END_ARGUMENTS, prepare=mode_arguments.prepare_hold),
+    Verb("set_timetable", SetTimetable, "Set the weekly hours in which a gate is open or closed",
+         "Change", _OPERATORS,
+         (_GATE, required("mode", Choice((registers.OPEN, registers.CLOSED)), "The mode"),
+          *mode_arguments.WEEKLY_ARGUMENTS, _REASON, _REQUEST),
+         changes=True, prepare=mode_arguments.prepare_timetable),
     Verb("pulse_gate", PulseGate, "Open the barrier of a gate once", "Change", _STAFF,
          (_GATE, _REASON, _REQUEST, *_WAITING), changes=True, needs_quorum=False),
     Verb("dismiss", DismissDriver, "Record that the denied driver has left the gate", "Change",

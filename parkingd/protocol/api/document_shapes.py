@@ -497,6 +497,10 @@ class OfficeGate:
     exits_today: int
     cars: tuple[GateEvent, ...]
     """The latest four, from all nodes, newest first."""
+    mode_source: str | None = None
+    mode_until: WallMs | None = None
+    mode_next: str | None = None
+    timetable: tuple[outcomes.WeeklyHours, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

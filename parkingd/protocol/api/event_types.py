@@ -44,6 +44,7 @@ EVENT_TYPES: Final = (
     "gate_served",
     "gate_contested",
     "gate_pulsed",
+    "mode_changed",
     "barrier_reopened",
     "barrier_failed",
     "member_joined",

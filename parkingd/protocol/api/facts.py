@@ -137,6 +137,10 @@ class MachineWarnings:
     warnings: tuple[NodeWarning, ...]
 
 
+class ClockSet(NamedTuple):
+    """`NodeSettings.is_clock_unset` no longer holds."""
+
+
 class MachineNotice(NamedTuple):
     """Something that the daemon sees and the node cannot. It gets one line in the journal and the
     log."""
@@ -353,6 +357,7 @@ Fact: TypeAlias = (
     | OwnAddressChanged
     | MachineWarnings
     | MachineNotice
+    | ClockSet
     | DevicesConfigured
     | DeviceContact
     | KeepalivedAsked

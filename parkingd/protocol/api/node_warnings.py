@@ -349,6 +349,12 @@ class WarningKind(Enum):
         "Upgrade this node. Nodes that know the mode serve its gates until then.",
         "This node is upgraded.",
         "the node knows the admission mode")
+    TIMETABLE_SUSPENDED = (_WARNING, "clocks",
+        "this node does not trust its clock, so no gate opens by the timetable",
+        "Let the machine reach a time server, or [set its clock](office/gates.md#a-wrong-clock). "
+        "Known plates are still admitted, and `parkingd-ctl gate open N` opens a gate.",
+        "The clock is set, or a member with a correct clock is reached.",
+        "the timetable applies again")
     CLOCK_SKEW = (_QUIET, "clocks",
         "clock {name} {offset_s:+d} s",
         "Correct the clock of that machine.",

@@ -14,7 +14,9 @@ from typing import Annotated, Final, NamedTuple, TypeAlias
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
+from parkingd.core.lot.timetables import Weekly
 from parkingd.core.time.ids import ReplicaId
+from parkingd.core.time.zones import zone_name
 from parkingd.protocol.api.json_forms import (
     Form,
     HexDot,
@@ -69,6 +71,24 @@ class Decision:
     ``skipped``: the reading is too old. None: the gate has no barrier, or the car is denied."""
 
 
+class WeeklyHours(NamedTuple):
+    """The days and hours at which a mode applies."""
+
+    value: str
+    """``open`` or ``closed`` for a gate; ``known`` or ``all`` for admission."""
+    days: str
+    """Such as ``mon-fri``; empty: every day."""
+    hours: str
+    """Such as ``06:00-19:00``; empty: all day."""
+    zone: str
+
+
+def weekly_hours(weekly: Weekly) -> WeeklyHours:
+    """The stored hours as an answer has them."""
+    terms = weekly.terms
+    return WeeklyHours(weekly.value, terms.days, terms.hours, zone_name(terms.zone))
+
+
 class GateRow(NamedTuple):
     """One gate as this node sees it."""
 
@@ -90,6 +110,14 @@ class GateRow(NamedTuple):
     """Why the mode was set, in the words of the operator."""
     name: str = ""
     """The name that an operator gave the gate."""
+    mode_source: str | None = None
+    """Why the mode is in effect: ``default``, ``person``, ``timetable``, or ``clock`` if the node
+    does not trust its clock."""
+    mode_until: WallMs | None = None
+    """When the mode ends by itself."""
+    mode_next: str | None = None
+    """The mode from then on."""
+    timetable: tuple[WeeklyHours, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +178,12 @@ class Lot:
     """``open``, ``almost_full``, ``full``, or ``closed`` if every gate is closed."""
     admission: str
     admit: str = "all"
-    """``known`` if only known plates may come in."""
+    """``known`` if only known plates may come in now."""
+    admit_source: str | None = None
+    """Why that is in effect, with the values of a gate's ``mode_source``."""
+    admit_until: WallMs | None = None
+    """When it changes by the timetable."""
+    admit_hours: WeeklyHours | None = None
     thresholds: Thresholds = DEFAULT_THRESHOLDS
     """The limits of *almost full* and *full*, in percent of the spaces."""
     kept: Annotated[tuple[tuple[str, int], ...], Form.OBJECT] = ()
@@ -616,6 +649,10 @@ class SettingRow:
     """The node where the setting was changed, or that founded the lot; None: it has its default."""
     time: WallMs | None
     reason: str
+    source: Omitted[str] = None
+    """For a mode that depends on the time: why ``value`` is in effect, as in ``mode_source``."""
+    until: Omitted[WallMs] = None
+    """When that value ends."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,6 +54,9 @@ class NodeSettings:
     boot: str = ""
     """The boot id of the machine, whose monotonic clock restarts at each boot. Empty: unknown."""
 
+    is_clock_unset: bool = False
+    """The machine has no clock with a battery, and has not reached a time server since its boot."""
+
     heartbeat_ms: int = 250
     """The interval between two heartbeats. If halved, the idle traffic doubles. If doubled, silence
     is noticed half a second later."""

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.settings import DAY_MS, NodeSettings
@@ -72,6 +73,10 @@ class ClusterClock:
         """The last offset selected while a member was alive, and the local offset at that time."""
         self.is_agreed = False
         """Whether at least one live member agrees with the cluster time."""
+        self.is_own_unset = settings.is_clock_unset
+        """Whether the local clock still runs from the time at which the machine went down."""
+        self._vouched_ms: int | None = None
+        """The last offset of the cluster time that was the offset of a clock which is set."""
         self._offset_ms = 0
         self._steady_since_ms: int | None = None
         self._consensus: _Consensus | None = None
@@ -104,7 +109,7 @@ class ClusterClock:
             self._agreed_ms = own_ms  # The usual case.
             return own_ms
         offset_ms, self.is_agreed = select_clock(
-            Clock(own_ms, now.mono_ms - self._began_ms),
+            Clock(own_ms, now.mono_ms - self._began_ms, self.is_own_unset),
             [
                 Clock(m.clock_offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)
                 for m in alive
@@ -143,8 +148,42 @@ class ClusterClock:
         return self._agreed_ms is not None
 
     def is_own_wrong(self, now: Now) -> bool:
-        """Whether the local clock disagrees with the cluster time."""
-        return abs(now.wall_ms - now.mono_ms - self.offset_ms(now)) > self._spread_ms_max
+        """Whether the local clock disagrees with the cluster time, or is not set."""
+        error_ms = now.wall_ms - now.mono_ms - self.offset_ms(now)
+        return abs(error_ms) > self._spread_ms_max or self.is_own_unset
+
+    def site_time(self, now: Now) -> SiteTime:
+        """The cluster time, and whether timetables may follow it.
+
+        Agreement is not enough: machines without a battery lose the same time in a power cut. The
+        time must come from a clock that is set, and must not have gone back during the boot.
+        """
+        offset_ms = self.offset_ms(now)
+        members = self._members.alive()
+        if not self.is_own_wrong(now) or any(m.beat > 0 and not m.is_clock_wrong for m in members):
+            self._vouched_ms = offset_ms
+        time_ms = max(0, now.mono_ms + offset_ms)
+        is_trusted = (
+            self._vouched_ms is not None
+            and abs(offset_ms - self._vouched_ms) <= self._spread_ms_max
+            and time_ms >= EARLIEST_MS
+            and not self._has_gone_back(offset_ms, now)
+        )
+        return SiteTime(time_ms, is_trusted)
+
+    def _has_gone_back(self, offset_ms: int, now: Now) -> bool:
+        """Whether, by this offset, the machine booted before the latest time on its disk. That
+        counts only for `STEADY_MS`, because the time on disk may be the wrong one."""
+        assert self._recorded_at_ms is not None
+        behind_ms = self._recorded_ms - self._recorded_at_ms - offset_ms
+        is_recent = now.mono_ms - self._recorded_at_ms < STEADY_MS
+        return is_recent and self._spread_ms_max < behind_ms <= RECORD_AHEAD_MS_MAX
+
+    def note_own_set(self, now: Now) -> None:
+        """Note that the local clock has been set. It outweighs a time that no set clock gave."""
+        if not self.site_time(now).is_trusted:
+            self._agreed_ms = self._chosen_ms = None
+        self.is_own_unset = False
 
     def is_time_unknown(self, now: Now) -> bool:
         """Whether the node knows only that the time is later than the latest time on disk."""

@@ -57,6 +57,9 @@ from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, 
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
+from parkingd.core.lot.modes import (
+    mode_details,
+)
 from parkingd.core.lot.registers import (
     ACTION,
     HELD_KEYS,
@@ -258,6 +261,11 @@ class Journal:
                 detail,
             )
         )
+
+    def add(self, line: Occurrence) -> None:
+        """Add a line that is complete, except for its seq."""
+        self.used_seq += 1
+        self._new.append(line._replace(seq=self.used_seq))
 
     def note_warning(self, type_: str, warning: NodeWarning, now: Now) -> None:
         """Add a line for a notice, or for the start or end of a warning."""
@@ -516,7 +524,7 @@ class Journal:
                 return (("key", key), ("new", value), ("superseded_by", local_value))
         self._settings[body.key] = _SettingWrite(time, origin, body.value)
         old = local_value if body.old is None else body.old
-        return (("key", key), ("old", old), ("new", value))
+        return (("key", key), ("old", old), ("new", value), *mode_details(body.key, body.value))
 
     def _cache_settings(self, *, is_early: bool = False) -> None:
         """Cache the current settings. ``is_early``: only the founding values, because each later

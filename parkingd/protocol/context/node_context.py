@@ -9,6 +9,7 @@ from random import Random
 
 from parkingd.core.events.kinds import Enter, Exit, Removal
 from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.api.effects import Level
@@ -26,6 +27,8 @@ from parkingd.protocol.wire.messages import ContextWire, Sender, Whereabouts
 
 STALL_MS = 1_000
 """Reads stop waiting for the disk when a commit takes this long."""
+
+_ANY_TIME = SiteTime(0)
 
 
 class NodeContext:
@@ -184,6 +187,15 @@ class NodeContext:
         wall_ms = self.clock.cluster_time_ms(now)
         self.clock_offsets.note(now, wall_ms, self.journal.used_seq + 1)
         return wall_ms
+
+    def site_time(self, now: Now) -> SiteTime:
+        """The time for the lot's timetables. It is computed only if a mode depends on it."""
+        return self.clock.site_time(now) if self.replica.state.metadata.modes.timed else _ANY_TIME
+
+    def gate_mode(self, gate: int, now: Now) -> str:
+        """The mode in effect at this gate: ``open``, ``closed`` or ``auto``."""
+        modes = self.replica.state.metadata.modes
+        return modes.value(gate, self.clock.site_time(now) if gate in modes.timed else _ANY_TIME)
 
     def limit_clock_advance(self, now: Now) -> None:
         """Call before applying remote events: it limits how far they can advance the local

@@ -188,7 +188,8 @@ class LaneCheck:
         cameras = self._places.get(gate) or self._places.get(0, {})
         entering = {name: it for name, it in cameras.items() if it.admits}
         leaving = {name: it for name, it in cameras.items() if it.lets_out}
-        admits_all = not self._shared.replica.state.metadata.admits_only_known
+        modes = self._shared.replica.state.metadata.modes
+        admits_all = not modes.admits_only_known(gate, self._shared.site_time(self._now))
         for readers, does_loop_open in ((entering, admits_all), (leaving, True)):
             if obstacle := self._readers_obstacle(readers, warnings, does_loop_open=does_loop_open):
                 yield obstacle

@@ -348,9 +348,9 @@ class Pulses:
     def follow_modes(self, now: Now) -> None:
         """Start or stop holding each barrier open, according to the mode of its gate. A node that
         has not caught up may have an outdated mode."""
-        mode = self._shared.replica.state.metadata.mode
+        mode = self._shared.gate_mode
         open_gates = [
-            gate for gate in self._relays.own_gates if mode(gate) == OPEN and self._is_ready()
+            gate for gate in self._relays.own_gates if mode(gate, now) == OPEN and self._is_ready()
         ]
         for gate, barrier in self._barriers.items():
             if gate not in open_gates:

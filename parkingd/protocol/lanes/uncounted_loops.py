@@ -42,12 +42,12 @@ def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now:
 
 def _denial(shared: NodeContext, gate: int, now: Now) -> Denial | None:
     state = shared.replica.state
-    mode = state.metadata.mode(gate)
+    mode = shared.gate_mode(gate, now)
     if mode == OPEN:
         return None
     if mode == CLOSED:
         return Denial.GATE_CLOSED
-    if state.metadata.admits_only_known:
+    if state.metadata.modes.admits_only_known(gate, shared.site_time(now)):
         return Denial.UNKNOWN_PLATE
     return (
         Denial.FULL if state.group_spaces(shared.clock.cluster_time_ms(now)).room() <= 0 else None

@@ -61,6 +61,7 @@ from parkingd.protocol.api.facts import (
     ActionTaken,
     BarrierAnswered,
     Candidate,
+    ClockSet,
     ConnectionFailed,
     Consulted,
     ConsultFailed,
@@ -195,6 +196,7 @@ class Node:
         self._own_level = parts.own_level
         self._own_goodbye = parts.own_goodbye
         self._derived_events = parts.derived_events
+        self._mode_monitor = parts.mode_monitor
         self._pausing = parts.pausing
         self._leaving = parts.leaving
         self._heartbeat_sender = parts.heartbeat_sender
@@ -700,6 +702,8 @@ class Node:
             case MachineNotice(notice=notice):
                 shared.journal.note_warning("notice", notice, now)
                 shared.outbox.notice(Level.INFO, notice.kind.code, reason=notice.text)
+            case ClockSet():
+                shared.clock.note_own_set(now)
             case DevicesConfigured():
                 self._device_contacts.configure(fact, now)
             case DeviceContact():
@@ -895,6 +899,7 @@ class Node:
             self._access.housekeep(now)
             self._intake.exit_queue.tick(now)
             self._derived_events.tick(now)
+            self._mode_monitor.tick(now)
             self._signs.tick(now)
             self._device_contacts.tick(now)
             self._lanes.housekeep(now)

@@ -35,6 +35,7 @@ from parkingd.protocol.lanes.lanes import Lanes
 from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
+from parkingd.protocol.operator.queries.mode_monitor import ModeMonitor
 from parkingd.protocol.operator.queries.office import OfficeQueries
 from parkingd.protocol.operator.queries.replicas import ReplicaQueries
 from parkingd.protocol.operator.queries.reports import Reports
@@ -111,6 +112,7 @@ class Parts:
     intake: Intake
     delegation: Delegation
     derived_events: DerivedEvents
+    mode_monitor: ModeMonitor
     rereads: Rereads
     waiting_cars: WaitingCars
     recording: Recording

@@ -48,6 +48,7 @@ from parkingd.protocol.node.readiness import Readiness
 from parkingd.protocol.notifications.notifier import Notifier
 from parkingd.protocol.operator.erasure import SpellingErasure
 from parkingd.protocol.operator.queries.gate_rows import GateRows
+from parkingd.protocol.operator.queries.mode_monitor import ModeMonitor
 from parkingd.protocol.operator.queries.office import OfficeQueries
 from parkingd.protocol.operator.queries.replicas import ReplicaQueries
 from parkingd.protocol.operator.queries.reports import Reports
@@ -150,6 +151,7 @@ def _wire_recording(parts: Parts, readiness: Readiness) -> None:
     parts.derived_events = DerivedEvents(
         shared, parts.consensus, readiness.may_mint_unprompted, readiness.may_lack_events
     )
+    parts.mode_monitor = ModeMonitor(shared, readiness.is_synced)
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )

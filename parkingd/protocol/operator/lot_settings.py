@@ -8,7 +8,7 @@ partitioned nodes may both pass that check; then the last writer wins.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -19,6 +19,11 @@ from parkingd.core.events.records import PLATE, UNTIL, Listed
 from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
+from parkingd.core.lot.modes import (
+    ADMISSION,
+    hours_text,
+    shown_hours,
+)
 from parkingd.core.lot.registers import (
     ADMIT,
     ALMOST_FULL,
@@ -36,9 +41,12 @@ from parkingd.core.lot.registers import (
     dismissal_key,
     gate_key,
     gate_name_key,
+    gate_of,
+    hours_key,
     named_gate_of,
     pulse_key,
 )
+from parkingd.core.lot.timetables import PERSON
 from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
@@ -55,6 +63,7 @@ from parkingd.protocol.api.commands import (
     SetRule,
     SetSpaces,
     SetThreshold,
+    SetTimetable,
 )
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -69,6 +78,7 @@ from parkingd.protocol.api.outcomes import (
     no_barrier,
 )
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.mode_settings import set_admission, set_mode, set_timetable
 from parkingd.protocol.operator.register_writes import write_registers
 from parkingd.protocol.operator.waiting_drivers import dismiss_driver, end_wait
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
@@ -107,7 +117,7 @@ class LotSettings:
 
     # --- changes -------------------------------------------------------------------------
 
-    def perform(self, command: SetLot, now: Now) -> Outcome:
+    def perform(self, command: SetLot, now: Now) -> Outcome:  # noqa: C901 - one arm per kind
         """Check a change of a setting, and create its event. The caller sends the returned response
         once the event is on disk."""
         match command:
@@ -126,9 +136,10 @@ class LotSettings:
                 return self._set(command, pair, current, now)
             case SetRule():
                 return self._set_rule(command, now)
-            case SetMode(gate=gate, mode=mode, current=current_mode):
-                refusal = self._unknown_gate(gate)
-                return refusal or self._set(command, ((gate_key(gate), mode),), current_mode, now)
+            case SetMode(gate=gate):
+                return self._unknown_gate(gate) or set_mode(self._shared, command, now)
+            case SetTimetable(gate=gate):
+                return self._unknown_gate(gate) or set_timetable(self._shared, command, now)
             case PulseGate(gate=gate):
                 return self._unknown_gate(gate) or self._pulse(command, now)
             case DismissDriver(gate=gate):
@@ -142,14 +153,31 @@ class LotSettings:
         if key == APART_KEY and self._shared.is_strong:
             reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
             return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
-        new = zone_name(str(value)) if key == TIME_ZONE else value
-        change = SettingChange(shown(key), self._value(key), new)
-        outcome = self._set(command, ((key, value),), command.current, now, (change,))
+        outcome: Outcome
+        if key == ADMIT:
+            outcome = set_admission(self._shared, command, now)
+            value = KNOWN if command.terms.is_weekly else value  # Known plates only, at times.
+        else:
+            new = zone_name(str(value)) if key == TIME_ZONE else value
+            change = SettingChange(shown(key), self._value(key), new)
+            outcome = self._set(command, ((key, value),), command.current, now, (change,))
         if not isinstance(outcome, Change):
             return outcome
-        if warning := self._effect_on_list(key, str(value), now):
-            return replace(outcome, warnings=(*outcome.warnings, warning))
-        return outcome
+        warnings = (
+            self._effect_on_list(key, str(value), now),
+            self._effect_on_hours(key, str(value)),
+        )
+        return replace(outcome, warnings=(*outcome.warnings, *filter(None, warnings)))
+
+    def _effect_on_hours(self, key: str, value: str) -> str | None:
+        if key != TIME_ZONE or value == NO_ZONE:
+            return None
+        modes = self._record.modes
+        zones = (it.terms.zone for gate in modes.timed for it in modes.timetable(gate).weekly)
+        if all(zone_rule(it) == zone_rule(value) for it in zones):
+            return None
+        text = "the hours of gates or of admission keep another time zone until you set them again"
+        return Coded(text, "timetable_zone_kept")
 
     def _effect_on_list(self, key: str, value: str, now: Now) -> str | None:
         state = self._shared.replica.state
@@ -274,14 +302,14 @@ class LotSettings:
             return Failure(ErrorCode.USAGE, error, "--clear must not exceed the threshold")
         return (command.key, command.percent), (key, clear)
 
-    def with_warnings(self, outcome: Outcome) -> Outcome:
+    def with_warnings(self, outcome: Outcome, now: Now) -> Outcome:
         """The response with warnings about the consequences of the change. Call this once the
         change has taken effect."""
         if isinstance(outcome, Change) and outcome.settings:
-            return replace(outcome, warnings=outcome.warnings + self._warnings())
+            return replace(outcome, warnings=outcome.warnings + self._warnings(now))
         return outcome
 
-    def _warnings(self) -> tuple[str, ...]:
+    def _warnings(self, now: Now) -> tuple[str, ...]:
         free = self._shared.replica.state.free
         kept = sum(most for _, most in self._record.group_spaces)
         warnings: list[str] = []
@@ -291,27 +319,31 @@ class LotSettings:
         if kept > self._record.spaces:
             text = f"{kept} spaces are kept for groups, and the lot has fewer"
             warnings.append(Coded(text, "groups_exceed_spaces"))
-        if self._record.admits_only_known and not self._shared.replica.state.plate_list.entries:
+        time = self._shared.site_time(now)
+        admits_only_known = self._record.modes.value(ADMISSION, time) == KNOWN
+        if admits_only_known and not self._shared.replica.state.plate_list.entries:
             text = "the list of known plates is empty, so every car is denied"
             warnings.append(Coded(text, "list_empty"))
-        if self._record.is_closed():
-            has_open_exit = len(self._record.gates_in(CLOSED)) < self._record.gates
+        if self._record.is_closed(time):
+            has_open_exit = len(self._record.gates_in(CLOSED, time)) < self._record.gates
             where = "entrance" if has_open_exit else "gate"
             warnings.append(Coded(f"the lot is closed at every {where}", "all_gates_closed"))
         return tuple(warnings)
 
     # --- reading -------------------------------------------------------------------
 
-    def settings(self) -> SettingList:
+    def settings(self, now: Now) -> SettingList:
         """All settings, except the title, the modes and names of gates and the rules for known
         plates if they were never set. There must be a lot."""
         gates = range(1, self._record.gates + 1)
         keys = (key(gate) for key in (gate_key, gate_name_key) for gate in gates)
-        touched = [key for key in keys if self._record.setting_event(key)]
+        touched = [
+            key for key in keys if self._source(key) or gate_of(key) in self._record.modes.timed
+        ]
         rules = (key for key, rule in RULES.items() if rule.is_always_listed or self._source(key))
         ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *rules)
         groups = (self._group_row(group) for group, _ in self._record.group_spaces)
-        rows = (*(self._row(key) for key in (*ordinary, *touched)), *groups)
+        rows = (*(row for key in (*ordinary, *touched) for row in self._rows(key, now)), *groups)
         counted = self._record.setting_event(COUNTED)
         if counted is not None:
             rows += (self._written_row("counted-by-hand", self._record.hand_count.cars, counted),)
@@ -330,6 +362,27 @@ class LotSettings:
         if key == STAY_HOURS:
             return event or record.setting_event(ESTIMATING)
         return event or (record.founding_event() if key in FOUNDING_KEYS else None)
+
+    def _rows(self, key: str, now: Now) -> Iterator[SettingRow]:
+        """The row of this register. For a mode: its value in effect, and then its weekly hours."""
+        row = self._row(key)
+        gate = ADMISSION if key == ADMIT else gate_of(key)
+        if gate is None:
+            yield row
+            return
+        timetable = self._record.modes.timetable(gate)
+        mode = timetable.mode(self._shared.site_time(now))
+        if timetable.is_timed:
+            if mode.source != PERSON:  # The last write does not explain the value.
+                row = replace(row, old=None, by=None, time=None, reason="")
+            row = replace(row, source=mode.source, until=mode.until_ms)
+        yield replace(row, value=mode.value)
+        for weekly in timetable.weekly:
+            text = hours_text(weekly)
+            if gate == ADMISSION:
+                yield replace(self._row(key), key="admit-hours", value=f"{weekly.value} {text}")
+            elif event := self._source(hours_key(weekly.value, gate)):
+                yield self._written_row(shown_hours(weekly.value, gate), text, event)
 
     def _row(self, key: str) -> SettingRow:
         event = self._source(key)

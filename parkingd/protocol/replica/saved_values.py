@@ -66,6 +66,8 @@ META_POWER_CUTS = "power_cuts"
 """The daily starts after a power cut: see `notifications.power_cut`."""
 META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
+META_MODES_REPORTED = "modes_reported"
+"""The time up to which changes of modes have their journal lines: see `queries.mode_monitor`."""
 META_UNCONFIRMED = "unconfirmed"
 """The id of a lot that was restored from a backup: see `access.confirmation`."""
 
@@ -92,6 +94,7 @@ OPAQUE_KEYS = (
     META_POSTPONED,
     META_ABSENCES,
     META_CORRECTIONS,
+    META_MODES_REPORTED,
 )
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""

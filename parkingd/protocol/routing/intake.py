@@ -273,7 +273,7 @@ class Intake:
             elif outcome is None:
                 replies.when_decided(partial(self._propose, handle, command, deadline_ms, now))
             elif isinstance(command, SetLot):
-                warn = partial(self._settings.with_warnings, outcome)
+                warn = partial(self._settings.with_warnings, outcome, now)
                 replies.when_decided(lambda: replies.answer(handle, warn()))
             else:
                 if isinstance(command, RecordExit):  # The barrier does not wait for the disk.
@@ -329,7 +329,7 @@ class Intake:
             case ReadUnmatched(dot=dot):
                 return self._repairs.unmatched_pages(dot)
             case ReadSettings():
-                return self._settings.settings()
+                return self._settings.settings(now)
             case ReadList(group=group):
                 return self._listing.pages(group, now)
             case _:

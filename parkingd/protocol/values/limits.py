@@ -40,6 +40,9 @@ PLATE_LENGTH_MAX: Final = 16
 RAW_LENGTH_MAX: Final = 64
 TEXT_LENGTH_MAX: Final = 200
 
+HOLD_S_MAX: Final = 366 * 86_400
+"""The longest time for which the mode of a gate can be set, unless it has no end."""
+
 GATES_MAX: Final = registers.GATES_MAX
 EPOCH_SEEN_MAX: Final = 2**48
 """The highest epoch that a barrier may report."""

@@ -55,7 +55,7 @@ _IS_INDEXED: Final = "detail GLOB '*}'"
 
 DUPLICATE: Final = "duplicate"
 """The detail key of a second line for one event, which a node writes if it applies the event again
-after damage."""
+after damage, or reports the change of a mode whose line it has already copied."""
 
 DENIAL_TYPES: Final = (DENIED, DENIAL_SUMMARY)
 NUMBER: Final = "ifnull(event, -seq)"

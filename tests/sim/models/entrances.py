@@ -10,12 +10,12 @@ from unittest.mock import patch
 from parkingd.cli.ctl import main
 from parkingd.cli.session.ctl_session import Session
 from parkingd.client.control.client import Trouble
-from parkingd.control.list_zones import with_zone_rules
+from parkingd.control.list_zones import WithZone, with_zone_rules
 from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import envelope
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import VERBS, ListPlate, ListPlates
+from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.values.past import Latest
 from parkingd.storage.past_reader import past_item
@@ -36,7 +36,7 @@ class Entrances:
         if "rows" in args:
             args = {"rows": json.loads(json.dumps(args["rows"]))}
         command = parse_command(verb, args)
-        if isinstance(command, ListPlate | ListPlates):
+        if isinstance(command, WithZone):
             command = with_zone_rules(command)
         handle = box.submit(command)
         wait_until(box.stage, lambda: box.answer(handle) is not None)

@@ -22,6 +22,7 @@ from parkingd.core.events.kinds import Enter
 from parkingd.core.events.records import EFFECT_TIME
 from parkingd.core.lot.device_tables import text_of
 from parkingd.core.lot.registers import OPEN
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -242,7 +243,10 @@ class Relay:
 
 
 def _is_open(machine: Machine) -> bool:
-    return machine.node is not None and machine.node.state.metadata.mode(GATE) == OPEN
+    return (
+        machine.node is not None
+        and machine.node.state.metadata.modes.value(GATE, SiteTime(0)) == OPEN
+    )
 
 
 class LaneTraffic:

@@ -10,6 +10,7 @@ from random import Random
 
 import pytest
 
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
@@ -60,7 +61,11 @@ def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: 
     settle(lanes)
     for lane in lanes:
         assert lane.metadata.spaces == 400
-        assert [lane.metadata.mode(gate) for gate in (1, 2, 3)] == ["auto", "closed", "auto"]
+        assert [lane.metadata.modes.value(gate, SiteTime(0)) for gate in (1, 2, 3)] == [
+            "auto",
+            "closed",
+            "auto",
+        ]
 
 
 def test_a_blank_machine_that_meets_both_lots_adds_its_weight_to_neither() -> None:
@@ -207,7 +212,9 @@ def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) 
 
 def test_the_reason_for_a_gate_mode_survives_a_merge() -> None:
     lanes = merge(halves(Clock(), 0), 0)
-    reasons = {gate: {lane.metadata.mode_reason(gate) for lane in lanes} for gate in (1, 3)}
+    reasons = {
+        gate: {lane.metadata.mode_reason(gate, SiteTime(0)) for lane in lanes} for gate in (1, 3)
+    }
     assert all("snow" in each for each in reasons[1])
     assert all("barrier is broken" in each for each in reasons[3])
 

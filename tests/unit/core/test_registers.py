@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from parkingd.core.events import kinds as ev
 from parkingd.core.lot.metadata import KNOWN_KEYS, LotMetadata
 from parkingd.core.lot.registers import GATES_MAX, HELD_KEYS, SPACES_MAX, Band, Thresholds, gate_of
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
@@ -35,8 +36,8 @@ def test_any_value_from_a_peer_is_clamped_to_its_range(
     assert isinstance(lot.admission, str)
     assert all(0 <= percent <= 100 for percent in lot.thresholds)
     assert all(0 <= band.clear <= band.at for band in lot.bands)
-    assert {lot.mode(gate) for gate in (1, 7)} <= {"open", "closed", "auto"}
-    assert lot.state_word(50) in ("open", "almost_full", "full", "closed")
+    assert {lot.modes.value(gate, SiteTime(0)) for gate in (1, 7)} <= {"open", "closed", "auto"}
+    assert lot.state_word(50, SiteTime(0)) in ("open", "almost_full", "full", "closed")
 
 
 def test_a_non_numeric_value_falls_back_to_the_founding_value() -> None:
@@ -74,14 +75,24 @@ def checksums_of(lot: LotMetadata) -> Checksums:
 
 def test_the_hysteresis_state_is_replicated_and_part_of_the_root() -> None:
     lot, other = record(), record((HELD_KEYS[0], 1))
-    assert (lot.state_word(89), other.state_word(89)) == ("open", "almost_full")
+    assert (lot.state_word(89, SiteTime(0)), other.state_word(89, SiteTime(0))) == (
+        "open",
+        "almost_full",
+    )
     assert checksums_of(lot).snapshot_root() != checksums_of(other).snapshot_root()
-    assert (other.state_word(87), lot.state_word(90)) == ("open", "almost_full")
+    assert (other.state_word(87, SiteTime(0)), lot.state_word(90, SiteTime(0))) == (
+        "open",
+        "almost_full",
+    )
 
 
 def test_full_can_begin_below_the_last_space() -> None:
     lot = record(("full", 95), ("fullclear", 92), (HELD_KEYS[1], 1))
-    assert [lot.state_word(inside) for inside in (91, 92, 95)] == ["almost_full", "full", "full"]
+    assert [lot.state_word(inside, SiteTime(0)) for inside in (91, 92, 95)] == [
+        "almost_full",
+        "full",
+        "full",
+    ]
 
 
 def test_a_clear_above_its_threshold_counts_as_equal() -> None:
@@ -91,10 +102,12 @@ def test_a_clear_above_its_threshold_counts_as_equal() -> None:
 
 def test_a_lot_is_closed_when_every_gate_is() -> None:
     three = [(f"gate{gate}", "closed") for gate in (1, 2, 3)]
-    assert record(*three).state_word(0) == "open"
-    assert record(*three, ("gate4", "closed")).state_word(100) == "closed"
-    assert record(*three, ("gates", 3)).state_word(0) == "closed"
-    assert record(*three, ("gate4", "closed"), ("gate2", "ajar")).state_word(0) == "open"
+    assert record(*three).state_word(0, SiteTime(0)) == "open"
+    assert record(*three, ("gate4", "closed")).state_word(100, SiteTime(0)) == "closed"
+    assert record(*three, ("gates", 3)).state_word(0, SiteTime(0)) == "closed"
+    assert (
+        record(*three, ("gate4", "closed"), ("gate2", "ajar")).state_word(0, SiteTime(0)) == "open"
+    )
 
 
 def test_only_the_root_of_level_4_ignores_the_reason_of_a_setting() -> None:

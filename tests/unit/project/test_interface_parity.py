@@ -15,6 +15,7 @@ from parkingd.web.api.service import PATHS
 from tests.support.flags import omitted_flags
 
 NONE = "-"
+WEEKLY = ("days", "hours", "zone")
 
 COUNTERPARTS = {
     # Command or option: HTTP path[.argument], then Python method[.argument]. An entry is needed
@@ -35,6 +36,9 @@ COUNTERPARTS = {
     "correct --exit": "correct_to_exit correct_to_exit",
     "devices --reason": "devices_apply.reason apply_devices.reason",
     "gate --if-current": "set_mode.current set_mode.current",
+    "gate --for": "set_mode.for_s set_mode.until",
+    **{f"gate --{it}": f"set_timetable.{it} set_timetable.{it}" for it in WEEKLY},
+    **{f"set --{it}": f"set_admit.{it} set.{it}" for it in WEEKLY},
     "import --gate": "import_rows.rows import_cars.cars",
     "invite --valid": "invite.valid_s invite.valid",
     "list --deny": "list_add.access list_plate.deny",

@@ -28,12 +28,12 @@ from parkingd.core.lot.registers import AUTO
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.merge_notes import (
     FOUNDING_VALUES,
-    HORIZON_KEYS,
     Dropped,
     Keys,
     Note,
     RegisterState,
     defended_keys,
+    fits_note,
     read,
     register_state,
     size_of,
@@ -393,7 +393,7 @@ class LotMerge:
             is_own = holds(own, other, is_founding=is_founding, now_ms=physical)
             kept, dropped = (own, other) if is_own else (other, own)
             before.adopt(keys, kept)
-            if keys != HORIZON_KEYS and needs_warning(dropped, kept):
+            if fits_note(keys[0]) and needs_warning(dropped, kept):
                 before.note_dropped(keys, dropped)
         reported = tuple(each for each in reported if each.values not in ((), kept.values))
         known = {kept.values, *(each.values for each in reported)}

@@ -10,8 +10,9 @@ from parkingd.core.count.history import History
 from parkingd.core.count.silent_exits import is_silent
 from parkingd.core.lot.devices import IN
 from parkingd.core.lot.registers import CLOSED, COUNT, STAY_HOURS
+from parkingd.core.lot.timetables import PERSON, SiteTime
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.hybrid import DAY, from_ms
+from parkingd.core.time.hybrid import DAY, from_ms, physical_ms
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 
@@ -52,7 +53,9 @@ class CountWarnings:
         for gate, exits in sorted(history.exit_times.items()):
             lane = metadata.devices.gates.get(gate)
             is_exit = 1 <= gate <= metadata.gates and (lane is None or lane.direction != IN)
-            if not (exits and is_exit) or metadata.mode(gate) == CLOSED:
+            mode = metadata.modes.timetable(gate).mode(SiteTime(physical_ms(now)))
+            is_out_of_use = mode.value == CLOSED and mode.source == PERSON
+            if not (exits and is_exit) or is_out_of_use:
                 continue
             checked, was_silent = self._silences.get(gate, ((), False))
             if checked != (now, exits[-1]):

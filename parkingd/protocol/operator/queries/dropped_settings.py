@@ -11,6 +11,7 @@ from typing import Final
 
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CLOSED, MODES, OPEN, gate_of
+from parkingd.core.lot.timetables import Hold
 from parkingd.core.state.merge_notes import Keys, RegisterState, keys_of, register_state
 from parkingd.core.state.merge_rules import Values
 from parkingd.core.time.hybrid import physical_ms
@@ -84,7 +85,8 @@ def _display_name(keys: Keys) -> str:
 
 
 def _format_values(values: Values) -> str:
-    return ", clear at ".join(map(str, values))
+    hold = Hold.of(values[0])
+    return ", clear at ".join(map(str, values)) if hold is None else hold.value
 
 
 def _command(keys: Keys, values: Values) -> str:

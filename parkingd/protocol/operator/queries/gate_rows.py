@@ -7,9 +7,10 @@ from typing import Final
 
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_RELEASED, is_balanced
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
-from parkingd.protocol.api.outcomes import GateRow
+from parkingd.protocol.api.outcomes import GateRow, weekly_hours
 from parkingd.protocol.cluster.gates.claims import Claims
 from parkingd.protocol.cluster.gates.serving import Gates
 from parkingd.protocol.context.node_context import NodeContext
@@ -39,16 +40,20 @@ class GateRows:
         """One row for each gate, in numerical order; empty without a lot."""
         if not self._shared.has_lot:
             return ()
-        live = self._gates.live(now)
+        live, time = self._gates.live(now), self._shared.site_time(now)
         contenders = enumerate(self._gates.contenders(now), 1)
-        return tuple([self._row(gate, names, live) for gate, names in contenders])
+        return tuple([self._row(gate, names, live, time) for gate, names in contenders])
 
-    def _row(self, gate: int, names: tuple[str, ...], live: dict[str, int]) -> GateRow:
+    def _row(
+        self, gate: int, names: tuple[str, ...], live: dict[str, int], time: SiteTime
+    ) -> GateRow:
         record = self._shared.replica.state.metadata
         claim = self._claims.greatest(gate)
         if claim is not None and claim.phase != PHASE_RELEASED and not names:
             names = (claim.owner,) if claim.owner in self._shared.heard_by_others else ()
         owner, state, target = _served_by(claim, names, live)
+        timetable = record.modes.timetable(gate)
+        mode = timetable.mode(time)
         return GateRow(
             gate,
             owner,
@@ -56,9 +61,13 @@ class GateRows:
             state,
             names,
             target,
-            record.mode(gate),
-            record.mode_reason(gate),
+            mode.value,
+            record.mode_reason(gate, time),
             record.gate_name(gate),
+            mode.source,
+            mode.until_ms,
+            timetable.value_after(mode),
+            tuple(map(weekly_hours, timetable.weekly)),
         )
 
     def are_balanced(self, now: Now) -> bool:

@@ -10,7 +10,7 @@ from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import DETAILS, EXTRA_RAW, PLATE, REASON, TIME
-from parkingd.core.lot.registers import OFF, PICTURES, gate_key
+from parkingd.core.lot.registers import OFF, PICTURES
 from parkingd.core.plates.normalization import is_unreadable, misread_key, without_region
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
@@ -124,16 +124,16 @@ class OfficeQueries:
         return OfficeView(
             reports.lot(now) if self._shared.has_lot else None,
             GateList(rows),
-            [self._lane(row.gate) for row in rows],
+            [self._lane(row.gate, now) for row in rows],
             self._devices.devices(now),
             worst_first(reports.assess(rows, now).warnings),
             [(it, urls.get(it.name)) for it in reports.members(now).items],
         )
 
-    def _lane(self, gate: int) -> LaneFacts:
+    def _lane(self, gate: int, now: Now) -> LaneFacts:
         record = self._shared.replica.state.metadata
         lane = record.devices.gates.get(gate)
-        event = record.setting_event(gate_key(gate))
+        event = record.mode_event(gate, self._shared.site_time(now))
         by = since_ms = None
         if event is not None and isinstance(event.body, Setting):
             by = event.body.by or record.name_of(event.origin)

@@ -15,7 +15,11 @@ from parkingd.core.events.kinds import (
     Setting,
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE, dot_of
-from parkingd.core.lot.registers import ADMIT, CLOSED, OPEN, Thresholds
+from parkingd.core.lot.modes import (
+    ADMISSION,
+)
+from parkingd.core.lot.registers import CLOSED, OPEN, Thresholds
+from parkingd.core.lot.timetables import PERSON
 from parkingd.core.plates.normalization import (
     differs_from_key,
     may_be_same_car,
@@ -55,6 +59,7 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
     VehicleRow,
     VersionNodes,
+    weekly_hours,
 )
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.api.verdict import verdict_of
@@ -208,9 +213,11 @@ class Reports:
         free, inside = shared.replica.state.free, shared.replica.state.inside
         conflicts = tuple(sorted(stays.conflicts))
         groups = shared.replica.state.group_spaces(shared.clock.cluster_time_ms(now))
-        word = record.state_word(inside)
+        time, admission = shared.site_time(now), record.modes.timetable(ADMISSION)
+        admit = admission.mode(time)
+        word = record.state_word(inside, time)
         if groups.reserved:
-            word = record.word_of(shared.replica.state.open_fullness(groups))
+            word = record.word_of(shared.replica.state.open_fullness(groups), time)
         gone, plateless = shared.replica.state.corrections
         by_hand = record.hand_count
         return Lot(
@@ -221,7 +228,10 @@ class Reports:
             overbooked=max(0, -free),
             state=word,
             admission=record.admission,
-            admit=str(record.rule(ADMIT)),
+            admit=admit.value,
+            admit_source=admit.source,
+            admit_until=admit.until_ms,
+            admit_hours=next(map(weekly_hours, admission.weekly), None),
             conflicts=conflicts,
             warnings=self._read_warnings(),
             thresholds=record.thresholds,
@@ -395,7 +405,7 @@ class Reports:
         yield from self._devices.warnings(now)
         if shared.has_lot:
             yield from self._gates.warnings(rows, now)
-            yield from self._lot_warnings(now)
+            yield from self._lot_warnings(rows, now)
             yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
         yield from supply_warnings(state.context.vector, shared.clock.cluster_time_ms(now))
@@ -404,7 +414,7 @@ class Reports:
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
         yield from self._overdue_marks(now)
 
-    def _lot_warnings(self, now: Now) -> Iterator[NodeWarning]:
+    def _lot_warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
         shared = self._shared
         state, record = shared.replica.state, shared.replica.state.metadata
         if state.free < 0:
@@ -414,12 +424,11 @@ class Reports:
         if count := len(state.stays.conflicts):
             words = "plate is" if count == 1 else "plates are"
             yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)
-        for gate in record.gates_in(OPEN):
-            reason = record.mode_reason(gate)
-            yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=f": {reason}" if reason else "")
-        for gate in record.gates_in(CLOSED):
-            reason = record.mode_reason(gate)
-            yield WarningKind.GATE_CLOSED.of(gate=gate, note=f": {reason}" if reason else "")
+        for mode, kind in ((OPEN, WarningKind.GATE_HELD_OPEN), (CLOSED, WarningKind.GATE_CLOSED)):
+            for row in rows:
+                if row.mode == mode and row.mode_source == PERSON:
+                    reason = f": {row.mode_reason}" if row.mode_reason else ""
+                    yield kind.of(gate=row.gate, note=record.until_text(row.mode_until) + reason)
         if not shared.knows_admission:
             version = shared.settings.version
             yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)

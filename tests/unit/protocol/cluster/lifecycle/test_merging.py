@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.lot.timetables import SiteTime
 from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -30,7 +31,7 @@ def car_park(stage: Stage) -> list[Box]:
 
 def settings(box: Box) -> tuple[int, list[str]]:
     metadata = box.node.state.metadata
-    return metadata.spaces, [metadata.mode(gate) for gate in (1, 2, 3, 4)]
+    return metadata.spaces, [metadata.modes.value(gate, SiteTime(0)) for gate in (1, 2, 3, 4)]
 
 
 @pytest.mark.slow
@@ -48,7 +49,7 @@ def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     stage.pass_ms(10_000)
     for box in boxes:
         assert settings(box) == (400, ["auto", "closed", "auto", "auto"])
-        assert box.node.state.metadata.mode_reason(2).startswith("barrier is broken; ")
+        assert box.node.state.metadata.mode_reason(2, SiteTime(0)).startswith("barrier is broken; ")
         commands = [each["command"] for each in warnings(box, WarningKind.SETTING_DROPPED)]
         for command in ("set spaces 50", "set spaces 60", "gate close 1", "gate open 2"):
             assert commands.count(command) == 1

@@ -345,6 +345,22 @@ export const REMARKS = {
     en: "{zone} is not a known time zone. Enter one such as Europe/Berlin.",
     de: "{zone} ist keine bekannte Zeitzone. Geben Sie eine wie Europe/Berlin an.",
   },
+  "remark.end_needs_clock": {
+    en: "This machine does not trust its clock. Choose no end.",
+    de: "Dieser Rechner traut seiner Uhr nicht. Wählen Sie kein Ende.",
+  },
+  "remark.invalid_end": {
+    en: "The end must be in the future, and within a year.",
+    de: "Das Ende muss in der Zukunft liegen, höchstens ein Jahr entfernt.",
+  },
+  "remark.timetable_overridden": {
+    en: "The timetable does not apply while the gate is set by hand.",
+    de: "Der Zeitplan gilt nicht, solange die Einstellung von Hand besteht.",
+  },
+  "remark.timetable_zone_kept": {
+    en: "The timetables keep their time zone until you save them again.",
+    de: "Die Zeitpläne behalten ihre Zeitzone, bis Sie sie erneut speichern.",
+  },
   "remark.unusable_url": {
     en: "This URL cannot be used.",
     de: "Diese URL ist nicht verwendbar.",

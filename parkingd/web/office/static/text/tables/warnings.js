@@ -229,6 +229,14 @@ export const WARNINGS = {
     en: "This machine cannot reach the others. Its numbers may be incomplete.",
     de: "Dieser Rechner erreicht die anderen nicht. Seine Zahlen können unvollständig sein.",
   },
+  "warning.timetable_suspended": {
+    en: "This machine does not trust its clock, so no gate opens by the timetable.",
+    de: "Dieser Rechner traut seiner Uhr nicht. Der Zeitplan öffnet deshalb keine Schranke.",
+  },
+  "remedy.timetable_suspended": {
+    en: "Have its clock set. Known plates still come in, and Hold open works without an end.",
+    de: "Lassen Sie seine Uhr stellen. Bekannte Kennzeichen kommen weiterhin hinein, und Offenhalten ohne Ende funktioniert.",
+  },
   "warning.clock_skew": {
     en: "The clock of the machine {name} differs.",
     de: "Die Uhr des Rechners {name} weicht ab.",

@@ -1,0 +1,46 @@
+"""The modes of gates and of admission in words: what applies, why, and until when."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from parkingd.core.events.terms import Terms
+from parkingd.core.lot.registers import AUTO
+from parkingd.core.lot.timetables import CLOCK, PERSON, TIMETABLE
+from parkingd.formats.documents.document_values import Document
+
+
+def gate_mode_note(gate: Document) -> str:
+    """The note on a row of `gates`; empty if nothing is set."""
+    mode, reason = gate.get("mode", AUTO), gate.get("mode_reason")
+    source, until = gate.get("mode_source"), gate.get("mode_until")
+    if source in (TIMETABLE, CLOCK):
+        note = f"{mode} {source_note(source, until)}"
+    elif mode != AUTO or until:
+        note = f"held {mode} {source_note(PERSON, until)}".rstrip()
+    else:
+        return ""
+    if until:
+        note += f", then {gate['mode_next']}"
+    return f"{note}: {reason}" if reason else note
+
+
+def source_note(source: str | None, until: str | None) -> str:
+    """Why a mode applies and until when, if the time has a part in that; otherwise empty."""
+    if source == CLOCK:
+        return "while the clock is not trusted"
+    words = ["by the timetable"] if source == TIMETABLE else []
+    if until:
+        words.append(f"until {datetime.fromisoformat(until).astimezone():%a %Y-%m-%d %H:%M}")
+    return " ".join(words)
+
+
+def with_admission_note(lot: Document) -> Document:
+    """The fields of a lot, with those about admission as words."""
+    fields = dict(lot)
+    if note := source_note(fields.pop("admit_source", None), fields.pop("admit_until", None)):
+        fields["admit"] += f" {note}"
+    if hours := fields.pop("admit_hours", None):
+        terms = Terms(days=hours["days"], hours=hours["hours"], zone=hours["zone"])
+        fields["admit"] += f"; {hours['value']} {terms.schedule}"
+    return fields

@@ -1,0 +1,168 @@
+"""Timetables: the mode of a gate, and who is admitted, as a pure function of the time.
+
+A *mode* is ``open``, ``closed`` or ``auto`` for a gate, and ``all`` or ``known`` for admission. The
+first of these rules that applies decides:
+
+1. A *hold*, which is a mode that a person has set, until its end.
+2. Weekly hours. The closed hours of a gate precede its open hours.
+3. The mode for all other times.
+
+A clock that is not trusted is assumed to be slow. So weekly hours do not apply, a hold that opens
+may have ended, and any other hold lasts until that clock passes its end.
+
+All times are wall milliseconds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from parkingd.core.events.terms import Terms, weekly_phase
+from parkingd.core.lot.registers import AUTO, MODES, OPEN
+from parkingd.core.time.zones import DAY_MS
+
+DEFAULT: Final = "default"
+PERSON: Final = "person"
+TIMETABLE: Final = "timetable"
+CLOCK: Final = "clock"
+"""The sources of a mode. `CLOCK`: the timetable is suspended, because the time is not trusted."""
+
+CYCLE_MS: Final = 15 * DAY_MS
+"""Weekly hours that change nothing for this long never do. A clock change can skip one week's."""
+
+
+class SiteTime(NamedTuple):
+    """The present time, as far as a node knows it."""
+
+    ms: int
+    is_trusted: bool = True
+
+
+class Hold(NamedTuple):
+    """A mode that a person has set."""
+
+    value: str
+    until_ms: int | None = None
+
+    @property
+    def stored(self) -> str:
+        """The value of the gate's register. It is one word, as a merge note requires."""
+        return self.value if self.until_ms is None else f"{self.value}_{self.until_ms}"
+
+    @classmethod
+    def of(cls, stored: int | str) -> Hold | None:
+        """The hold in the register of a gate; None for ``auto`` without an end, or if invalid."""
+        value, _, end = str(stored).partition("_")
+        if value in MODES and end.isascii() and end.isdecimal() and len(end) <= 14:
+            return cls(value, int(end))
+        return cls(value) if stored in MODES and stored != AUTO else None
+
+
+class Weekly(NamedTuple):
+    """A mode that applies on the days and at the hours of ``terms``."""
+
+    value: str
+    terms: Terms
+
+    @property
+    def stored(self) -> str:
+        """The value of a register."""
+        return "|".join((self.value, self.terms.days, self.terms.hours, self.terms.zone))
+
+    @classmethod
+    def of(cls, stored: int | str) -> Weekly | None:
+        """The weekly hours in a register; None if it has no valid ones."""
+        try:
+            value, days, hours, zone = str(stored).split("|", 3)
+            terms = Terms(days=days, hours=hours, zone=zone)
+            for day in range(7):
+                weekly_phase(terms, day * DAY_MS)
+        except ValueError:
+            return None
+        return cls(value, terms)
+
+
+class Mode(NamedTuple):
+    """The mode in effect."""
+
+    value: str
+    source: str
+    until_ms: int | None = None
+    """When it ends; None: never, or that is not known."""
+
+
+class ModeChange(NamedTuple):
+    """A change that the time alone causes."""
+
+    at_ms: int
+    old: Mode
+    new: Mode
+
+
+class Timetable:
+    """The rules for one gate, or for admission. It is replaced when a register changes."""
+
+    def __init__(
+        self,
+        hold: Hold | None = None,
+        weekly: tuple[Weekly, ...] = (),
+        otherwise: str = AUTO,
+        suspended: str = AUTO,
+    ) -> None:
+        """``weekly`` is in the order of precedence. ``otherwise`` is the mode outside those hours,
+        and ``suspended`` the mode while the time is not trusted."""
+        self.hold = hold
+        self.weekly = weekly
+        self.is_timed = bool(weekly) or (hold is not None and hold.until_ms is not None)
+        """Whether the mode depends on the time."""
+        self._otherwise = Mode(otherwise, DEFAULT)
+        self._suspended = Mode(suspended, CLOCK)
+        self._cached: tuple[range, Mode] = range(0), self._otherwise
+
+    def mode(self, time: SiteTime) -> Mode:
+        """The mode at this time."""
+        hold = self.hold
+        if hold is not None and (hold.until_ms is None or time.ms < hold.until_ms):
+            if hold.value == OPEN and hold.until_ms is not None and not time.is_trusted:
+                return self._suspended
+            return Mode(hold.value, PERSON, hold.until_ms)
+        if not self.weekly:
+            return self._otherwise
+        if not time.is_trusted:
+            return self._suspended
+        valid_ms, mode = self._cached
+        if time.ms not in valid_ms:
+            mode = self._weekly_mode(time.ms)
+            self._cached = range(time.ms, mode.until_ms or time.ms + DAY_MS), mode
+        return mode
+
+    def value_after(self, mode: Mode) -> str | None:
+        """The mode that follows this one; None if it has no end."""
+        if mode.until_ms is None:
+            return None
+        return self._weekly_value(mode.until_ms)[0] if self.weekly else self._otherwise.value
+
+    def changes(self, after_ms: int, upto_ms: int) -> Iterator[ModeChange]:
+        """The changes in this period, in order."""
+        old = self.mode(SiteTime(after_ms))
+        while old.until_ms is not None and old.until_ms <= upto_ms:
+            new = self.mode(SiteTime(old.until_ms))
+            if new.value != old.value:
+                yield ModeChange(old.until_ms, old, new)
+            old = new
+
+    def _weekly_mode(self, at_ms: int) -> Mode:
+        value, edge_ms = self._weekly_value(at_ms)
+        while edge_ms < at_ms + CYCLE_MS:
+            following, next_edge_ms = self._weekly_value(edge_ms)
+            if following != value:
+                return Mode(value, TIMETABLE, edge_ms)
+            edge_ms = next_edge_ms
+        return Mode(value, TIMETABLE)
+
+    def _weekly_value(self, at_ms: int) -> tuple[str, int]:
+        """The mode by the weekly hours, and the next time at which it may change."""
+        phases = [(it.value, weekly_phase(it.terms, at_ms)) for it in self.weekly]
+        value = next((value for value, phase in phases if phase.applies), self._otherwise.value)
+        return value, min(phase.until_ms for _, phase in phases)

@@ -1,0 +1,88 @@
+"""Reports what the time does to the modes: a journal line for each change, and a warning while the
+timetables are suspended. No decision depends on this module.
+
+Every node writes the line of a change, under a dot that follows from its time and its gate. So the
+shared journal and MQTT have the line once, also after a partition or a failover. A node that was
+down writes the lines that it has missed, back to the last change of the gate's registers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.core.lot.modes import keys_of_timetable
+from parkingd.core.lot.registers import GATES_MAX
+from parkingd.core.lot.timetables import CLOCK, TIMETABLE, ModeChange
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.core.time.zones import DAY_MS
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_MODES_REPORTED
+from parkingd.protocol.values.lines import Occurrence
+
+TIMETABLE_ORIGIN: Final[ReplicaId] = int.from_bytes(b"\0timeta\0", "big")
+"""The origin in the dots of these lines. It has no events."""
+
+MISSED_MS_MAX: Final = 7 * DAY_MS
+"""No line is written for a change that is older than this."""
+SET_BACK_MS: Final = 60_000
+"""After the clock is set back by more than this, a change that happens again is reported again."""
+
+
+class ModeMonitor:
+    """Follows the timetables at one node."""
+
+    def __init__(self, shared: NodeContext, is_synced: Callable[[], bool]) -> None:
+        self._shared = shared
+        self._is_synced = is_synced
+        self._is_suspended = False
+
+    def tick(self, now: Now) -> None:
+        """Call this once a second."""
+        shared = self._shared
+        metadata = shared.replica.state.metadata
+        if not (metadata.modes.timed or self._is_suspended):
+            return
+        gates = [it for it in metadata.modes.timed if it <= metadata.gates]
+        time = shared.clock.site_time(now)
+        modes = (metadata.modes.timetable(it).mode(time) for it in gates)
+        self._is_suspended = not time.is_trusted and any(it.source == CLOCK for it in modes)
+        kind = WarningKind.TIMETABLE_SUSPENDED
+        shared.replace_warnings((kind,), (kind.of(),) if self._is_suspended else ())
+        if time.is_trusted and self._is_synced():
+            self._report_changes(gates, time.ms)
+
+    def _report_changes(self, gates: list[int], now_ms: int) -> None:
+        replica = self._shared.replica
+        metadata = replica.state.metadata
+        reported_ms = int.from_bytes(replica.saved_values[META_MODES_REPORTED], "big")
+        if now_ms <= reported_ms <= now_ms + SET_BACK_MS:
+            return
+        lines = []
+        for gate in gates:
+            writes = filter(None, map(metadata.setting_event, keys_of_timetable(gate)))
+            written_ms = physical_ms(max(it.time for it in writes))
+            if written_ms > now_ms + SET_BACK_MS:  # A wrong clock has stamped the write.
+                written_ms = reported_ms or now_ms
+            after_ms = max(reported_ms, written_ms, now_ms - MISSED_MS_MAX)
+            changes = metadata.modes.timetable(gate).changes(after_ms, now_ms)
+            lines += [_line(gate, it) for it in changes]
+        for line in sorted(lines, key=lambda it: it.event or 0):
+            self._shared.journal.add(line)
+        replica.saved_values[META_MODES_REPORTED] = now_ms.to_bytes(8, "big")
+
+
+def _line(gate: int, change: ModeChange) -> Occurrence:
+    return Occurrence(
+        seq=0,
+        at_ms=change.at_ms,
+        type="mode_changed",
+        gate=gate or None,
+        member=f"({TIMETABLE})",
+        replica=TIMETABLE_ORIGIN,
+        event=change.at_ms // 1_000 * (GATES_MAX + 1) + gate,
+        reason=TIMETABLE if change.old.source == TIMETABLE else "hold_ended",
+        detail=(("old", change.old.value), ("new", change.new.value)),
+    )
