@@ -167,6 +167,16 @@ class CountParts:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class GroupLimit:
+    """A group with a limit."""
+
+    group: str
+    limit: int
+    used: int
+    beyond: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class LotCounts:
     """The occupancy of the lot, and the state that signs show."""
 
@@ -190,6 +200,7 @@ class LotCounts:
     time_zone: str | None = None
     time_zone_rule: str | None = None
     parts: CountParts | None = None
+    limits: tuple[GroupLimit, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -956,6 +967,7 @@ class GateEvent:
     stays: int | None = None
     access: str | None = None
     group: str | None = None
+    limit: int | None = None
     inside: int | None = None
     spaces: int | None = None
     gates: int | None = None
@@ -1054,6 +1066,7 @@ class PastEvent:
     stays: int | None = None
     access: str | None = None
     group: str | None = None
+    limit: int | None = None
     inside: int | None = None
     spaces: int | None = None
     gates: int | None = None

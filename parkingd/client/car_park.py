@@ -374,7 +374,8 @@ class Requests:
         the change is made only if the setting has that value.
 
         ``clear``: for ``almost-full`` and ``full``, the percentage below which the state clears.
-        ``group``: for ``spaces``, the group of known plates for which they are reserved.
+        ``group``: for ``spaces`` and ``limit``, the group of known plates. The value ``"none"``
+        removes a limit.
         """
         try:
             verb, args = setting_of(what, value, group)

@@ -54,6 +54,7 @@ from parkingd.protocol.api.commands import (
     SetGates,
     SetGroupSpaces,
     SetInside,
+    SetLimit,
     SetMode,
     SetSpaces,
     SetThreshold,
@@ -260,6 +261,7 @@ class FakeNode:
                 | ListPlate()
                 | UnlistPlate()
                 | SetGroupSpaces()
+                | SetLimit()
                 | SetInside()
                 | ForgetPlate()
             ):

@@ -53,6 +53,7 @@ _CLASS_NAMES: Final = {
     "DigestGroup": "EqualNodes",
     "GateRow": "Gate",
     "GroupRow": "GroupSpaces",
+    "LimitRow": "GroupLimit",
     "Lot": "LotCounts",
     "MemberRow": "Member",
     "RefusalRow": "DeviceRefusal",

@@ -325,6 +325,7 @@ _SETUP: Final = {
         (
             "set spaces 120 --reason 'level 2 is open again'",
             "set spaces 80 --group season",
+            "set limit 10 --group acme",
             "set inside 63 --reason 'counted at closing time'",
             "set almost-full 90 --clear 85",
             "set gate-name 1 'Nord 1'",

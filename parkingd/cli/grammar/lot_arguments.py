@@ -17,6 +17,7 @@ from parkingd.core.lot.registers import ADDRESS, RULES, TIME_ZONE
 from parkingd.errors import UsageError
 
 GATE_NAME: Final = "gate-name"
+_LIMIT: Final = "limit"
 _ZONE: Final = RULES[TIME_ZONE].name
 _ENUM_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, dict)}
 """The settings with an enumerated value: for each, its values and their meanings."""
@@ -40,6 +41,8 @@ SETTING_TABLE: Final[Table] = (
     ("SETTING", "VALUES", "DEFAULT", "MEANING"),
     ("spaces", f"1 to {registers.SPACES_MAX}", str(registers.DEFAULT_SPACES),
      "the number of spaces"),
+    (_LIMIT, "cars, or none", registers.NO_LIMIT,
+     "how many cars of a --group may use their tickets at once; further cars are visitors"),
     ("inside", f"0 to {registers.SPACES_MAX}", "-",
      "the number of cars after a count by hand; the recorded plates stay"),
     ("gates", f"1 to {registers.GATES_MAX}", str(registers.DEFAULT_GATES), "the number of gates"),
@@ -70,7 +73,7 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         "--group",
         metavar="GROUP",
         help="for spaces, reserve the spaces for this group of known plates (see list), 0"
-        " for none; default: set the spaces of the whole car park",
+        " for none; for limit, the group to limit; default: set the spaces of the whole car park",
     )
     parser.add_argument(
         "--clear",
@@ -116,6 +119,16 @@ def _check_values(given: argparse.Namespace, hint: str | None) -> None:
             )
 
 
+def _check_limit(given: argparse.Namespace) -> None:
+    example = f"{PROGRAM} set limit 10 --group acme"
+    if given.group is None:
+        raise UsageError("limit needs --group", f"{example}; `set spaces` limits all cars")
+    if isinstance(given.number, str) and given.number != registers.NO_LIMIT:
+        raise UsageError(f"limit must be a whole number or none, not {given.number!r}", example)
+    if isinstance(given.if_current, str):
+        raise UsageError("for limit, --if-current must be a number", f"{example} --if-current 8")
+
+
 def check_set(_: str, given: argparse.Namespace) -> None:
     """Validate the arguments of `set`. Raises UsageError."""
     hint = setting_hint(given.what, given.number)
@@ -131,10 +144,13 @@ def check_set(_: str, given: argparse.Namespace) -> None:
             "gate-name takes a gate number and a name; other settings take one value",
             f"{PROGRAM} set gate-name 1 'Nord 1'",
         )
-    _check_values(given, hint)
+    if given.what == _LIMIT:
+        _check_limit(given)
+    else:
+        _check_values(given, hint)
     if given.what == GATE_NAME and given.if_current is not None:
         raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
-    if given.group is not None and given.what != "spaces":
+    if given.group is not None and given.what not in ("spaces", _LIMIT):
         example = f"{PROGRAM} set spaces 80 --group season"
         raise UsageError(f"{given.what} takes no --group", example)
     if given.clear is None:

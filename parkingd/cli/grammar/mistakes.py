@@ -48,6 +48,7 @@ _COMMANDS: Final = {
 _SETTINGS: Final = {
     "free cars occupied occupancy taken": _COUNT,
     "capacity size places slots total": f"{PROGRAM} set spaces 120",
+    "quota max maximum": f"{PROGRAM} set limit 10 --group acme",
     "gate open closed": f"`{PROGRAM} gate open|close|auto N` sets the mode of a gate",
     "name cluster port host api ops cookie admission": (
         "that is a setting of the daemon, given at its start: see parkingd --help"

@@ -150,6 +150,7 @@ _DENIED: Final[Mapping[str, str]] = {
     Denial.PLATE_DENIED: "the plate is denied in the list of known plates",
     Denial.UNKNOWN_PLATE: "only known plates may come in",
     Denial.PERMIT_IN_USE: "another car of its permit is inside",
+    Denial.GROUP_FULL: "its group is full",
     Denial.DRAINING: "the node that serves this gate is leaving",
     Denial.INVALID_PLATE: "invalid plate: a plate has 1 to 16 letters or digits",
     Denial.UNKNOWN_GATE: "the lot has no such gate",
@@ -297,7 +298,7 @@ def _is_shown(field: str, value: object) -> bool:
         return len(value) > 1
     if field.endswith("parts") and isinstance(value, dict):
         return any(value[it] for it in ("probably_gone", "without_plate", "reserved", "counted_at"))
-    if field.endswith(("gate_names", "kept", "groups", "failover")):
+    if field.endswith(("gate_names", "kept", "groups", "limits", "failover")):
         return bool(value)
     if field.endswith(("free_for_all", "time_zone", "isolated_s")):
         return value is not None
@@ -382,6 +383,15 @@ def _groups(groups: Sequence[Document]) -> str:
     )
 
 
+def _limits(limits: Sequence[Document]) -> str:
+    """``acme 10 of 10 (2 beyond the limit), staff 3 of 5``."""
+    return ", ".join(
+        f"{printable(each['group'])} {each['used']} of {each['limit']}"
+        + (f" ({each['beyond']} beyond the limit)" if each["beyond"] else "")
+        for each in limits
+    )
+
+
 def _parts(parts: Document) -> str:
     """The parts of the count as a sum, and in a second line the last count by hand."""
     text = "{recorded} recorded - {probably_gone} probably gone + {without_plate} without a plate"
@@ -420,6 +430,7 @@ _FORMATTERS: Final[Mapping[str, Callable[[Any], str]]] = {
     "thresholds": _thresholds,
     "kept": _kept,
     "groups": _groups,
+    "limits": _limits,
     "parts": _parts,
     "gate_names": _gate_names,
     "versions": _versions,

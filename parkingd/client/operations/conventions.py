@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_TIMED_OUT
+from parkingd.core.lot.registers import NO_LIMIT
 from parkingd.errors import UsageError
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 
@@ -104,10 +105,14 @@ def setting_of(
     what: str, value: int | str, group: str | None = None
 ) -> tuple[str, dict[str, int | str]]:
     """The verb and arguments that change a setting, given by its name in `set`. ``group``: the
-    group whose spaces are set. Raises UsageError for any other setting of a group."""
+    group whose spaces or limit are set. Raises UsageError if it is missing or does not apply."""
+    if what == "limit":
+        if group is None:
+            raise UsageError("a limit needs a group", "name a group of known plates")
+        return "set_limit", {"group": group} | ({} if value == NO_LIMIT else {"limit": value})
     if group is not None:
         if what != "spaces":
-            raise UsageError(f"{what} is not a group setting", "a group has only spaces")
+            raise UsageError(f"{what} is not a group setting", "a group has spaces and a limit")
         return "set_group_spaces", {"spaces": value, "group": group}
     name = what.replace("-", "_")
     return f"set_{name}", {"percent" if what in THRESHOLDS else name: value}

@@ -5,7 +5,7 @@ module. `plate_list` stores the entries, and `tickets` says what a write does to
 
 An entry is *in effect* between its start and its end, on its days and at its hours. A car *has a
 ticket* between the start and the end of an entry that allows it, at any hour: a car that stays
-overnight keeps its place in the count, and its shared permit.
+overnight keeps its place in the count, its shared permit, and its place in its group's limit.
 
 All times are wall milliseconds.
 """

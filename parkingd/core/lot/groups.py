@@ -1,11 +1,12 @@
-"""Reserved spaces for groups of known plates.
+"""Reserved spaces and limits for groups of known plates.
 
-A register of the lot holds the number of spaces of each group. A group name may contain any
+One register holds the spaces of a group, and another its limit. A group name may contain any
 letters, so the register key holds a hash of the name, and the value holds the name itself.
 
 A car that is inside counts for its group, however it came in. It takes a space of its group if one
 is free, and otherwise an unreserved space. Other cars cannot take the free spaces of a group. So
-the cars of a group that is full, or has no spaces, are treated like any other car.
+the cars of a group that is full, or has no spaces, are treated like any other car. Cars beyond
+the limit of their group are visitors (`core.state.quotas`), and do not count for it.
 
 The group of a car that only a count by hand has found is unknown. Under `count likely` such a car
 takes an unused reserved space first, so that the tenants of a new site do not shut out visitors.
@@ -20,13 +21,14 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import shown_table
-from parkingd.core.lot.registers import RULES, SPACES_MAX, TIME_ZONE
+from parkingd.core.lot.registers import NO_LIMIT, RULES, SPACES_MAX, TIME_ZONE
 from parkingd.core.time.zones import zone_name
 
 GROUP_LENGTH_MAX: Final = 40
 """The maximum length of a group name, in characters."""
 
 _HASH_LETTERS: Final = 10
+_LIMIT_REGISTER: Final = "limit"
 _REGISTER: Final = "k"
 """The prefix of a group's register key. The hash of the name follows in upper case, so it cannot
 collide with a named register, which is in lower case."""
@@ -42,28 +44,46 @@ def is_same_group(name: str, other: str) -> bool:
     return group_key(name) == group_key(other)
 
 
-@lru_cache(maxsize=256)
 def group_register(name: str) -> str:
     """The key of the register that holds the spaces of this group."""
+    return _REGISTER + _name_hash(name)
+
+
+def limit_register(name: str) -> str:
+    """The key of the register that holds the limit of this group."""
+    return _LIMIT_REGISTER + _name_hash(name)
+
+
+@lru_cache(maxsize=256)
+def _name_hash(name: str) -> str:
     digest = blake2b(group_key(name).encode(), digest_size=7, person=b"group").digest()
-    return _REGISTER + b32encode(digest).decode()[:_HASH_LETTERS]
+    return b32encode(digest).decode()[:_HASH_LETTERS]
 
 
-def group_value(name: str, spaces: int) -> str:
-    """The value of a group's register."""
-    return f"{spaces} {name}"
+def group_value(name: str, number: int | str) -> str:
+    """The value of a group's register, for its spaces, its limit or `NO_LIMIT`."""
+    return f"{number} {name}"
 
 
 def group_of(register: str, value: int | str) -> tuple[str, int] | None:
-    """(name, spaces) if this is the register of a group; otherwise None."""
-    if register[:1] != _REGISTER or not isinstance(value, str):
+    """(name, spaces) if this register holds the spaces of a group; otherwise None."""
+    name, spaces = _parse(_REGISTER, register, value) or ("", None)
+    return None if spaces is None else (name, spaces)
+
+
+def limit_in(register: str, value: int | str) -> tuple[str, int | None] | None:
+    """(name, limit or None) if this register holds the limit of a group; otherwise None."""
+    return _parse(_LIMIT_REGISTER, register, value)
+
+
+def _parse(prefix: str, register: str, value: int | str) -> tuple[str, int | None] | None:
+    if not register.startswith(prefix) or not isinstance(value, str):
         return None
-    spaces, _, name = value.partition(" ")
-    if not (spaces.isascii() and spaces.isdecimal() and len(spaces) <= 9):
+    number, _, name = value.partition(" ")
+    if not 1 <= len(name) <= GROUP_LENGTH_MAX or prefix + _name_hash(name) != register:
         return None
-    if not 1 <= len(name) <= GROUP_LENGTH_MAX or group_register(name) != register:
-        return None
-    return name, min(int(spaces), SPACES_MAX)
+    is_number = number.isascii() and number.isdecimal() and len(number) <= 9
+    return name, min(int(number), SPACES_MAX) if is_number else None
 
 
 def shown_setting(register: str, value: int | str) -> tuple[str, int | str]:
@@ -73,6 +93,9 @@ def shown_setting(register: str, value: int | str) -> tuple[str, int | str]:
     if (group := group_of(register, value)) is not None:
         name, spaces = group
         return shown_group(name), spaces
+    if (limited := limit_in(register, value)) is not None:
+        name, limit = limited
+        return shown_limit(name), NO_LIMIT if limit is None else limit
     return shown_table(register, value) or (register, value)
 
 
@@ -81,13 +104,29 @@ def shown_group(name: str) -> str:
     return f"spaces-{name}"
 
 
+def shown_limit(name: str) -> str:
+    """The display name of the setting that holds the limit of this group."""
+    return f"limit-{name}"
+
+
+class LimitRow(NamedTuple):
+    """A group with a limit."""
+
+    group: str
+    limit: int
+    used: int
+    """The number of its cars inside that are within the limit."""
+    beyond: int
+    """The number of its cars inside that are visitors because of the limit."""
+
+
 class GroupRow(NamedTuple):
     """A group with reserved spaces."""
 
     group: str
     spaces: int
     inside: int
-    """The number of its cars inside, including those on unreserved spaces."""
+    """The number of its cars inside, including those on unreserved spaces, up to its limit."""
 
     @property
     def left(self) -> int:
@@ -109,10 +148,16 @@ class GroupSpaces:
     """The reserved spaces of all groups and their use. Only `rows` gets slower with the number of
     groups."""
 
-    def __init__(self, groups: Mapping[str, tuple[str, int]], inside: Mapping[str, int]) -> None:
-        """Begin with the name and spaces of each group (``groups``), and the number of its cars
-        that are ``inside``. The keys of both are `group_key`."""
+    def __init__(
+        self,
+        groups: Mapping[str, tuple[str, int]],
+        limits: Mapping[str, tuple[str, int]],
+        inside: Mapping[str, int],
+    ) -> None:
+        """Begin with the (name, spaces) of the ``groups``, the (name, limit) of those with
+        ``limits``, and the number of their cars ``inside``. All keys are `group_key`."""
         self._groups = dict(groups)
+        self.limits = dict(limits)
         self.inside = dict(inside)
         """The number of cars inside by group key, also for groups without reserved spaces; read
         only."""
@@ -134,7 +179,7 @@ class GroupSpaces:
         if inside:
             self.inside[key] = inside
         _, spaces = self._groups.get(key, ("", 0))
-        left = max(0, spaces - inside)
+        left = max(0, spaces - self._within_limit(key))
         self._left_total += left - self._left.pop(key, 0)
         if left:
             self._left[key] = left
@@ -143,7 +188,7 @@ class GroupSpaces:
     def rows(self) -> tuple[GroupRow, ...]:
         """The groups that have reserved spaces, sorted by name."""
         groups = sorted(self._groups.items())
-        return tuple([GroupRow(*group, self.inside.get(key, 0)) for key, group in groups])
+        return tuple([GroupRow(*group, self._within_limit(key)) for key, group in groups])
 
     def kept_from(self, name: str = "") -> KeptSpaces | None:
         """The free spaces that a car of this group may not take, if there are any. An empty name
@@ -161,6 +206,11 @@ class GroupSpaces:
         own = group_key(name)
         unreserved = self.free - self._kept_for_others(own)
         return min(self.free, max(self._left.get(own, 0), unreserved))
+
+    def _within_limit(self, key: str) -> int:
+        inside = self.inside.get(key, 0)
+        _, limit = self.limits.get(key, ("", inside))
+        return min(inside, limit)
 
     def _kept_for_others(self, key: str) -> int:
         """The free reserved spaces of all groups but this one."""

@@ -29,7 +29,7 @@ from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
 from parkingd.core.lot.device_tables import devices_in, shown_table
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
-from parkingd.core.lot.groups import group_key, group_of
+from parkingd.core.lot.groups import group_key, group_of, limit_in
 from parkingd.core.lot.hand_count import ESTIMATING, HAND_COUNT_KEYS, HandCount
 from parkingd.core.lot.recipients import NOTIFIED, recipients_in
 from parkingd.core.lot.registers import (
@@ -130,8 +130,10 @@ class LotMetadata:
         """Gate -> its display name."""
         self.groups: dict[str, tuple[str, int]] = {}
         """`group_key` -> (name, spaces) of the groups that have reserved spaces; read only."""
+        self.limits: dict[str, tuple[str, int]] = {}
+        """`group_key` -> (name, limit) of the groups that have a limit; read only."""
         self.groups_changed = 0
-        """Counts how often the register of a group was replaced."""
+        """Counts how often a register of a group was replaced."""
         self._recounts: dict[str, int] = {}
         self.hand_count = HandCount()
         self.texts = Texts()
@@ -258,15 +260,20 @@ class LotMetadata:
         if named is not None:
             self._gate_names[named] = str(value)[:DISPLAY_NAME_MAX]
         elif group is not None:
-            self.groups_changed += 1
             name, spaces = group
-            if spaces:
-                self.groups[group_key(name)] = group
-            else:
-                self.groups.pop(group_key(name), None)
+            self._set_group(self.groups, name, spaces or None)
+        elif (limited := limit_in(key, value)) is not None:
+            self._set_group(self.limits, *limited)
         elif key in KNOWN_KEYS:
             self._registers[key] = value
             self._recompute()
+
+    def _set_group(self, table: dict[str, tuple[str, int]], name: str, number: int | None) -> None:
+        self.groups_changed += 1
+        if number is None:
+            table.pop(group_key(name), None)
+        else:
+            table[group_key(name)] = name, number
 
     def _recompute(self) -> None:
         """Recompute the effective values: each register clamped to its range, or else the value of
@@ -367,6 +374,11 @@ class LotMetadata:
         """(name, spaces) of the groups that have reserved spaces, sorted by name."""
         return [self.groups[key] for key in sorted(self.groups)]
 
+    def limit_of(self, group: str) -> int | None:
+        """The limit of this group, if it has one."""
+        _, limit = self.limits.get(group_key(group), (group, None))
+        return limit
+
     def spaces_of(self, group: str) -> int:
         """The spaces of this group."""
         _, spaces = self.groups.get(group_key(group), (group, 0))
@@ -456,6 +468,7 @@ def is_known_register(key: str, value: int | str) -> bool:
         pulsed_gate_of(key),
         decommissioned_id(key),
         group_of(key, value),
+        limit_in(key, value),
     )
     is_known = key in KNOWN_KEYS or is_recount_key(key) or shown_table(key, value) is not None
     return is_known or any(it is not None for it in subjects)

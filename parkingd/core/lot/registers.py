@@ -34,6 +34,9 @@ STAY_HOURS_MAX: Final = 30 * 24
 """The upper limit of `stay-hours`. The count needs the exit marks of that period, and marks are
 kept for 30 days."""
 
+NO_LIMIT: Final = "none"
+"""The value that removes the limit of a group."""
+
 KEY_LENGTH_MAX: Final = 16
 """Length of a register's key, which has ASCII letters and digits only. A request that set a
 register is remembered under this key, in the place where other requests have the plate."""

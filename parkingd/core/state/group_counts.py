@@ -1,4 +1,4 @@
-"""The cars inside by group and by permit: a materialised view of the stays and the known plates.
+"""The cars inside by group and by quota: a materialised view of the stays and the known plates.
 
 Every `enter` needs these counts, so they are maintained incrementally. The stays and the list
 report each change, which marks the *slots* (the records of one plate) that it concerns, and the
@@ -6,8 +6,8 @@ next read recounts only those. Entries also begin and end, so a heap holds the t
 changes by itself. Of the cars that share a permit, only the one that came first counts for its
 group.
 
-The view exists only while a group has reserved spaces or an entry names a permit. It is built by a
-full count, and again if the clock is set back across the beginning or end of an entry.
+The view exists only while a group has reserved spaces or a limit, or an entry names a permit. It is
+built by a full count, and again if the clock is set back across the beginning or end of an entry.
 
 Under `count likely`, a change that marks thousands of slots leaves the view *behind* until
 `catch_up` has recounted them in slices. An exact count is never behind.
@@ -25,11 +25,11 @@ from parkingd.core.cars.rights import rights_of, rights_span
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
-from parkingd.core.events.records import PLATE, TIME
-from parkingd.core.lot.groups import GroupSpaces, group_key
+from parkingd.core.events.records import GROUP, PLATE, TIME
+from parkingd.core.lot.groups import GroupSpaces, LimitRow, group_key
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.plates.normalization import without_region
-from parkingd.core.time.ids import HybridTime
+from parkingd.core.state.quotas import CarQueue, QueuedCar, QuotaKey, QuotaKind, quotas_of
 
 STALE_EXPIRIES_MAX: Final = 1_024
 """The heap is rebuilt when it has this many items more than twice the entries of the list."""
@@ -40,15 +40,6 @@ SLICE_SLOTS: Final = 300
 microseconds."""
 
 
-class _User(NamedTuple):
-    """A car inside whose entry names a permit."""
-
-    came: HybridTime
-    plate: str
-    group: str | None
-    """The group of the car's entry; None if the entry is not in effect."""
-
-
 class _Expiry(NamedTuple):
     """When a plate must be recounted, because its rights may change."""
 
@@ -57,7 +48,7 @@ class _Expiry(NamedTuple):
 
 
 class GroupCounts:
-    """The use of the reserved spaces of one lot."""
+    """The use of the reserved spaces and the quotas of one lot."""
 
     def __init__(
         self, stays: Stays, plates: PlateList, metadata: LotMetadata, view: CountView
@@ -66,15 +57,15 @@ class GroupCounts:
         self._stays = stays
         self._plates = plates
         self._metadata = metadata
-        self._spaces = GroupSpaces({}, {})
+        self._spaces = GroupSpaces({}, {}, {})
         self._groups_changed = 0
         """`LotMetadata.groups_changed` when `_spaces` was made."""
         self._counted: dict[str, tuple[str, int]] = {}
         """Slot key -> (group key, cars), for the slots that count for a group."""
-        self._permits: dict[str, str] = {}
-        """Slot key -> its permit."""
-        self._users: dict[str, dict[str, _User]] = {}
-        """Permit -> its cars inside, by slot key."""
+        self._queued: dict[str, QueuedCar] = {}
+        """Slot key -> its car, if that has a quota."""
+        self._queues: dict[QuotaKey, CarQueue] = {}
+        """The queues that are not empty."""
         self._marked: set[str] = set()
         """The slots to recount. All are counted, listed or erased, so their number is bounded."""
         self._has_list_changed = False
@@ -94,7 +85,8 @@ class GroupCounts:
         metadata = self._metadata
         if self._groups_changed != metadata.groups_changed:
             self._groups_changed = metadata.groups_changed
-            self._spaces = GroupSpaces(metadata.groups, self._spaces.inside)
+            self._mark_groups(metadata.limits.keys() ^ self._spaces.limits.keys())
+            self._spaces = GroupSpaces(metadata.groups, metadata.limits, self._spaces.inside)
         is_needed = self._is_needed
         if is_needed != (self._mark_slot in self._stays.watchers):
             self._reset()
@@ -127,19 +119,28 @@ class GroupCounts:
             self._marked.remove(slot)
             self._recount(slot, now_ms)
 
-    def permit_users(self, permit: str, now_ms: int) -> list[str]:
-        """The plates inside that have the permit with this key, in the order of their arrival."""
+    def queue(self, quota: QuotaKey, now_ms: int) -> CarQueue:
+        """The cars inside that belong to this quota."""
         self.current(now_ms)
-        return [user.plate for user in sorted(self._users.get(permit, {}).values())]
+        return self._queues.get(quota) or CarQueue()
+
+    def limit_rows(self, now_ms: int) -> tuple[LimitRow, ...]:
+        """The groups that have a limit, sorted by name."""
+        rows = []
+        for key, (name, limit) in sorted(self.current(now_ms).limits.items()):
+            queue = self._queues.get(QuotaKey(QuotaKind.GROUP, key))
+            cars = len(queue.cars) if queue else 0
+            rows.append(LimitRow(name, limit, min(cars, limit), max(0, cars - limit)))
+        return tuple(rows)
 
     @property
     def _is_needed(self) -> bool:
-        return self._metadata.has_groups or self._plates.shared_count > 0
+        return bool(self._metadata.groups or self._metadata.limits or self._plates.shared_count)
 
     def _reset(self) -> None:
         """Drop all counts. If the view is needed, mark every listed plate for a recount."""
-        self._spaces = GroupSpaces(self._metadata.groups, {})
-        self._counted, self._permits, self._users, self._marked = {}, {}, {}, set()
+        self._spaces = GroupSpaces(self._metadata.groups, self._metadata.limits, {})
+        self._counted, self._queued, self._queues, self._marked = {}, {}, {}, set()
         self._expiries, self._scheduled, self._valid_from_ms = [], set(), 0
         self.is_behind = False
         if not self._is_needed:
@@ -156,7 +157,7 @@ class GroupCounts:
 
     def _mark_slot(self, slot: str) -> None:
         is_listed = without_region(slot) in self._plates.texts
-        is_counted = slot in self._counted or slot in self._permits
+        is_counted = slot in self._counted or slot in self._queued
         if is_listed or is_counted or slot in self._stays.erased:
             self._marked.add(slot)
 
@@ -164,35 +165,56 @@ class GroupCounts:
         self._has_list_changed = True
         self._marked |= self._stays.occupied({text, *self._stays.spellings(text)})
 
+    def _mark_groups(self, keys: set[str]) -> None:
+        for entry in self._plates.entries.values() if keys else ():
+            if group_key(entry[GROUP]) in keys:
+                self._mark_text(without_region(entry[PLATE]))
+
     def _recount(self, slot: str, now_ms: int) -> None:
         stays, plates = self._stays, self._plates
         self._count(slot, None)
-        if slot in self._permits:
-            permit = self._permits.pop(slot)
-            del self._users[permit][slot]
-            self._count_first(permit)
+        if car := self._queued.pop(slot, None):
+            self._update_queues(car, car.quotas, is_added=False)
         counted = self._view.counted(slot) if stays.slot_key(slot) == slot else ()
         if not counted:
             return
         plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
         self._note_span(*rights_span(plates, plate, now_ms), slot)
         rights = rights_of(plates, plate, now_ms)
-        if permit := rights.permit:
-            came = min(stay[TIME] for stay in counted)
-            self._permits[slot] = permit
-            self._users.setdefault(permit, {})[slot] = _User(came, plate, rights.group)
-            self._count_first(permit)
-        else:
+        if not rights.permit:
             self._count(slot, rights.group, len(counted))
+        if quotas := quotas_of(rights, self._metadata):
+            came, keys = min(stay[TIME] for stay in counted), tuple(it.key for it in quotas)
+            self._queued[slot] = QueuedCar(came, plate, slot, rights.group, keys)
+            self._update_queues(self._queued[slot], keys, is_added=True)
 
-    def _count_first(self, permit: str) -> None:
-        users = self._users[permit]
-        valid = (slot for slot, user in users.items() if user.group is not None)
-        first = min(valid, key=users.__getitem__, default=None)
-        for slot, user in users.items():
-            self._count(slot, user.group if slot == first else None)
-        if not users:
-            del self._users[permit]
+    def _update_queues(
+        self, car: QueuedCar, quotas: tuple[QuotaKey, ...], *, is_added: bool
+    ) -> None:
+        """Add the car to the queue of the first of these quotas, or remove it. In a permit, that
+        may change which car counts for its group."""
+        if not quotas:
+            return
+        key = quotas[0]
+        queue = self._queues.pop(key, None) or CarQueue()
+        if key.kind is QuotaKind.PERMIT:
+            self._count_permit(queue, is_added=False)
+        if is_added:
+            queue.add(car)
+        else:
+            queue.remove(car)
+        if key.kind is QuotaKind.PERMIT:
+            self._count_permit(queue, is_added=True)
+        if queue.cars:
+            self._queues[key] = queue
+
+    def _count_permit(self, queue: CarQueue, *, is_added: bool) -> None:
+        """Add or remove what a permit takes from groups. Its first car counts towards the limit,
+        and its first car with an entry in effect towards the reserved spaces."""
+        if first := next(iter(queue.cars), None):
+            self._update_queues(first, first.quotas[1:], is_added=is_added)
+        if valid := next((car for car in queue.cars if car.group is not None), None):
+            self._count(valid.slot, valid.group if is_added else None)
 
     def _count(self, slot: str, group: str | None, cars: int = 1) -> None:
         """Count the cars with the plate key ``slot`` for this group, or for none, instead of for

@@ -63,13 +63,14 @@ from parkingd.core.events.records import (
     removal_mark,
     stay_cause,
 )
-from parkingd.core.lot.groups import GroupSpaces
+from parkingd.core.lot.groups import GroupSpaces, LimitRow
 from parkingd.core.lot.hand_count import HandCount
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.group_counts import GroupCounts
+from parkingd.core.state.quotas import CarQueue, QuotaKey
 from parkingd.core.state.unknown_events import UnknownEvents
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock, end_of_ms, from_ms, physical_ms
@@ -175,9 +176,14 @@ class LotState:
         """What the list of known plates lets a car with this key do at these wall milliseconds."""
         return rights_of(self.plate_list, key, now_ms)
 
-    def permit_users(self, permit: str, now_ms: int) -> list[str]:
-        """The plates inside that have the permit with this key, in the order of their arrival."""
-        return self._group_counts.permit_users(permit, now_ms)
+    def quota_queue(self, quota: QuotaKey, now_ms: int) -> CarQueue:
+        """The cars inside that belong to this quota. The result is valid until the state
+        changes."""
+        return self._group_counts.queue(quota, now_ms)
+
+    def limit_rows(self, now_ms: int) -> tuple[LimitRow, ...]:
+        """The limits of the groups and their use, at these wall milliseconds."""
+        return self._group_counts.limit_rows(now_ms) if self.metadata.limits else ()
 
     # --- events --------------------------------------------------------------------------
 

@@ -34,6 +34,7 @@ from parkingd.protocol.admission.incoming_asks import LATE_MS, IncomingAsks
 from parkingd.protocol.admission.modes import AdmissionMode, ModeResult
 from parkingd.protocol.admission.passback import end_earlier_stay
 from parkingd.protocol.admission.pending import PendingEnter
+from parkingd.protocol.admission.quotas import QUOTA_DENIALS
 from parkingd.protocol.admission.rules import look_up, refusal_of
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import WARNING_UNKNOWN_MODE, Denial
@@ -77,7 +78,7 @@ READ_FROM_STATE: Final = (
     Denial.PASSAGE_ENDED,
     Denial.PLATE_DENIED,
     Denial.UNKNOWN_PLATE,
-    Denial.PERMIT_IN_USE,
+    *QUOTA_DENIALS,
 )
 """Denials that depend on the replica's state. They are returned once that state is on disk."""
 
@@ -516,9 +517,9 @@ class Entering:
         self._shared.replies.when_durable(decision, partial(self._respond, car))
 
     def _deny_space(self, car: PendingEnter, reason: Denial, hint: str, now: Now) -> bool:
-        """Deny a car for which no space is free. If its permit is in use, the denial says so,
-        because the permit might have given it a reserved space."""
-        if car.lapse is None or car.lapse.reason is not Denial.PERMIT_IN_USE:
+        """Deny a car for which no space is free. If a quota has made it a visitor, the denial says
+        so, because its ticket might have given it a reserved space."""
+        if car.lapse is None or car.lapse.reason not in QUOTA_DENIALS:
             return self._deny(car, reason, now, hint)
         return self._deny(car, reason, now, hint, (car.lapse.hint,), car.lapse.detail)
 

@@ -4,7 +4,8 @@ Owners decide concurrently, without knowing each other's latest admissions. So e
 admissions that some other owner has not acknowledged. While that count is within its share of the
 free spaces, it admits at once, and the owners together cannot exceed the capacity. With fewer free
 spaces than owners, each owner may be one car ahead. To admit more, an owner starts an anti-entropy
-exchange with the other owners and briefly waits for their acknowledgements.
+exchange with the other owners and briefly waits for their acknowledgements. The free places of a
+group with a limit are shared in the same way.
 
 An owner that does not respond, because it is paused or partitioned, is ignored. Each request has
 its own timeout for each owner, so the admission of other cars does not prolong its wait for a
@@ -25,6 +26,7 @@ from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import AwaitedAck, PendingEnter
+from parkingd.protocol.admission.quotas import places_to_share
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.context.node_context import NodeContext
@@ -70,11 +72,13 @@ class LocalAdmission:
         if state.metadata.mode(car.gate) == OPEN:
             return ModeResult.ADMIT
         others = self._owners_in_time(car, now)  # First, because it may reserve shares.
-        groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        groups = state.group_spaces(now_ms)
         free = groups.room(car.group) + freed_spaces(state, car.key) - self.fair_shares.total
         if free <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL
+        free = min(free, places_to_share(state, car, now_ms))
         self._is_blocked = not self.may_admit(free, others)
         if self._is_blocked:
             self._await_acks(car, others, now)

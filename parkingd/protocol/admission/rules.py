@@ -1,7 +1,7 @@
 """The rules that deny a car in every admission mode, before the mode looks for a free space.
 
-A car is a *visitor* if it has no valid entry in the list of known plates, or if another car of its
-permit is inside. A visitor has no group, and is denied if the lot admits only known plates. A gate
+A car is a *visitor* if it has no valid entry in the list of known plates, or gets no place in one
+of its `quotas`. A visitor has no group, and is denied if the lot admits only known plates. A gate
 that is held open admits visitors and denied plates, because a raised barrier stops no car.
 """
 
@@ -15,7 +15,7 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.admission.passback import already_inside_hint, is_passback
 from parkingd.protocol.admission.pending import PendingEnter, Refusal
-from parkingd.protocol.admission.permits import permit_refusal
+from parkingd.protocol.admission.quotas import quota_refusal
 from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.values.lines import CAUSE
 
@@ -33,7 +33,7 @@ def look_up(
     rights = state.rights_of(key, now_ms)
     if (listed := rights.in_effect) is None:
         return None, _lapse(rights)
-    if refusal := permit_refusal(state, key, rights, now_ms, waiting):
+    if refusal := quota_refusal(state, key, rights, now_ms, waiting):
         return None, refusal
     return listed, None
 

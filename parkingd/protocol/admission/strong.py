@@ -13,7 +13,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.modes import ModeResult
 from parkingd.protocol.admission.passback import freed_spaces
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.admission.permits import is_permit_drafted
+from parkingd.protocol.admission.quotas import is_last_place_drafted
 from parkingd.protocol.api.denials import Denial, kept_for_groups
 from parkingd.protocol.consensus.rounds import drafted_entries
 from parkingd.protocol.context.node_context import NodeContext
@@ -29,12 +29,12 @@ class StrongAdmission:
 
     def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. It waits for the next etcd transaction if uncommitted entries of the
-        current one may take the last space, or may use this car's permit."""
+        current one may take the last space, or the last place of this car's permit or group."""
         replica = self._shared.replica
         now_ms = self._shared.clock.cluster_time_ms(now)
         if replica.state.metadata.mode(car.gate) == OPEN:
             return ModeResult.ADMIT
-        if is_permit_drafted(replica.state, car, replica.drafts or (), now_ms):
+        if is_last_place_drafted(replica.state, car, replica.drafts or (), now_ms):
             return ModeResult.WAIT
         groups = replica.state.group_spaces(now_ms)
         room = groups.room(car.group) + freed_spaces(replica.state, car.key)

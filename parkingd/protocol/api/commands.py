@@ -245,6 +245,19 @@ class SetGroupSpaces(Attributed):
 
 
 @dataclass(frozen=True, slots=True)
+class SetLimit(Attributed):
+    """Change how many cars of a group may use their tickets at once."""
+
+    group: str
+    limit: int | None
+    """None removes the limit."""
+    request: bytes | None
+    current: int | None = None
+    """The value that the setting must have for the change to happen; None: any value."""
+    reason: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class SetInside(Attributed):
     """Correct the number of cars inside by a count that names no plates."""
 
@@ -613,6 +626,7 @@ Reading: TypeAlias = Track | RecordExit | BackOut
 SetLot: TypeAlias = (
     SetSpaces
     | SetGroupSpaces
+    | SetLimit
     | SetInside
     | SetGates
     | SetThreshold
@@ -949,6 +963,9 @@ VERBS: Final = {verb.name: verb for verb in (
              "Set how many spaces are reserved for a group of known plates",
              required("group", types.NAMED_GROUP, _GROUP.about),
              required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none")),
+    _setting("set_limit", SetLimit, "Set how many cars of a group may use their tickets at once",
+             required("group", types.NAMED_GROUP, _GROUP.about),
+             Argument("limit", Number(0, SPACES_MAX), "Cars at once; absent: no limit")),
     _setting("set_inside", SetInside, "Correct the number of cars inside after a count by hand",
              required("inside", Number(0, SPACES_MAX), "The cars that were counted"),
              roles=_STAFF),

@@ -25,6 +25,8 @@ class Denial(StrEnum):
     """Only known plates may come in, and this car has no entry that is in effect."""
     PERMIT_IN_USE = "permit_in_use"
     """Only known plates may come in, and another car of this car's permit is inside."""
+    GROUP_FULL = "group_full"
+    """Only known plates may come in, and this car's group has reached its limit."""
     DRAINING = "draining"
     INVALID_PLATE = "invalid_plate"
     UNKNOWN_GATE = "unknown_gate"

@@ -309,6 +309,8 @@ class PastEvent:
     stays: Omitted[int]
     access: Omitted[str]
     group: Omitted[str]
+    limit: Omitted[int]
+    """In a denial: the limit that the car's ``group`` had reached."""
     # The lot, its gates and its settings.
     inside: Omitted[int]
     spaces: Omitted[int]

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Annotated, Final, NamedTuple, TypeAlias
 
 from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.groups import GroupRow, LimitRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.json_forms import (
@@ -170,6 +170,8 @@ class Lot:
     warnings: tuple[str, ...] = ()
     parts: CountParts = CountParts()
     """How ``inside`` comes about."""
+    limits: tuple[LimitRow, ...] = ()
+    """The groups that have a limit."""
 
 
 VehicleRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, bool]

@@ -16,7 +16,7 @@ from parkingd.core.cars.plate_list import is_over, terms_of
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.events.records import PLATE, UNTIL, Listed
-from parkingd.core.lot.groups import group_register, group_value, shown_group
+from parkingd.core.lot.groups import group_register, limit_register, shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
@@ -50,6 +50,7 @@ from parkingd.protocol.api.commands import (
     SetGates,
     SetGroupSpaces,
     SetInside,
+    SetLimit,
     SetLot,
     SetMode,
     SetRule,
@@ -69,10 +70,10 @@ from parkingd.protocol.api.outcomes import (
     no_barrier,
 )
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.operator.group_settings import set_for_group
 from parkingd.protocol.operator.register_writes import write_registers
 from parkingd.protocol.operator.waiting_drivers import dismiss_driver, end_wait
 from parkingd.protocol.readings.car_events.idempotency import WARNING_REPEATED, repeated
-from parkingd.protocol.values.limits import GROUPS_MAX
 
 INSIDE: Final = "inside"
 WARNING_COUNTED_APART: Final = Coded(
@@ -113,8 +114,8 @@ class LotSettings:
         match command:
             case SetSpaces(spaces=spaces, current=current):
                 return self._set(command, (("spaces", spaces),), current, now)
-            case SetGroupSpaces():
-                return self._set_group(command, now)
+            case SetGroupSpaces() | SetLimit():
+                return set_for_group(self._shared, command, now)
             case SetInside():
                 return self._set_inside(command, now)
             case SetGates(gates=gates, current=current):
@@ -166,29 +167,6 @@ class LotSettings:
         if (key, value) == (ADMIT, KNOWN) and state.metadata.near_match in (OFF, LOOK_ALIKES):
             return None if state.plate_list.has_only_tags else WARNING_MISREAD_DENIED
         return WARNING_STRANGERS if (key, value) == (NEAR_MATCH, "on") else None
-
-    def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
-        record, group = self._record, command.group
-        old_spaces = record.spaces_of(group)
-        if command.spaces and not old_spaces and len(record.groups) >= GROUPS_MAX:
-            reason = f"{GROUPS_MAX:,} groups have spaces, which is the limit: nothing was changed"
-            return Failure(ErrorCode.USAGE, reason, "set the spaces of an unused group to 0")
-        others = sum(most for _, most in record.groups.values()) - old_spaces
-        if others + command.spaces > record.spaces:
-            wanted = f"{others + command.spaces} spaces would be kept for groups"
-            return Failure(
-                ErrorCode.USAGE,
-                Coded(
-                    f"{wanted}, and the lot has {record.spaces}: nothing was changed",
-                    "groups_exceed_spaces",
-                ),
-                "`parkingd-ctl lot` shows the spaces of all groups",
-            )
-        change = SettingChange(shown_group(group), old_spaces, command.spaces)
-        value = group_value(group, command.spaces)
-        return self._set(
-            command, ((group_register(group), value),), command.current, now, (change,)
-        )
 
     def _set_inside(self, command: SetInside, now: Now) -> Outcome:
         state = self._shared.replica.state
@@ -310,18 +288,19 @@ class LotSettings:
         touched = [key for key in keys if self._record.setting_event(key)]
         rules = (key for key, rule in RULES.items() if rule.is_always_listed or self._source(key))
         ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *rules)
-        groups = (self._group_row(group) for group, _ in self._record.group_spaces)
+        groups = [self._group_row(group_register(it)) for it in sorted(self._record.groups)]
+        groups += [self._group_row(limit_register(it)) for it in sorted(self._record.limits)]
         rows = (*(self._row(key) for key in (*ordinary, *touched)), *groups)
         counted = self._record.setting_event(COUNTED)
         if counted is not None:
             rows += (self._written_row("counted-by-hand", self._record.hand_count.cars, counted),)
         return SettingList(rows)
 
-    def _group_row(self, group: str) -> SettingRow:
-        record = self._record
-        event = record.setting_event(group_register(group))
+    def _group_row(self, register: str) -> SettingRow:
+        event = self._record.setting_event(register)
         assert event is not None
-        return self._written_row(shown_group(group), record.spaces_of(group), event)
+        assert isinstance(event.body, Setting)
+        return self._written_row(*shown_setting(register, event.body.value), event)
 
     def _source(self, key: str) -> Event | None:
         """The event since which this setting has its value."""

@@ -384,6 +384,25 @@ def _lot(scrape: MetricsInput) -> Iterator[Metric]:
         ("group",),
         [(labels, float(row.inside)) for labels, row in groups],
     )
+    limits = [((row.group,), row) for row in lot.limits]
+    yield _gauges(
+        "group_limit",
+        "Cars of a group that may use their tickets at once.",
+        ("group",),
+        [(labels, float(row.limit)) for labels, row in limits],
+    )
+    yield _gauges(
+        "group_limit_used",
+        "Cars inside that are within the limit of their group.",
+        ("group",),
+        [(labels, float(row.used)) for labels, row in limits],
+    )
+    yield _gauges(
+        "group_limit_beyond",
+        "Cars inside that are visitors because of the limit of their group.",
+        ("group",),
+        [(labels, float(row.beyond)) for labels, row in limits],
+    )
     yield _gauge("lot_conflicts", "Plates that are inside more than once.", len(lot.conflicts))
     rows = [((state,), float(state == lot.state)) for state in LOT_STATES]
     yield _gauges("lot_state", "1 for the state that the lot is in.", ("state",), rows)

@@ -18,6 +18,7 @@ from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SE
 from parkingd.core.events.terms import Phase
 from parkingd.core.lot import access, gates, texts
 from parkingd.core.state.lot_state import LotState
+from parkingd.core.state.quotas import CarQueue
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.protocol.admission import forwarding
@@ -559,7 +560,7 @@ def last_write_undoes_a_removal() -> Iterator[None]:
 @plant
 def permit_used_by_two_cars() -> Iterator[None]:
     """A shared permit is never in use."""
-    with replaced(LotState, "permit_users", lambda *_: []):
+    with replaced(LotState, "quota_queue", lambda *_: CarQueue()):
         yield
 
 

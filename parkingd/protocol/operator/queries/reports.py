@@ -230,6 +230,7 @@ class Reports:
             time_zone_rule=zone_rule(record.time_zone) or None,
             kept=self._fair_shares.listed(),
             groups=groups.rows,
+            limits=shared.replica.state.limit_rows(shared.clock.cluster_time_ms(now)),
             free_for_all=groups.room() if groups.reserved else None,
             listed=stays.visible_count,
             parts=CountParts(

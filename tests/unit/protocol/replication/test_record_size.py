@@ -26,7 +26,7 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter, SetGroupSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Failure
-from parkingd.protocol.operator import lot_settings
+from parkingd.protocol.operator import group_settings
 from parkingd.protocol.values.limits import (
     CHUNK_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,
@@ -208,7 +208,7 @@ def test_a_long_hint_is_shortened_so_that_the_decision_arrives() -> None:
 
 
 def test_one_group_too_many_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lot_settings, "GROUPS_MAX", 1)
+    monkeypatch.setattr(group_settings, "GROUPS_MAX", 1)
     _, a, _ = a_pair()
     a.ask(SetGroupSpaces("staff", 1, None), Change)
     assert "the limit" in a.ask(SetGroupSpaces("season", 1, None), Failure).reason

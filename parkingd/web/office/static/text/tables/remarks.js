@@ -133,6 +133,14 @@ export const REMARKS = {
     en: "The file allows no plate of this group, so nothing is replaced.",
     de: "Die Datei erlaubt kein Kennzeichen dieser Gruppe, daher wird nichts ersetzt.",
   },
+  "remark.group_unknown": {
+    en: "No known plate has the group {group}. Check its spelling.",
+    de: "Kein bekanntes Kennzeichen gehört zur Gruppe {group}. Prüfen Sie die Schreibweise.",
+  },
+  "remark.limit_below_spaces": {
+    en: "The group {group} has more reserved spaces ({spaces}) than its limit ({limit}). No car can use the rest.",
+    de: "Die Gruppe {group} hat mehr reservierte Plätze ({spaces}), als ihr Limit ({limit}) erlaubt. Die übrigen bleiben leer.",
+  },
   "remark.groups_exceed_spaces": {
     en: "That reserves more spaces for groups than the car park has.",
     de: "Damit sind mehr Plätze für Gruppen reserviert, als die Anlage hat.",
