@@ -5,7 +5,8 @@ disks.
 
 The checker tests linearizability: a reply is correct if etcd's log justifies it at some moment
 between the request and the reply. A request and its retries count as one operation. After every
-step, each node's log must be a prefix of etcd's.
+step, each node's log must be a prefix of etcd's. With an odd seed, most cars belong to a group whose
+limit changes, and no admission may exceed it.
 
   python -m tests.sim.strong_mode FIRST:END      run other seeds than the test does
 
@@ -24,13 +25,23 @@ from functools import partial
 from itertools import count
 from typing import Final
 
-from parkingd.core.events.kinds import FLAG_REDATED, Enter, Exit, Removal
+from parkingd.core.events.kinds import FLAG_REDATED, Body, Enter, Exit, Listing, Removal, Setting
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, RecordExit, Where
+from parkingd.protocol.api.commands import (
+    AskToEnter,
+    Command,
+    ListPlates,
+    ReadLot,
+    RecordExit,
+    SetLimit,
+    SetRule,
+    Where,
+)
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import ConsultFailed
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehicle
 from parkingd.protocol.api.outcomes import Exit as ExitTold
 from parkingd.protocol.api.settings import STRONG, NodeSettings
@@ -42,6 +53,7 @@ from tests.support.scripted import Box, Stage
 NAMES = ("a", "b", "c")
 SPACES = 4
 PLATES = tuple(f"KA{number}" for number in range(9))
+COMPANY = frozenset(PLATES[:7])
 FAULT_PHASES: Final = ((12_000, 15), (40_000, 120), (150_000, 700), (600_000, 4_000))
 """Pairs of the duration of the fault phase and the mean interval of requests, in milliseconds."""
 RECOVERY_MS = 12_000
@@ -71,6 +83,39 @@ class Operation:
     retries: int = 0
 
 
+class Company:
+    """A group with a limit, as the events of the log describe it."""
+
+    def __init__(self) -> None:
+        self._listed: set[str] = set()
+        self._admits_known = False
+        self._limit = len(PLATES)
+        self.is_full = [False]
+        """For each position of the log: whether the group has reached its limit."""
+
+    def next_command(self, rng: random.Random) -> Command:
+        """The first step of the set-up that the log lacks, or else another limit."""
+        if len(self._listed) < len(PLATES):
+            rows = (ListRow(1, it, group="acme" if it in COMPANY else "") for it in PLATES)
+            return ListPlates(tuple(rows))
+        if not self._admits_known:
+            return SetRule("admit", "known", None)
+        return SetLimit("acme", rng.choice((0, 1, 2, 2, 3)), None)
+
+    def apply(self, body: Body, inside: frozenset[str]) -> None:
+        """Take the next event, after which these cars are inside."""
+        match body:
+            case Listing(plate=plate):
+                self._listed.add(plate)
+            case Setting(key="admit"):
+                self._admits_known = True
+            case Setting(key=key, value=str(value)) if key.startswith("limit"):
+                self._limit = int(value.split()[0])
+            case Enter(plate=plate) if plate in COMPANY:
+                assert len(inside & COMPANY) <= self._limit, f"{plate} exceeds the limit"
+        self.is_full.append(len(inside & COMPANY) >= self._limit)
+
+
 class World(Stage):
     """Three nodes, their etcd, and the injected faults."""
 
@@ -86,6 +131,7 @@ class World(Stage):
         self.etcd.kept = self.rng.choice((1_000_000, 1_000_000, 6))
         self.faults_ms, self.pause_ms = self.rng.choice(FAULT_PHASES)
         self.lot = LotState()
+        self.company = Company()
         self.moments: list[tuple[frozenset[str], int]] = [(frozenset(), SPACES)]
         """For each position of the log: the cars inside, and the spaces."""
         self.log: list[bytes] = []
@@ -162,6 +208,7 @@ class World(Stage):
                     stays = self.lot.stays
                     inside = frozenset(filter(stays.visible, stays.entry_plates()))
                     self.moments.append((inside, self.lot.metadata.spaces))
+                    self.company.apply(event.body, inside)
                     assert len(inside) <= SPACES, f"overbooked at {place}: {sorted(inside)}"
 
     def check_log(self, box: Box) -> None:
@@ -189,6 +236,14 @@ class World(Stage):
         self.ask(asked, rng.choice(NAMES))
         if not self.is_healed:
             self.after(rng.expovariate(1 / self.pause_ms), self.client)
+
+    def manage(self) -> None:
+        """Send the company's next command, without a retry, and schedule another."""
+        box = self.boxes[self.rng.choice(NAMES)]
+        if box.runs and not box.is_paused:
+            box.submit(self.company.next_command(self.rng), WAIT_MS)
+        if not self.is_healed:
+            self.after(self.faults_ms / 20, self.manage)
 
     def ask(self, asked: Operation, name: str) -> None:
         box = self.boxes[name]
@@ -289,6 +344,9 @@ class World(Stage):
                 return is_timely and plate in self.moments[places[0]][0]
             case Decision(reason="full"):
                 return not places and any(len(inside) >= spaces for inside, spaces in moments)
+            case Decision(reason="group_full", plate=plate):
+                was_full = any(self.company.is_full[asked.after : asked.upto + 1])
+                return not places and plate in COMPANY and was_full
             case Decision(reason="already_inside", plate=plate):
                 return not places and any(plate in inside for inside, _ in moments)
             case ExitTold(matched="later"):
@@ -402,6 +460,8 @@ def play(seed: int) -> World:
         box.start(knows=[other for other in NAMES if other != name])
     world.after(1_000, world.client)
     world.after(4_000, world.inject_fault)
+    if seed % 2:
+        world.after(1_000, world.manage)
     world.run(world.faults_ms)
     world.end_faults()
     world.run(RECOVERY_MS // 2)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.protocol.admission import strong
 from tests.sim.strong_mode import play, start_ms
 
 
@@ -13,6 +14,13 @@ def test_every_reply_is_linearizable(seed: int) -> None:
     world = play(seed)
     assert len(world.log) > 50
     assert world.counts["well"] > 100
+
+
+@pytest.mark.slow
+def test_the_checker_catches_a_round_that_exceeds_a_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(strong, "is_last_place_drafted", lambda *_: False)
+    with pytest.raises(AssertionError, match="exceeds the limit"):
+        list(map(play, range(1, 20, 2)))
 
 
 def test_new_nodes_become_ready_quickly_despite_lost_etcd_responses() -> None:

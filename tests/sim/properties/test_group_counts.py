@@ -22,7 +22,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import DETAILS, GROUP, PLATE, TERMS, TIME, dot_of
 from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.lot.groups import group_key, group_register, group_value
+from parkingd.core.lot.groups import group_key, group_register, group_value, limit_register
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState, stay_of
 
@@ -46,6 +46,17 @@ def recount(state: LotState, now_ms: int) -> Counter[str]:
     return found
 
 
+def recount_places(state: LotState, now_ms: int) -> Counter[str]:
+    """Each permit takes one place, and so does each plate without a permit."""
+    groups: dict[str, str] = {}
+    for stay in sorted(state.stays.all_visible(), key=lambda it: it[TIME]):
+        rights = state.rights_of(state.stays.stays_of(stay[PLATE])[-1][PLATE], now_ms)
+        if rights.entry and rights.has_ticket:
+            user = rights.permit or state.stays.slot_key(stay[PLATE])
+            groups.setdefault(user, group_key(rights.entry[GROUP]))
+    return Counter(groups.values())
+
+
 def a_change(state: LotState, rng: Random) -> Body:
     plate, group, cause = rng.choice(PLATES), rng.choice(GROUPS), rng.randbytes(16)
     stays = tuple(dot_of(stay) for stay in state.stays.stays_of(plate) if rng.random() < 0.7)
@@ -63,6 +74,7 @@ def a_change(state: LotState, rng: Random) -> Body:
         Listing(plate, ACCESS_ALLOWED, listed, until, group, "", terms): 4,
         Listing(plate, ACCESS_NONE, listed): 1,
         Setting(group_register(group), group_value(group, rng.randrange(4)), None): 2,
+        Setting(limit_register(group), group_value(group, rng.choice((0, 1, 2, "none"))), None): 1,
         Setting(erasure_register(erased_key(plate)), 1, None): 0.3,
     }
     return rng.choices(list(bodies), list(bodies.values()))[0]
@@ -83,13 +95,17 @@ def test_the_counts_equal_a_recount(first_seed: int) -> None:
             now_ms = max(0, now_ms + rng.randrange(-4, 7))
             if rng.random() < 0.4:
                 state.stays.pack()
-            elif state.metadata.has_groups:
+            elif state.metadata.has_groups or state.metadata.limits:
                 check(state, now_ms, f"seed {seed}, event {seq}")
 
 
 def check(state: LotState, now_ms: int, where: str) -> None:
     groups, inside = state.group_spaces(now_ms), recount(state, now_ms)
     assert groups.inside == inside, where
+    for row in state.limit_rows(now_ms):
+        key = group_key(row.group)
+        assert row.used + row.beyond == recount_places(state, now_ms)[key], where
+        inside[key] = min(inside[key], row.limit)
     rows = [(name, spaces, inside[group_key(name)]) for name, spaces in state.metadata.group_spaces]
     assert list(groups.rows) == rows, where
     for name in GROUPS:

@@ -810,6 +810,15 @@ def test_the_list_of_known_plates_is_shown(ctl: Ctl, server: RunningServer) -> N
     assert [item["plate"] for item in ctl("list", "--json").json["items"]] == ["ABC123", "DEF456"]
 
 
+@pytest.mark.slow
+def test_a_limit_needs_a_group_and_a_number_or_none(ctl: Ctl, server: RunningServer) -> None:
+    for line in ("3", "off --group a", "-1 --group a", "3 --group a --if-current none"):
+        assert ctl("set", "limit", *line.split()).status == 2
+    for line in ("0 --group a", "none --group a --if-current 0"):
+        assert ctl("set", "limit", *line.split()).status == 0
+    assert [(it.limit, it.current) for it in server.node.seen] == [(0, None), (None, 0)]
+
+
 def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServer) -> None:
     said = ("--group", "season", "--until", "2026-08-01T12:00:00Z", "--deny", "--reason", "why")
     assert ctl("list", "add", "ABC 123", *said, "--json").json["kind"] == "Change"

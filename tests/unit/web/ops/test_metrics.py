@@ -24,6 +24,7 @@ from parkingd.protocol.api.commands import (
     RecordExit,
     SetGates,
     SetGroupSpaces,
+    SetLimit,
     SetSpaces,
     Track,
 )
@@ -141,6 +142,18 @@ def test_a_group_with_spaces_of_its_own_has_a_series(ops: OpsOnStage) -> None:
     values = scrape(ops)
     assert values["group_spaces"] == {("season",): 2}
     assert values["group_vehicles"] == {("season",): 1}
+
+
+@pytest.mark.slow
+def test_a_group_with_a_limit_has_series_for_its_use(ops: OpsOnStage) -> None:
+    for plate, group in (("A1", 'a "b"'), ("B2", 'a "b"'), ("C3", 'a "b"'), ("D4", "c")):
+        ops.box.submit(ListPlate(ListRow(1, plate, group=group)))
+        ops.box.submit(SetLimit(group, 2, None))
+        ops.box.track(plate)
+    values = scrape(ops)
+    assert values["group_limit"] == {('a "b"',): 2, ("c",): 2}
+    assert values["group_limit_used"] == {('a "b"',): 2, ("c",): 1}
+    assert values["group_limit_beyond"] == {('a "b"',): 1, ("c",): 0}
 
 
 def test_every_gate_is_owned_once_over_all_nodes() -> None:
