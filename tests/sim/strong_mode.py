@@ -5,8 +5,8 @@ disks.
 
 The checker tests linearizability: a reply is correct if etcd's log justifies it at some moment
 between the request and the reply. A request and its retries count as one operation. After every
-step, each node's log must be a prefix of etcd's. With an odd seed, most cars belong to a group whose
-limit changes, and no admission may exceed it.
+step, each node's log must be a prefix of etcd's. With an odd seed, most cars belong to a group
+whose limit changes, and no admission may exceed it.
 
   python -m tests.sim.strong_mode FIRST:END      run other seeds than the test does
 
