@@ -14,7 +14,7 @@ Seed: TypeAlias = tuple[str, int] | tuple[str, int, str]
 GATE_SEEDS: Final = {
     "exact": (*range(10), 13, 18),
     "site": range(22),
-    "storm": (*range(7), 9, 10, 12, 16, 18, 32),
+    "storm": (*range(7), 9, 10, 12, 16, 18, 30, 32),
     "strong": range(5, 9),
 }
 """Tier -> the seeds that ``.ci/run`` plays. They draw every world and every kind of fault."""
@@ -54,6 +54,7 @@ CAUGHT_BY: Final[dict[str, Seed]] = {
     "future-exit-mark-not-restamped": ("site", 4, "clocks"),
     "gates-served-after-a-pause": ("site", 0, "pauses"),
     "hold-is-renewed-too-late": ("exact", 3, "barriers"),
+    "hold-never-ends": ("exact", 0, "timetables"),
     "hours-of-permits-ignored": ("exact", 6, "permits"),
     "imports-stamped-with-the-current-time": ("exact", 0, "lists"),
     "journal-counts-a-car-twice": ("exact", 0),
@@ -62,6 +63,7 @@ CAUGHT_BY: Final[dict[str, Seed]] = {
     "late-failover": ("site", 0, "partitions"),
     "late-requests-performed-as-new": ("site", 0, "pauses,shares"),
     "leaving-without-a-hand-over": ("site", 4, "restarts"),
+    "limit-exceeded-by-one": ("exact", 0, "limits"),
     "lines-copied-before-their-events": ("storm", 0, "past,stragglers"),
     "marks-collected-by-age-alone": ("site", 1, "partitions,messy"),
     "marks-collected-too-early": ("site", 2, "partitions,messy"),
@@ -92,6 +94,7 @@ CAUGHT_BY: Final[dict[str, Seed]] = {
     "share-taken-after-a-goodbye": ("site", 8, "restarts,shares"),
     "snapshot-chunks-applied-early": ("storm", 3, "loss"),
     "tables-share-their-registers": ("site", 0, "partitions,devices"),
+    "timetable-a-minute-late": ("exact", 0, "timetables"),
     "truncated-reply-with-full-context": ("site", 0, "partitions,messy"),
     "waiting-car-taken-for-parked": ("exact", 4, "barriers"),
 }

@@ -150,6 +150,10 @@ class Options:
     """An operator changes the list of known plates, or the spaces of a group."""
     permit_every_ms: int = 0
     """A permit or a rule for known plates changes, or the car of a permit is at a gate."""
+    has_limits: bool = False
+    """The group of those permits has a limit, which changes."""
+    timetable_every_ms: int = 0
+    """The hours of a gate or of admission change, or a gate gets a mode with an end."""
     count_every_ms: int = 0
     """An operator enters a count by hand."""
     turned: bool = False

@@ -156,6 +156,7 @@ class Run:
             commands.SetSpaces(10_000, request()),
             commands.SetRule("admit", "all", request()),
             commands.SetRule("nearmatch", "off", request()),
+            *workload.timetables.reopenings(),
         ):
             workload.ask(command, lambda _: None)
         self._run_until(lambda: not workload.open_calls and convergence(self.cluster) is None)

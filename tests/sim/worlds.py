@@ -106,6 +106,23 @@ def permits(options: Options, rng: random.Random) -> Options:
     return replace(options, permit_every_ms=rng.choice((400, 800)))
 
 
+@world(1 / 8)
+def limits(options: Options, _: random.Random) -> Options:
+    """as `permits`, and their group has a limit"""
+    return replace(options, permit_every_ms=300, has_limits=True)
+
+
+@world(1 / 5)
+def timetables(options: Options, rng: random.Random) -> Options:
+    """as `permits`, and gates and admission follow hours, and modes end"""
+    return replace(
+        options,
+        permit_every_ms=300,
+        timetable_every_ms=rng.choice((1_500, 4_000)),
+        busy_ms=max(options.busy_ms, 50_000),  # The first full minute is at 40 s.
+    )
+
+
 @world(1 / 2)
 def readings(options: Options, _: random.Random) -> Options:
     """cameras read a car twice, at the entry and at the exit"""

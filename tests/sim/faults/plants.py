@@ -15,13 +15,13 @@ from parkingd.core.cars import rights
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
-from parkingd.core.events.terms import Phase
-from parkingd.core.lot import access, gates, texts
+from parkingd.core.events.terms import Phase, Terms, weekly_phase
+from parkingd.core.lot import access, gates, texts, timetables
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.state.quotas import CarQueue
+from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
-from parkingd.protocol.admission import forwarding
+from parkingd.protocol.admission import forwarding, quotas
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.cluster.gates.serving import Gates
@@ -561,6 +561,40 @@ def last_write_undoes_a_removal() -> Iterator[None]:
 def permit_used_by_two_cars() -> Iterator[None]:
     """A shared permit is never in use."""
     with replaced(LotState, "quota_queue", lambda *_: CarQueue()):
+        yield
+
+
+@plant
+def limit_exceeded_by_one() -> Iterator[None]:
+    """A group has one place more than its limit."""
+
+    def generous(*arguments: Any) -> list[Quota]:
+        return [
+            it._replace(places=it.places + 1) if it.key.kind is QuotaKind.GROUP else it
+            for it in quotas_of(*arguments)
+        ]
+
+    with replaced(quotas, "quotas_of", generous):
+        yield
+
+
+@plant
+def timetable_a_minute_late() -> Iterator[None]:
+    """The hours of gates and of admission begin and end a minute late."""
+
+    def late(terms: Terms, at_ms: int) -> Phase:
+        applies, since_ms, until_ms = weekly_phase(terms, at_ms - 60_000)
+        return Phase(applies, since_ms + 60_000, until_ms + 60_000)
+
+    with replaced(timetables, "weekly_phase", late):
+        yield
+
+
+@plant
+def hold_never_ends() -> Iterator[None]:
+    """The end of a gate's mode is ignored."""
+    original = timetables.Hold.of
+    with replaced(timetables.Hold, "of", lambda stored: original(str(stored).partition("_")[0])):
         yield
 
 

@@ -26,6 +26,12 @@ FACTS = {
     "holder": ("Example Ltd", "Sample Ltd"),
 }
 FORMS, FILES = ("command", "http", "office"), ("file", "upload")
+ADMISSIONS = (
+    ("known", ()),
+    ("known --hours 16-9 --zone UTC", range(9, 16)),
+    ("all --hours 6-13 --zone Asia/Tokyo", (21, 22, 23, 0, 1, 2, 3)),
+)
+"""The words of `set admit`, and the hours in UTC at which they admit visitors."""
 RECIPIENT = Recipient(name="desk", kind="json", blocked=True, marked="guests")
 
 
@@ -202,6 +208,26 @@ class Manager:
         if self.calendar.pages.pop(plate, None) is not None:
             self.node.ctl("list", "remove", plate)
 
+    def limit(self, _):
+        """Change the limit of a group, and drive the cars that are outside."""
+        rng, calendar = self.rng, self.calendar
+        group, limit = rng.choice(FACTS["group"]), rng.choice((None, 0, 1, 1, 1, 2, 2))
+        if rng.random() < 0.5:
+            self.node.ctl("set", "limit", str(limit).lower(), "--group", group.upper())
+        else:
+            self.node.http("set_limit", group=group, limit=limit)
+        calendar.limits[group] = limit
+        if limit is None:
+            del calendar.limits[group]
+        for plate in PLATES:
+            if plate not in calendar.inside and calendar.today(plate).get("group") == group:
+                self.drive(plate)
+
+    def admit(self, _):
+        words, hours = self.rng.choice(ADMISSIONS)
+        self.node.ctl("set", "admit", *words.split())
+        self.calendar.visiting_hours = set(hours)
+
     def pass_time(self, _=None):
         self.calendar.hour += self.rng.choice((3, 8, 13, 24))
         due_ms = self.midnight_ms + self.calendar.hour * HOUR_MS
@@ -215,8 +241,14 @@ class Manager:
             self.node.http("exit", plate=plate, gate=2)
             calendar.inside.remove(plate)
             return
-        reason = self.node.http("enter", plate=plate, gate=1)["reason"]
+        answer = self.node.http("enter", plate=plate, gate=1)
+        reason, group = answer["reason"], calendar.today(plate).get("group")
         assert reason == calendar.decision(plate)
+        if reason == "ok":
+            assert (answer.get("group") or None) == (None if calendar.objection(plate) else group)
+        if reason == "group_full":
+            shown = self.node.cars_at(1, self.box.lines())[0]
+            assert (shown["group"].lower(), shown["limit"]) == (group, calendar.limits[group])
         if reason == "unknown_plate" and self.is_customer(plate):
             assert self.node.cars_at(1, self.box.lines())[0]["cause"] == calendar.standing(plate)
         if reason == "permit_in_use":
@@ -256,6 +288,8 @@ class Manager:
         assert lot["inside"] == len(calendar.inside)
         for row in lot["groups"]:
             assert row["inside"] == calendar.cars_of(row["group"])
+        use = {it["group"].lower(): (it["used"], it["beyond"]) for it in lot["limits"]}
+        assert (use, lot["admit"]) == (calendar.use_of_limits(), calendar.admits())
         ends = {it: calendar.end_day(it) or LAST_DAY for it in PLATES}
         soon = {it: self.stamp(end) for it, end in ends.items() if end <= self.today + 3}
         ending = self.node.ctl("list", "--ending", self.stamp(self.today + 3))["items"]
@@ -296,8 +330,8 @@ def play(seed, folder):
     manager = Manager(seed, folder)
     jobs = {"sell": 4, "renew": 5, "shorten": 3, "edit": 2, "block": 1, "move": 1, "remove": 1}
     jobs |= {"pass_time": 3, "drive": 8, "share": 1, "visit_unread": 1, "leave_unread": 2}
-    jobs |= {"interrupt": 2, "cut": 2}
-    for job in manager.rng.choices(list(jobs), list(jobs.values()), k=100):
+    jobs |= {"interrupt": 2, "cut": 2, "limit": 3, "admit": 1}
+    for job in manager.rng.choices(list(jobs), list(jobs.values()), k=110):
         plate = manager.rng.choice(PLATES)
         print(rfc3339(manager.box.now.wall_ms), job, plate)
         getattr(manager, job)(plate)

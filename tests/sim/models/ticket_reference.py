@@ -13,6 +13,9 @@ class Calendar:
         self.inside = []
         """The plates that count, in the order of their arrival."""
         self.hour = 0
+        self.limits = {}
+        self.visiting_hours = set()
+        """The hours of the day at which everybody may come in."""
 
     def ahead(self, plate):
         """The cells from today on."""
@@ -52,10 +55,35 @@ class Calendar:
         permit = self.today(plate).get("permit")
         return [it for it in self.inside if permit and self.today(it).get("permit") == permit]
 
+    def queue(self, group):
+        """The cars inside that count towards this group's limit."""
+        cars = [it for it in self.inside if self.today(it).get("group") == group]
+        return [it for it in cars if self.sharing(it)[:1] in ([], [it])]
+
+    def objection(self, plate):
+        """Why this car, which is outside, cannot come in on a ticket; None if it can."""
+        if self.standing(plate) != "valid":
+            return "plate_denied" if self.standing(plate) == "blocked" else "unknown_plate"
+        if self.sharing(plate):
+            return "permit_in_use"
+        group = self.today(plate)["group"]
+        is_full = group in self.limits and len(self.queue(group)) >= self.limits[group]
+        return "group_full" if is_full else None
+
+    def admits(self):
+        return "all" if self.hour % 24 in self.visiting_hours else "known"
+
     def decision(self, plate):
-        if self.standing(plate) == "valid":
-            return "permit_in_use" if self.sharing(plate) else "ok"
-        return "plate_denied" if self.standing(plate) == "blocked" else "unknown_plate"
+        if self.admits() == "all" and self.standing(plate) != "blocked":
+            return "ok"
+        return self.objection(plate) or "ok"
+
+    def use_of_limits(self):
+        """Group -> its cars within and beyond the limit."""
+        return {
+            group: (len(self.queue(group)[:limit]), len(self.queue(group)[limit:]))
+            for group, limit in self.limits.items()
+        }
 
     def cars_of(self, group):
         valid = [it for it in self.inside if self.standing(it) == "valid"]
@@ -64,4 +92,6 @@ class Calendar:
             for it in valid
             if [car for car in self.sharing(it) if car in valid][:1] in ([], [it])
         ]
-        return len([it for it in first if self.today(it)["group"] == group])
+        return len(
+            [it for it in first if self.today(it)["group"] == group][: self.limits.get(group)]
+        )

@@ -22,7 +22,6 @@ from parkingd.core.events.kinds import Enter
 from parkingd.core.events.records import EFFECT_TIME
 from parkingd.core.lot.device_tables import text_of
 from parkingd.core.lot.registers import OPEN
-from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -137,7 +136,9 @@ class Relay:
         if node is None or machine.paused or machine.slow_ms or not node.is_ready():
             return False
         is_able = max(self._away_ms[machine.index], machine.awake_ms) < since_ms
-        return is_able and node._lanes.relays.is_own(GATE) and _is_open(machine)
+        return (
+            is_able and node._lanes.relays.is_own(GATE) and _is_open(machine, self._cluster.time_ms)
+        )
 
     def on_effects(self, machine: Machine, effects: Effects) -> None:
         """Execute the orders, and judge what the node says about them."""
@@ -168,7 +169,7 @@ class Relay:
         if isinstance(order, Pulse):
             duties = machine.node._lanes.pulses._barriers[order.gate].in_flight[order.number].duties
             served = [duty.request for duty in duties]
-            if order.length_ms == HOLD_MS and not _is_open(machine):
+            if order.length_ms == HOLD_MS and not _is_open(machine, cluster.time_ms):
                 raise Violation("P12", f"{machine.name} holds a gate that is not open")
             if order.length_ms != HOLD_MS and not served:
                 raise Violation("P12", f"{machine.name} pulses for no request")
@@ -242,11 +243,9 @@ class Relay:
                 raise Violation("P12", f"{machine.name} sends no pulse for {request.hex()}")
 
 
-def _is_open(machine: Machine) -> bool:
-    return (
-        machine.node is not None
-        and machine.node.state.metadata.modes.value(GATE, SiteTime(0)) == OPEN
-    )
+def _is_open(machine: Machine, time_ms: int) -> bool:
+    node = machine.node
+    return node is not None and node._shared.gate_mode(GATE, machine.clock.now(time_ms)) == OPEN
 
 
 class LaneTraffic:
@@ -267,7 +266,8 @@ class LaneTraffic:
             cluster.at(4_000, self._arrive, every_ms)
         if cluster.options.hold_every_ms:
             cluster.at(8_000, self._set_mode, OPEN)
-        if cluster.options.hold_every_ms and not cluster.options.is_storm:
+        has_open_hours = every_ms and cluster.options.timetable_every_ms
+        if (cluster.options.hold_every_ms or has_open_hours) and not cluster.options.is_storm:
             cluster.at(8_000, cluster.checkers.relay.check_hold)
 
     def _set_mode(self, mode: str) -> None:

@@ -1,4 +1,4 @@
-"""Workload and checker for permits, near matches and lots that admit only known plates.
+"""Workload and checker for permits, limits, near matches, and the modes of gates and admission.
 
 The checker judges the journal line of each decision by a reference model of its own, from the
 events in the deciding node's context. It skips a line if the same batch changes what the decision
@@ -8,9 +8,7 @@ if its line precedes that of the decision.
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
-from zoneinfo import ZoneInfo
 
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
 from parkingd.core.events.terms import Terms
@@ -22,14 +20,17 @@ from parkingd.protocol.api.commands import (
     ListPlate,
     RecordExit,
     SetGroupSpaces,
+    SetLimit,
     SetRule,
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.readings.waiting_cars import UNREADABLE_MS
 from tests.sim.engine.clock import EPOCH_MS
+from tests.sim.options import Tier
 from tests.sim.safety.checkers import is_joining
 from tests.sim.safety.history import Violation, covers_of
+from tests.sim.workloads.timetables import Reference, hours_with_edge, is_within
 
 if TYPE_CHECKING:
     from parkingd.protocol.api.effects import Persist
@@ -49,18 +50,11 @@ READINGS = {
 }
 """A misreading -> the plates that differ from it in look-alikes, and those an edit away."""
 
-ZONES = ("Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3", "Pacific/Auckland NZST-12NZDT,M9.5.0,M4.1.0/3")
-DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
-
 REREAD_MS = 11_000
 """The default of `reread-seconds`, with a margin for clocks that drift."""
 
-BY_THE_LIST = ("plate_denied", "unknown_plate", "permit_in_use")
+BY_THE_LIST = ("plate_denied", "unknown_plate", "permit_in_use", "group_full")
 CHANGES = ("listed", "unlisted", "setting", "snapshot_joined")
-
-
-def _local(terms: Terms, at_ms: int) -> datetime:
-    return datetime.fromtimestamp(at_ms / 1_000, ZoneInfo(terms.zone.split()[0]))
 
 
 def _is_over(entry: Listing, at_ms: int) -> bool:
@@ -98,13 +92,7 @@ def _applies(entry: Listing, at_ms: int) -> bool:
     terms = entry.terms
     if not _is_running(entry, at_ms):
         return False
-    if not terms.hours:
-        return True
-    local, (start, end) = _local(terms, at_ms), terms.hours.split("-")
-    time = f"{local:%H:%M}"
-    is_within = start <= time < end if start < end else time >= start or time < end
-    began = local - timedelta(days=time < start)
-    return is_within and terms.days in ("", DAYS[began.weekday()])
+    return not terms.hours or is_within(terms.days, terms.hours, terms.zone, at_ms)
 
 
 class Permits:
@@ -149,6 +137,8 @@ class Permits:
             SetRule("nearmatch", near, request): 1,
             SetGroupSpaces("permits", rng.randrange(3), request): 1,
         }
+        if options.has_limits:
+            weights[SetLimit("Permits", rng.choice((None, 0, 1, 1, 2, 2, 3)), request)] = 2
         return rng.choices(list(weights), list(weights.values()))[0]
 
     def _row(self, plate: str) -> ListRow:
@@ -158,11 +148,8 @@ class Permits:
         until_ms = now_ms + rng.randrange(10_000, 40_000) if rng.random() < 0.2 else None
         terms = Terms(from_ms, permit=rng.choice(("", "A", "A", "a", "B")))
         if rng.random() < 0.4:
-            terms = terms._replace(zone=rng.choice(ZONES))
-            edge = _local(terms, now_ms + 30_000)
-            start, end = sorted((edge, edge + timedelta(hours=rng.choice((-23, -1, 1, 23)))))
-            days = rng.choice(("", DAYS[start.weekday()], DAYS[edge.weekday()]))
-            terms = terms._replace(days=days, hours=f"{start:%H:%M}-{end:%H:%M}")
+            hours = hours_with_edge(rng, now_ms + 30_000)
+            terms = hours._replace(from_ms=from_ms, permit=terms.permit)
         return ListRow(1, plate, rng.random() < 0.1, until_ms, "permits", "", terms)
 
     # --- the checker -----------------------------------------------------------------------------
@@ -184,7 +171,7 @@ class Permits:
         (line,) = relevant
         if line.type == "admitted" and line.replica == machine.replica:
             outcome = "ok"
-        elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full"):
+        elif line.type == "denied" and line.reason in (*BY_THE_LIST, "full", "gate_closed"):
             outcome = line.reason
         else:
             return
@@ -227,6 +214,9 @@ class _Model:
         assert machine.node is not None
         self._state, self._line = machine.node.state, line
         self._history = history = workload.cluster.checkers.history
+        cluster = workload.cluster
+        time = machine.node._shared.site_time(machine.clock.now(cluster.time_ms))
+        self._is_clock_trusted = time.is_trusted or cluster.options.tier is Tier.EXACT
         self._entries: dict[str, list[Listing]] = {}
         self._settings: dict[str, int | str] = {}
         context = self._state.context
@@ -249,6 +239,11 @@ class _Model:
         own = self._line.replica, self._line.event
         return bool(self._history.visible(self._state.context, plate) - {own})
 
+    def _is_counted(self, plate: str) -> bool:
+        """Under `count likely`, the node's estimate is taken as given."""
+        is_gone = self._state.metadata.is_likely and not self._state.count.counted(plate)
+        return self._is_inside(plate) and not is_gone
+
     def keys(self, reading: str) -> list[str]:
         """The plates under which the reading may be recorded."""
         look_alikes, edited = READINGS.get(reading, ((), ()))
@@ -270,30 +265,39 @@ class _Model:
         by_space = {"ok", "full"}
         entries = {key: _period_at(it, at_ms) for key, it in self._entries.items()}
         entry = entries.get(plate)
-        if self._settings.get(f"gate{self._line.gate}") == "open":
-            return {"ok"}
+        rule = Reference(self._settings, at_ms, self._is_clock_trusted).rule_at(self._line.gate)
+        if rule in ("open", "closed"):
+            return {"ok" if rule == "open" else "gate_closed"}
         is_valid = entry is not None and _applies(entry, at_ms)
         if entry is not None and is_valid and entry.access == ACCESS_DENIED:
             return {"plate_denied"}
-        if self._settings.get("admit") != "known":
+        if rule == "all":
             return by_space
         if entry is None or not is_valid:
             return {"unknown_plate"}
-        users = [
-            other
+        others = [
+            (self._arrival(other), it.terms.permit.upper() or other)
             for other, it in entries.items()
-            if it.terms.permit.upper() == entry.terms.permit.upper() != ""
+            if it.group == entry.group
             and it.access != ACCESS_DENIED
             and _is_running(it, at_ms)
             and other != plate
-            and self._is_inside(other)
+            and self._is_counted(other)
         ]
-        if not users:
-            return by_space
-        if self._arrival(plate) < min(map(self._arrival, users)):
-            # This car holds the permit, unless the node takes its earlier stay for ended.
-            return by_space | {"permit_in_use"}
-        return {"permit_in_use"}
+        # A car that is inside keeps its position, unless the node takes its stay for ended.
+        reasons: set[str] = set()
+        for arrival in (self._arrival(plate), float("inf")):
+            places = {place for came, place in others if came <= arrival}
+            if entry.terms.permit.upper() in places:
+                reasons.add("permit_in_use")
+            else:
+                reasons |= by_space if len(places) < self._limit() else {"group_full"}
+        return reasons
+
+    def _limit(self) -> float:
+        values = (str(it) for key, it in self._settings.items() if key.startswith("limit"))
+        number, *_ = next(values, "none").split()
+        return float("inf") if number == "none" else int(number)
 
     def _arrival(self, plate: str) -> float:
         """The time of the earliest stay that the plate had before the decision, or infinity."""

@@ -54,6 +54,7 @@ from tests.sim.workloads.misreadings import Misreadings
 from tests.sim.workloads.old_stays import OldStays
 from tests.sim.workloads.passages import Passages
 from tests.sim.workloads.permits import Permits
+from tests.sim.workloads.timetables import Timetables
 
 if TYPE_CHECKING:
     from tests.sim.engine.cluster import Cluster
@@ -247,6 +248,7 @@ class Workload:
         self.access = AccessChanges(self)
         self.listings = Listings(self)
         self.permits = Permits(self)
+        self.timetables = Timetables(self)
         self.failures: dict[str, int] = {}
         self.denials: dict[str, int] = {}
         """Counts of denied entry requests, by reason."""
@@ -279,6 +281,7 @@ class Workload:
         self.hand_counts.begin(options.count_every_ms)
         self.listings.begin(options.list_every_ms)
         self.permits.begin(options.permit_every_ms)
+        self.timetables.begin(options.timetable_every_ms)
         if options.set_gates_every_ms:
             at(rng.randrange(READY_MS, options.set_gates_every_ms), self._set_gates)
         if options.share:
