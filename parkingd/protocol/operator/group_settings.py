@@ -46,6 +46,7 @@ def _set_spaces(shared: NodeContext, command: SetGroupSpaces, now: Now) -> Chang
             Coded(
                 f"{wanted}, and the lot has {record.spaces}: nothing was changed",
                 "groups_exceed_spaces",
+                field="spaces",
             ),
             "`parkingd-ctl lot` shows the spaces of all groups",
         )

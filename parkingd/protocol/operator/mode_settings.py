@@ -36,7 +36,9 @@ def set_mode(shared: NodeContext, command: SetMode, now: Now) -> Change | Failur
             return _CLOCK_UNTRUSTED
         if not 0 < until_ms - time.ms <= HOLD_S_MAX * 1_000:
             hint = f"the time is now {local_text(metadata.time_zone, time.ms)}"
-            reason = Coded("the end must be in the future, and within a year", "invalid_end")
+            reason = Coded(
+                "the end must be in the future, and within a year", "invalid_end", field="until"
+            )
             return Failure(ErrorCode.USAGE, reason, hint)
     outcome = write_registers(
         shared,

@@ -49,7 +49,6 @@ class Site:
     def sign_in(self, role: str) -> None:
         link = self.node.read("user", "add", "kim", role)["link"]
         self.desk.open(f"{office_url(self.node)}#{urlsplit(link).fragment}")
-        self.desk.accept_certificate()
         self.desk.type("password", PASSWORD)
         self.desk.press("Enter")
         self.desk.sees("Gate 1")
@@ -180,7 +179,7 @@ def test_an_attendant_overrides_a_timetable_for_a_while(site: Site) -> None:
     end = "document.querySelector('[name=until]').value"
     desk.evaluate(f"{end} = '{site.friday.date()}T08:00'")
     assert refused_field(desk, "End: ") == "until"
-    check(desk, "hold")
+    assert desk.flaws("hold") == []
     desk.evaluate(f"{end} = '{site.friday.date()}T23:00'")
     save(desk)
     desk.sees("Until 23:00", ".mode")
@@ -212,8 +211,11 @@ def test_a_form_changes_only_what_was_edited(site: Site) -> None:
     check(desk, "admission")
     save(desk, days="")
     assert node.read("lot")["admit_hours"] == hours
+    desk.sees("daily 22:00-06:00 (UTC), otherwise")
+    save(desk, "Change: Who may", zone=ZONE)
+    desk.sees("daily 22:00-06:00, otherwise")
     enter(desk, "Change: Who may", "Everybody")
-    desk.sees("This removes the hours daily 22:00-06:00 (UTC)")
+    desk.sees("This removes the hours daily 22:00-06:00.")
     save(desk)
     assert node.read("lot")["admit_hours"] is None
 

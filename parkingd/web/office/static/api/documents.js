@@ -48,7 +48,7 @@
  * @property {number} [inside]
  * @property {string} [key]
  * @property {string | number} [new]
- * @property {string} [until]
+ * @property {number} [until_ms]
  * @property {string} [hours]
  * @property {number} [limit]
  * @property {string} [verb]

@@ -20,6 +20,7 @@ import { changeColumn } from "./settings-table.js";
 /** @typedef {import("../app/state.js").Values} Values */
 
 const MODES = /** @type {const} */ (["open", "closed"]);
+const ALL_DAY = "00:00-24:00";
 const ADMISSIONS = /** @type {const} */ (["all", "known"]);
 
 /** @param {Gate[]} gates */
@@ -69,7 +70,7 @@ function openAdmissionDialog({ admit, admit_hours: weekly }) {
     ],
     submit: (typed) => {
       const [value, isWeekly] = (typed.rule ?? current).split(" ");
-      const hours = isWeekly && hoursArguments(typed, weekly);
+      const hours = isWeekly && hoursArguments(typed);
       return save("set_admit", { admit: value, ...hours }, typed);
     },
   });
@@ -113,7 +114,7 @@ function openChangeDialog(row) {
       reasonField(),
       button(t("timetable.remove"), () => openRemoveDialog(row), { class: "link bad" }),
     ],
-    submit: (typed) => save("set_timetable", { gate, mode, ...hoursArguments(typed, row) }, typed),
+    submit: (typed) => save("set_timetable", { gate, mode, ...hoursArguments(typed) }, typed),
   });
 }
 
@@ -130,25 +131,30 @@ function openRemoveDialog(row) {
 }
 
 /**
- * The days and the hours, of which one must be given.
+ * The days and the hours, of which one must be given. Stored hours keep their time zone, unless
+ * the person chooses that of the page.
  * @param {Values} typed
  * @param {WeeklyHours | null} [stored]
  */
 function hoursFields(typed, stored) {
-  const initial = { days: translatedDays(stored?.days), hours: stored?.hours ?? "" };
-  const needsHours = !(typed.days ?? initial.days);
+  const zone = stored?.zone || zoneName();
+  /** @type {[string, string][]} */
+  const zones = [zone, zoneName()].map((it) => [it, it]);
+  const initial = {
+    days: translatedDays(stored?.days),
+    hours: stored && !stored.days ? stored.hours || ALL_DAY : (stored?.hours ?? ""),
+  };
+  const needsHours = !(typed.days ?? initial.days).trim();
   return [
-    h("div.pair", {}, weeklyFields(initial, stored?.zone, needsHours)),
+    h("div.pair", {}, weeklyFields(initial, typed.zone ?? zone, needsHours)),
+    zone !== zoneName() && select(t("setting.time-zone"), "zone", zones),
     h("p.soft.small", { key: "hours" }, t("hours.hint")),
   ];
 }
 
-/**
- * @param {Values} typed
- * @param {WeeklyHours | null} [stored] They keep their time zone, as those of a ticket do.
- */
-function hoursArguments({ days, hours }, stored) {
-  return { days: days || null, hours: hours || null, zone: stored?.zone || zoneName() };
+/** @param {Values} typed */
+function hoursArguments({ days, hours, zone = zoneName() }) {
+  return { days, hours: hours || ALL_DAY, zone };
 }
 
 /**

@@ -221,7 +221,7 @@ export function changeText(event) {
  * The change of a gate's mode, or of something that follows weekly hours.
  * @param {JournalEvent} event
  */
-function timeChange({ type, key = "", gate, new: value, hours, until }) {
+function timeChange({ type, key = "", gate, new: value, hours, until_ms: until }) {
   if (type === "mode_changed") return lookUp(`change.by_time.${value}`, { gate: gateName(gate) });
   if (key === "admit" && hours)
     return lookUp(`change.admit.${value}`, { hours: loggedHoursText(hours) });

@@ -105,6 +105,7 @@ function endFields(end, duration, needsEnd) {
   options.push(["midnight", t("mode.midnight")], ["until", t("mode.choose_end")]);
   const usual = needsEnd ? "midnight" : "endless";
   const initial = end ? "until" : usual;
+  const chosen = options.some(([value]) => value === duration) ? duration : initial;
   const fieldValue = (/** @type {string | number} */ time) =>
     localTime(time).slice(0, 16).replace(" ", "T");
   const until = {
@@ -115,8 +116,8 @@ function endFields(end, duration, needsEnd) {
     required: true,
   };
   return [
-    select(t("mode.duration"), "duration", options, initial),
-    (duration ?? initial) === "until" &&
+    select(t("mode.duration"), "duration", options, chosen),
+    chosen === "until" &&
       field(t("mode.end"), until, t("plates.zone", { zone: zoneName() })),
   ];
 }

@@ -159,7 +159,7 @@ function rowsOf(events, { manual }) {
     .map((event) => {
       const car = manual ? undefined : passage(event);
       const deed = event.type === "gate_pulsed" ? "pulse" : (event.new ?? "let_in");
-      const until = event.until && `${date(event.until)}, ${clock(event.until)}`;
+      const until = event.until_ms && `${date(event.until_ms)}, ${clock(event.until_ms)}`;
       const action = event.type === "entered" ? beside(event, 1) : event;
       return {
         event,

@@ -366,8 +366,8 @@ export const REMARKS = {
     de: "Der Zeitplan gilt nicht, solange die Einstellung von Hand besteht.",
   },
   "remark.timetable_zone_kept": {
-    en: "The timetables keep their time zone until you save them again.",
-    de: "Die Zeitpläne behalten ihre Zeitzone, bis Sie sie erneut speichern.",
+    en: "The timetables keep their time zone until you change it in their forms.",
+    de: "Die Zeitpläne behalten ihre Zeitzone, bis Sie sie im jeweiligen Formular ändern.",
   },
   "remark.unusable_url": {
     en: "This URL cannot be used.",
