@@ -23,7 +23,7 @@ from parkingd.peers.secrets.keys import Cookie
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.api.settings import DAY_MS, STRONG, NodeSettings
 from parkingd.protocol.wire.messages import Address
-from parkingd.system.clock import boot_id, is_clock_unset
+from parkingd.system.clock import boot_id, is_clock_set
 
 COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 """Settings of the lot that a configuration may hold too. `status` warns when they differ."""
@@ -90,7 +90,7 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
         advertise=config.advertise,
         dials_out_only=config.dials_out_only,
         boot=boot_id(),
-        is_clock_unset=is_clock_unset(),
+        is_clock_set=is_clock_set(),
     )
 
 

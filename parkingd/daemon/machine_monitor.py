@@ -35,7 +35,7 @@ from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.storage.disk.files import SPARE_BYTES
-from parkingd.system.clock import is_clock_unset, read_now
+from parkingd.system.clock import is_clock_set, read_now
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.rundir import ControlLock
 from parkingd.system.service import replaced_python
@@ -77,9 +77,9 @@ class MachineMonitor:
 
     async def watch(self, node: Node, tokens: Tokens | None, api: Address | None) -> None:
         """Run the checks until the task is cancelled."""
-        awaits_clock = node.settings.is_clock_unset
+        awaits_clock = node.settings.is_clock_set is False
         while True:
-            if awaits_clock and not is_clock_unset():
+            if awaits_clock and is_clock_set() is not False:
                 awaits_clock = False
                 self._observe(ClockSet())
             self._check_cameras(node, tokens)

@@ -39,18 +39,20 @@ def boot_id() -> str:
         return ""
 
 
-def is_clock_unset(root: Path = Path("/")) -> bool:
-    """Whether the wall clock is known to run from a saved time: systemd-timesyncd has reached no
-    time server yet, and no hardware clock shows about the same time. The kernel's own flag is not
-    used, because the service's sandbox forbids ``adjtimex``."""
+def is_clock_set(root: Path = Path("/")) -> bool | None:
+    """Whether systemd-timesyncd has set the wall clock. None if that service does not run, or if
+    the time comes from a hardware clock. The kernel's own flag is not used, because the sandbox of
+    the service forbids ``adjtimex``."""
     state = root / "run/systemd/timesync"
-    if not os.path.isdir(state) or os.path.exists(state / "synchronized"):
-        return False
+    if not os.path.isdir(state):
+        return None
+    if os.path.exists(state / "synchronized"):
+        return True
     for hardware in root.glob("sys/class/rtc/*/since_epoch"):
         with suppress(OSError, ValueError):
             if abs(int(hardware.read_text("ascii")) - time.time()) < _LOCAL_OFFSET_S_MAX:
-                return False
-    return True
+                return None
+    return False
 
 
 def wall_ms() -> int:

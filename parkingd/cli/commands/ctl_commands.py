@@ -37,6 +37,7 @@ from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
+from parkingd.protocol.values.limits import HOLD_S_MAX
 from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import ENDED_WAIT_S, await_end
 from parkingd.system.time_zones import stored_zone
@@ -232,8 +233,10 @@ def _end(session: Session) -> dict[str, int]:
     length, until = getattr(session.args, "for"), session.args.until
     if length is None:
         return {} if until is None else {"until_ms": parse_next("--until", until, wall_ms())}
-    if not (for_s := duration_s(length)):
-        raise UsageError(f"--for: {length!r} is not a valid duration", "such as 90m, 3h or 2d")
+    if not (for_s := duration_s(length)) or for_s > HOLD_S_MAX:
+        raise UsageError(
+            f"--for: {length!r} is not a duration of up to a year", "such as 90m, 3h or 2d"
+        )
     return {"for_s": for_s}
 
 

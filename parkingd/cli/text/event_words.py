@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from parkingd.cli.text.times import local_time
 from parkingd.core.plates.normalization import differs_from_key
-from parkingd.formats.documents.document_values import ENVELOPE
+from parkingd.formats.documents.document_values import ENVELOPE, rfc3339
 from parkingd.formats.documents.printable import printable
 from parkingd.protocol.api.event_types import DENIED, RECOUNTED
 
@@ -41,6 +42,8 @@ def _format_field(key: str, value: object) -> str:
     """Format one field of an event."""
     if key in _SENTENCES:
         return _format_value(value)
+    if key == "until_ms" and isinstance(value, int):
+        return f"until {local_time(rfc3339(value))}"
     if key.endswith("_s") and isinstance(value, (int, float)):
         return f"{_format_value(key[:-2])} {ago(value)}"
     words = (

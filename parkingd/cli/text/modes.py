@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from datetime import datetime
+from typing import Final
 
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.registers import AUTO
 from parkingd.core.lot.timetables import CLOCK, PERSON, TIMETABLE
 from parkingd.formats.documents.document_values import Document
+
+LONG_TIME: Final = "%a %Y-%m-%d %H:%M"
 
 
 def gate_mode_note(gate: Document) -> str:
@@ -25,13 +28,14 @@ def gate_mode_note(gate: Document) -> str:
     return f"{note}: {reason}" if reason else note
 
 
-def source_note(source: str | None, until: str | None) -> str:
+def source_note(source: str | None, until: datetime | str | None, form: str = LONG_TIME) -> str:
     """Why a mode applies and until when, if the time has a part in that; otherwise empty."""
     if source == CLOCK:
         return "while the clock is not trusted"
     words = ["by the timetable"] if source == TIMETABLE else []
     if until:
-        words.append(f"until {datetime.fromisoformat(until).astimezone():%a %Y-%m-%d %H:%M}")
+        end = datetime.fromisoformat(until) if isinstance(until, str) else until
+        words.append(f"until {end.astimezone():{form}}")
     return " ".join(words)
 
 

@@ -18,6 +18,7 @@ from parkingd.cli.top import day, header, panels, replicas
 from parkingd.cli.top.ink import Glyphs, Line, cut, faded, line, width_of
 from parkingd.cli.top.model import Model, Moment
 from parkingd.cli.top.panels import Drawing
+from parkingd.cli.top.timed_modes import mode_lines
 from parkingd.cli.top.ui import Extent, Panel, Ui
 
 WIDTH_MIN: Final = 60
@@ -145,6 +146,7 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
     while below - _day_height(model, below) < panels_height:
         below += 1
     top = header.header(model, ui, width, now)
+    below += len(mode_lines(model, ui, width, now))
     return min(max(len(top) + LOT_HEIGHT + below + 1, HEIGHT_MIN), HEIGHT_MAX)
 
 
@@ -166,7 +168,9 @@ def _body(
         _title(Panel.LOT, header.lot_summary(model, now), ui, room.width),
         *header.lot_lines(model, ui, room.width, now),
     ]
-    below = room.height - LOT_HEIGHT
+    spare = max(0, room.height - LOT_HEIGHT - 3 * PANEL_HEIGHT_MIN)
+    lot += mode_lines(model, ui, room.width, now)[:spare]
+    below = room.height - len(lot)
     day_height = below if ui.maximised else _day_height(model, below)
     if day_height:
         drawn = day.day_lines(model, ui, room.width, day_height)

@@ -20,6 +20,7 @@ from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
 from parkingd.core.lot.registers import AUTO, CLOSED, OPEN
+from parkingd.core.lot.timetables import TIMETABLE
 from parkingd.core.plates.normalization import mask_plate
 
 WIDE_GAP_WIDTH: Final = 76
@@ -278,7 +279,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     car_width = 24 if width >= max(72, taken + 24) else 15
     columns.append(Column("last car", car_width, last_car, from_width=taken + car_width))
     head, rows = table(columns, chosen, width, ui.glyphs)
-    modes = Counter(gate.mode for gate in model.gates)
+    modes = Counter(gate.mode for gate in model.gates if gate.mode_source != TIMETABLE)
     states = Counter(gate.state for gate in model.gates)
     counts = [f"{modes[it]} held {it}" for it in (OPEN, CLOSED) if modes[it]]
     counts += [f"{states[it]} {it}" for it in _GATE_RANK if states[it]]
@@ -286,6 +287,8 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
 
 
 def _mode(gate: Gate) -> Part:
+    if gate.mode_source == TIMETABLE:
+        return gate.mode, "plain"
     return ("-", "dim") if gate.mode == AUTO else (gate.mode, _MODE_STYLES.get(gate.mode, "warn"))
 
 

@@ -138,7 +138,7 @@ class MachineWarnings:
 
 
 class ClockSet(NamedTuple):
-    """`NodeSettings.is_clock_unset` no longer holds."""
+    """The clock has been set since the start: see `NodeSettings.is_clock_set`."""
 
 
 class MachineNotice(NamedTuple):

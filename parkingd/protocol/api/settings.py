@@ -54,8 +54,9 @@ class NodeSettings:
     boot: str = ""
     """The boot id of the machine, whose monotonic clock restarts at each boot. Empty: unknown."""
 
-    is_clock_unset: bool = False
-    """The machine has no clock with a battery, and has not reached a time server since its boot."""
+    is_clock_set: bool | None = None
+    """True: a time server has set the clock. False: none has since the boot, and the clock has no
+    battery. None: the system does not say."""
 
     heartbeat_ms: int = 250
     """The interval between two heartbeats. If halved, the idle traffic doubles. If doubled, silence

@@ -73,8 +73,7 @@ class ClusterClock:
         """The last offset selected while a member was alive, and the local offset at that time."""
         self.is_agreed = False
         """Whether at least one live member agrees with the cluster time."""
-        self.is_own_unset = settings.is_clock_unset
-        """Whether the local clock still runs from the time at which the machine went down."""
+        self._is_own_set = settings.is_clock_set
         self._vouched_ms: int | None = None
         """The last offset of the cluster time that was the offset of a clock which is set."""
         self._offset_ms = 0
@@ -109,7 +108,7 @@ class ClusterClock:
             self._agreed_ms = own_ms  # The usual case.
             return own_ms
         offset_ms, self.is_agreed = select_clock(
-            Clock(own_ms, now.mono_ms - self._began_ms, self.is_own_unset),
+            Clock(own_ms, now.mono_ms - self._began_ms, self._is_own_unset(now)),
             [
                 Clock(m.clock_offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)
                 for m in alive
@@ -150,13 +149,13 @@ class ClusterClock:
     def is_own_wrong(self, now: Now) -> bool:
         """Whether the local clock disagrees with the cluster time, or is not set."""
         error_ms = now.wall_ms - now.mono_ms - self.offset_ms(now)
-        return abs(error_ms) > self._spread_ms_max or self.is_own_unset
+        return abs(error_ms) > self._spread_ms_max or self._is_own_unset(now)
 
     def site_time(self, now: Now) -> SiteTime:
         """The cluster time, and whether timetables may follow it.
 
         Agreement is not enough: machines without a battery lose the same time in a power cut. The
-        time must come from a clock that is set, and must not have gone back during the boot.
+        time must come from a clock that is set.
         """
         offset_ms = self.offset_ms(now)
         members = self._members.alive()
@@ -167,15 +166,17 @@ class ClusterClock:
             self._vouched_ms is not None
             and abs(offset_ms - self._vouched_ms) <= self._spread_ms_max
             and time_ms >= EARLIEST_MS
-            and not self._has_gone_back(offset_ms, now)
         )
         return SiteTime(time_ms, is_trusted)
 
-    def _has_gone_back(self, offset_ms: int, now: Now) -> bool:
-        """Whether, by this offset, the machine booted before the latest time on its disk. That
-        counts only for `STEADY_MS`, because the time on disk may be the wrong one."""
+    def _is_own_unset(self, now: Now) -> bool:
+        """Whether the local clock has lost the time. Unless the system knows that, the evidence is
+        that by this clock the machine booted before the latest time on its disk. That counts only
+        for `STEADY_MS`, because the time on disk may be the wrong one."""
+        if self._is_own_set is not None:
+            return not self._is_own_set
         assert self._recorded_at_ms is not None
-        behind_ms = self._recorded_ms - self._recorded_at_ms - offset_ms
+        behind_ms = self._recorded_ms + now.mono_ms - self._recorded_at_ms - now.wall_ms
         is_recent = now.mono_ms - self._recorded_at_ms < STEADY_MS
         return is_recent and self._spread_ms_max < behind_ms <= RECORD_AHEAD_MS_MAX
 
@@ -183,7 +184,7 @@ class ClusterClock:
         """Note that the local clock has been set. It outweighs a time that no set clock gave."""
         if not self.site_time(now).is_trusted:
             self._agreed_ms = self._chosen_ms = None
-        self.is_own_unset = False
+        self._is_own_set = True
 
     def is_time_unknown(self, now: Now) -> bool:
         """Whether the node knows only that the time is later than the latest time on disk."""

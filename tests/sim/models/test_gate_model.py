@@ -23,6 +23,7 @@ SITES = {
     "in turn": {"names": "ab", "posts": "in turn"},
     "strong": {"names": "ab", "posts": "in turn", "admission": "strong"},
 }
+STEPS = {"arrive": 8, "stand": 2, "back_out": 2, "leave": 2, "intercom": 1, "look": 5, "click": 5}
 ONCE_FAILED = ((115, "strong"), (189, "to all"))
 
 
@@ -38,8 +39,8 @@ class Entrance:
                 access = "allow" if reason == "ok" else "deny"
                 self.desks[0].http("list_add", plate=plate, access=access)
         self.inside, self.story, self.pulses = set(), [], 0
-        self.waiting = None
-        """The denied driver whom nobody has dealt with."""
+        self.waiting = self.denied_as = None
+        """The denied driver whom nobody has dealt with, and the reason of the last denial."""
         self.in_view = None
         """The denied car in front of the camera."""
         self.typed = None
@@ -54,17 +55,23 @@ class Entrance:
     def outside(self):
         return [it for it in REASONS if it not in self.inside]
 
+    def reason(self, plate):
+        return REASONS[plate]
+
+    def expect_pulse(self):
+        self.pulses += 1
+
     def note(self, plate, reason):
         if reason == "ok":
             self.came_in(plate, "admitted")
-        elif self.waiting != plate:
+        elif (self.waiting, self.denied_as) != (plate, reason):
             self.story.append(("denied", plate))
-            self.waiting = plate
+            self.waiting, self.denied_as = plate, reason
 
     def came_in(self, plate, type_):
         self.story.append((type_, plate))
         self.inside.add(plate)
-        self.pulses += 1
+        self.expect_pulse()
         self.waiting = self.in_view = None
 
     # --- drivers -------------------------------------------------------------------------
@@ -76,9 +83,9 @@ class Entrance:
             return
         pause_s = 12 if plate == self.last_car else self.rng.choice((5, 5, 12))
         print(" ", plate, pause_s)
-        assert self.site.read(IN, plate, pause_s, way="forward").reason == REASONS[plate]
+        assert self.site.read(IN, plate, pause_s, way="forward").reason == self.reason(plate)
         self.in_view = plate
-        self.note(plate, REASONS[plate])
+        self.note(plate, self.reason(plate))
 
     def stand(self):
         if self.in_view:
@@ -104,12 +111,11 @@ class Entrance:
             plate = self.rng.choice(others)
             print(" ", plate)
             self.site.stage.pass_ms(5_000)
-            assert (
-                self.rng.choice(self.desks).http("enter", plate=plate, gate=1)["reason"]
-                == REASONS[plate]
-            )
+            assert self.rng.choice(self.desks).http("enter", plate=plate, gate=1)[
+                "reason"
+            ] == self.reason(plate)
             self.in_view = None
-            self.note(plate, REASONS[plate])
+            self.note(plate, self.reason(plate))
             self.typed = plate
 
     # --- the attendant -------------------------------------------------------------------
@@ -137,7 +143,7 @@ class Entrance:
         if verb == "let_in":
             self.came_in(plate, "entered")
         elif verb == "pulse_gate":
-            self.pulses += 1
+            self.expect_pulse()
         self.waiting = None
 
     # --- comparison ----------------------------------------------------------------------
@@ -161,22 +167,15 @@ class Entrance:
             waiting = [it["plate"] for it in cars if it.get("is_waiting")]
             assert waiting == ([self.waiting] if self.waiting else [])
 
+    def play(self, steps):
+        for step in self.rng.choices(list(steps), list(steps.values()), k=60):
+            print(step)
+            getattr(self, step)()
+            self.check()
+
 
 def play(seed, site):
-    gate = Entrance(seed, SITES[site])
-    steps = {
-        "arrive": 8,
-        "stand": 2,
-        "back_out": 2,
-        "leave": 2,
-        "intercom": 1,
-        "look": 5,
-        "click": 5,
-    }
-    for step in gate.rng.choices(list(steps), list(steps.values()), k=60):
-        print(step)
-        getattr(gate, step)()
-        gate.check()
+    Entrance(seed, SITES[site]).play(STEPS)
 
 
 @pytest.mark.parametrize(("seed", "site"), [*enumerate(["alone"] * 8 + [*SITES]), *ONCE_FAILED])

@@ -5,10 +5,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from parkingd.cli.text.times import local_time, parse_end, parse_event_time, parse_time
+from parkingd.cli.text.times import local_time, parse_end, parse_event_time, parse_next, parse_time
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import WALL_MS_MAX
 from parkingd.formats.lists.moments import end_ms
+from tests.sim.models.timetable_reference import wall_ms
 
 NOON_MS = 1_785_585_600_000
 """2026-08-01T12:00:00Z, a Saturday in summer."""
@@ -84,3 +85,19 @@ def test_displayed_local_times_can_be_parsed_again() -> None:
     assert parse_time("--since", local_time("2026-08-01T12:00:00.000Z"), 0) == NOON_MS
     for other in ("", "-", "ABC123", "2026-99-01T12:00:00.000Z"):
         assert local_time(other) == other
+
+
+@pytest.mark.parametrize(
+    ("now", "text", "end"),
+    [
+        ("2027-01-04T12:00", "23:00", "2027-01-04T23:00"),
+        ("2027-01-04T23:00", "23:00", "2027-01-05T23:00"),
+        ("2027-01-04T23:30", "24:00", "2027-01-05T00:00"),
+        ("2027-01-04T12:00", "2027-01-06", "2027-01-07T00:00"),
+        ("2027-03-27T22:00", "6:00", "2027-03-28T06:00+02"),
+        ("2027-03-27T22:00", "02:30", "2027-03-28T03:30+02"),
+        ("2027-10-31T02:45+02", "02:30", "2027-10-31T02:30+01"),
+    ],
+)
+def test_a_time_of_day_is_its_next_occurrence(now: str, text: str, end: str) -> None:
+    assert parse_next("--until", text, wall_ms(now)) == wall_ms(end)

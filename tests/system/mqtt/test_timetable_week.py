@@ -1,0 +1,162 @@
+"""Two daemons on leaping clocks run a week: open from 7 to 19 on weekdays, otherwise for known
+plates, with ten spaces for a company. Summer time begins in its last night."""
+
+from __future__ import annotations
+
+import signal
+import time
+from datetime import date, timedelta
+from hashlib import sha256
+from itertools import count
+
+import pytest
+
+from parkingd.devices.barriers.stand_in import StandInRelay
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.protocol.lanes.pulses import HOLD_MS
+from parkingd.system import clock
+from tests import ROOT
+from tests.sim.models.timetable_reference import wall_ms
+from tests.support.harness import agree
+from tests.support.inbox import inbox, received
+from tests.support.polling import until
+from tests.system.year.clock import LeapingClock
+
+END_OF_MARCH = date(date.today().year + 1, 3, 31)  # noqa: DTZ011 - any later year will do
+SUNDAY = END_OF_MARCH - timedelta(days=END_OF_MARCH.isoweekday() % 7)
+WEDNESDAY, SATURDAY = 2, 5
+
+
+def at_ms(day, time_of_day):
+    return wall_ms(f"{SUNDAY + timedelta(days=day - 6)}T{time_of_day}")
+
+
+def plate(number):
+    return sha256(str(number).encode()).hexdigest()[:8].upper()
+
+
+COMPANY = [plate(it) for it in range(12)]
+
+
+class Week:
+    def __init__(self, cluster, broker, pulses):
+        self.cluster, self.broker, self.pulses = cluster, broker, pulses
+        self.clock = LeapingClock(cluster.root / "clock")
+        self.clock.leap_to(at_ms(0, "05:00"))
+        self.turns, self.visitors = count(), map(plate, count(100))
+        self.nodes = []
+        self.start("ann")
+        self.start("bob")
+
+    def start(self, name):
+        command, environment = self.clock.command("boot"), {"PYTHONPATH": str(ROOT)}
+        flags = "--gates", 2, "--backup-dir", "none"
+        self.nodes.append(
+            self.cluster.start(name, *flags, command=command, environment=environment)
+        )
+        self.settle()
+
+    def settle(self):
+        for node in self.nodes:
+            node.wait_for(f"members={len(self.nodes)}", "synced", "balanced")
+
+    def leap(self, day, time_of_day):
+        self.clock.leap_to(at_ms(day, time_of_day), may_be_late=True)
+        self.settle()
+
+    def ask(self, *words):
+        node = self.nodes[next(self.turns) % len(self.nodes)]
+        answer = node.ctl(*words).document
+        agree(self.nodes)
+        return answer
+
+    def enter(self, car=None):
+        answer = self.ask("enter", car or next(self.visitors), 1)
+        assert answer.get("barrier") == ("opened" if answer["reason"] == "ok" else None), answer
+        return answer["reason"]
+
+    def holds_ms(self):
+        return [it.time_s * 1_000 for it in self.pulses if it.value == HOLD_MS]
+
+    def pass_change(self, day, hour, mode):
+        """The change itself happens in real time."""
+        self.leap(day, f"{hour - 1:02}:59:59")
+        until(lambda: clock.wall_ms() > at_ms(day, f"{hour:02}:00"), "the hour has come")
+        self.broker.until_fields("gates/1", mode=mode, mode_source="timetable")
+
+    def run_day(self, day):
+        is_open = day < SATURDAY
+        self.leap(day, "06:50")
+        assert self.enter() == "unknown_plate"
+        assert [self.enter(it) for it in COMPANY[:11]] == ["ok"] * 10 + ["group_full"]
+        self.pass_change(day, 7, "open" if is_open else "auto")
+        if is_open:
+            until(lambda: max([0, *self.holds_ms()]) >= at_ms(day, "07:00"), "the barrier is held")
+        assert self.enter(COMPANY[10]) == ("ok" if is_open else "group_full")
+        self.leap(day, "18:59")
+        if day == WEDNESDAY:
+            owner = self.ask("gates")["items"][0]["owner"]
+            self.nodes.sort(key=lambda it: it.name == owner)
+            self.nodes.pop().end(signal.SIGKILL)
+            self.settle()
+        assert self.enter() == ("ok" if is_open else "unknown_plate")
+        self.pass_change(day, 19, "auto")
+        assert self.enter() == "unknown_plate"
+        self.ask("exit", COMPANY[0], 2)  # On a weekday the eleventh car takes over its place.
+        assert self.enter(COMPANY[11]) == ("group_full" if is_open else "ok")
+        if day == WEDNESDAY:
+            self.start(owner)
+        for car in self.nodes[0].plates():
+            self.ask("exit", car, 2)
+        for node in self.nodes:
+            until(lambda node=node: not node.read("status")["warnings"], "no warning is shown")
+
+
+@pytest.fixture
+def _real_clocks_afterwards(monkeypatch):
+    for name in ("time", "time_ns", "clock_gettime_ns"):
+        monkeypatch.setattr(time, name, getattr(time, name))
+    monkeypatch.setattr(clock, "read_now", clock.read_now)
+
+
+@pytest.mark.usefixtures("_real_clocks_afterwards")
+def test_every_car_of_a_week_meets_the_timetable_although_a_node_is_killed(
+    cluster, broker, tmp_path
+):
+    pulses, mails = [], tmp_path / "mails"
+    broker.start()
+    with StandInRelay("127.0.0.1", 0, pulses.append) as relay, inbox(mails) as (_, web):
+        week = Week(cluster, broker, pulses)
+        barrier = f'{{ kind = "shelly", host = "127.0.0.1:{relay.port}", input = "open-only" }}'
+        broker.apply(week.nodes[0], f'[gates.1]\ndirection = "in"\nbarrier = {barrier}\n')
+        for command in (
+            "set time-zone Europe/Berlin",
+            *(f"list add {it} --group acme" for it in COMPANY),
+            "set limit 10 --group acme",
+            "set admit known",
+            "gate open 1 --days mon-fri --hours 7-19",
+            f"notify add hook json://{web}/alarm",
+        ):
+            week.nodes[0].read(*command.split())
+        for day in range(7):
+            week.run_day(day)
+        week.pass_change(7, 7, "open")
+
+        hours = [(at_ms(day, "07:00"), at_ms(day, "19:00")) for day in (*range(SATURDAY), 7)]
+        for held_ms in week.holds_ms():  # The last pulse of a day may arrive late.
+            assert any(start <= held_ms < end + HOLD_MS for start, end in hours)
+        changes = [rfc3339(it) for pair in hours for it in pair][:-1]
+
+        def told():
+            yield broker.events("mode_changed")
+            for node in week.nodes:
+                for verb, args in (("past", {}), ("journal", {"after": 0})):
+                    with node.client() as client:
+                        yield client.call(verb, args | {"types": ["mode_changed"]})["items"]
+
+        until(
+            lambda: all(sorted(it["time"] for it in lines) == changes for lines in told()),
+            lambda: f"each change has one line: {list(told())}",
+        )
+        titles = [it["title"] for it in received(mails, "POST")]
+        assert [it for it in titles if " is down" not in it and " is back" not in it] == []
