@@ -309,6 +309,8 @@ class PastEvent:
     stays: Omitted[int]
     access: Omitted[str]
     group: Omitted[str]
+    limit: Omitted[int]
+    """In a denial: the limit that the car's ``group`` had reached."""
     # The lot, its gates and its settings.
     inside: Omitted[int]
     spaces: Omitted[int]
@@ -322,6 +324,9 @@ class PastEvent:
     old: Omitted[int | str]
     new: Omitted[int | str]
     superseded_by: Omitted[int | str]
+    until_ms: Omitted[int]
+    """The end of a gate's mode, in milliseconds since 1970."""
+    hours: Omitted[str]
     # The type ``action``.
     verb: Omitted[str]
     name: Omitted[str]

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import signal
 import time
+from contextlib import closing
 from datetime import date, timedelta
 from hashlib import sha256
 from itertools import count
@@ -13,7 +14,7 @@ import pytest
 
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.formats.documents.document_values import rfc3339
-from parkingd.protocol.lanes.pulses import HOLD_MS
+from parkingd.protocol.lanes.pulses import BACKLOG_MS, HOLD_MS
 from parkingd.system import clock
 from tests import ROOT
 from tests.sim.models.timetable_reference import wall_ms
@@ -39,9 +40,9 @@ COMPANY = [plate(it) for it in range(12)]
 
 
 class Week:
-    def __init__(self, cluster, broker, pulses):
+    def __init__(self, cluster, broker, pulses, clocks):
         self.cluster, self.broker, self.pulses = cluster, broker, pulses
-        self.clock = LeapingClock(cluster.root / "clock")
+        self.clock = clocks
         self.clock.leap_to(at_ms(0, "05:00"))
         self.turns, self.visitors = count(), map(plate, count(100))
         self.nodes = []
@@ -63,6 +64,7 @@ class Week:
     def leap(self, day, time_of_day):
         self.clock.leap_to(at_ms(day, time_of_day), may_be_late=True)
         self.settle()
+        time.sleep(BACKLOG_MS / 1_000)  # Until then, a request may be as old as the leap.
 
     def ask(self, *words):
         node = self.nodes[next(self.turns) % len(self.nodes)]
@@ -113,20 +115,22 @@ class Week:
 
 
 @pytest.fixture
-def _real_clocks_afterwards(monkeypatch):
+def clocks(monkeypatch, tmp_path):
     for name in ("time", "time_ns", "clock_gettime_ns"):
         monkeypatch.setattr(time, name, getattr(time, name))
     monkeypatch.setattr(clock, "read_now", clock.read_now)
+    yield LeapingClock(tmp_path / "clock")
+    with (tmp_path / "clock").open("r+b") as offset:  # A module may have imported a leaping clock.
+        offset.write(bytes(8))
 
 
-@pytest.mark.usefixtures("_real_clocks_afterwards")
 def test_every_car_of_a_week_meets_the_timetable_although_a_node_is_killed(
-    cluster, broker, tmp_path
+    clocks, cluster, broker, tmp_path
 ):
     pulses, mails = [], tmp_path / "mails"
     broker.start()
     with StandInRelay("127.0.0.1", 0, pulses.append) as relay, inbox(mails) as (_, web):
-        week = Week(cluster, broker, pulses)
+        week = Week(cluster, broker, pulses, clocks)
         barrier = f'{{ kind = "shelly", host = "127.0.0.1:{relay.port}", input = "open-only" }}'
         broker.apply(week.nodes[0], f'[gates.1]\ndirection = "in"\nbarrier = {barrier}\n')
         for command in (
@@ -151,7 +155,7 @@ def test_every_car_of_a_week_meets_the_timetable_although_a_node_is_killed(
             yield broker.events("mode_changed")
             for node in week.nodes:
                 for verb, args in (("past", {}), ("journal", {"after": 0})):
-                    with node.client() as client:
+                    with closing(node.client()) as client:
                         yield client.call(verb, args | {"types": ["mode_changed"]})["items"]
 
         until(
