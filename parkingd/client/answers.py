@@ -999,6 +999,8 @@ class GateEvent:
     old: int | str | None = None
     new: int | str | None = None
     superseded_by: int | str | None = None
+    until_ms: int | None = None
+    hours: str | None = None
     verb: str | None = None
     name: str | None = None
     ephemeral: bool | None = None
@@ -1102,6 +1104,8 @@ class PastEvent:
     old: int | str | None = None
     new: int | str | None = None
     superseded_by: int | str | None = None
+    until_ms: int | None = None
+    hours: str | None = None
     verb: str | None = None
     name: str | None = None
     ephemeral: bool | None = None
