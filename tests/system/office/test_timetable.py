@@ -171,6 +171,12 @@ def test_an_attendant_overrides_a_timetable_for_a_while(site: Site) -> None:
     save(desk, menu, "Close", duration="1")
     desk.sees("Until 18:", ".mode")
     assert site.meets("GUEST33") == "gate_closed"
+    assert site.meets("VAN66", 2) == "gate_closed"
+    desk.sees("2 drivers wait")
+    desk.click("Dismiss: Gate 1")
+    desk.until("document.querySelectorAll('.is-waiting').length === 1", "one driver waits")
+    desk.click("Let this car in")
+    desk.sees("VAN66 has been let in at Gate 2")
     site.leap_to(18.5)
     desk.sees("Timetable: open until 19:00")
 
@@ -192,6 +198,8 @@ def test_an_attendant_overrides_a_timetable_for_a_while(site: Site) -> None:
     assert site.meets("LATE55") == "unknown_plate"
     desk.go_to("passages=kind%3Dhand")
     desk.sees("Held open until", "table")
+    desk.go_to("passages=kind%3Dtimed")
+    desk.sees("Gate 1 opened as scheduled", "table")
 
 
 def test_a_form_changes_only_what_was_edited(site: Site) -> None:

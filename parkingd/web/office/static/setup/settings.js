@@ -128,7 +128,7 @@ function sections({ gates, lot }) {
       "div.stack",
       {},
       lot && [timetableCard(gates), groupsCard(lot)],
-      card(t("settings.gate_names"), null, names),
+      h("details.card", {}, h("summary", {}, t("settings.gate_names")), names),
     ),
   );
 }

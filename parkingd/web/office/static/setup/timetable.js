@@ -91,8 +91,8 @@ function openAddDialog(gates) {
       const chosen = office().value?.gates.find((it) => it.gate === Number(gate));
       const replaced = chosen?.timetable.find(({ value }) => value === mode);
       return [
-        select(t("inside.gate"), "gate", names),
         MODES.map((it) => radio(t(`mode.${it}`), "mode", it, "open", t(`mode.${it}.hint`))),
+        select(t("inside.gate"), "gate", names),
         hoursFields(typed),
         replaced && banner("warn", t("hours.replaces", { hours: hoursText(replaced) })),
         reasonField(),

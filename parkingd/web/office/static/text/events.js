@@ -221,8 +221,7 @@ export function changeText(event) {
  * The change of a gate's mode, or of something that follows weekly hours.
  * @param {JournalEvent} event
  */
-function timeChange({ type, key = "", gate, new: value, hours, until_ms: until }) {
-  if (type === "mode_changed") return lookUp(`change.by_time.${value}`, { gate: gateName(gate) });
+function timeChange({ key = "", new: value, hours, until_ms: until }) {
   if (key === "admit" && hours)
     return lookUp(`change.admit.${value}`, { hours: loggedHoursText(hours) });
   const [, kind, number] = key.match(/^(gate|open-hours|closed-hours)-?(\d+)$/) ?? [];

@@ -117,8 +117,7 @@ function endFields(end, duration, needsEnd) {
   };
   return [
     select(t("mode.duration"), "duration", options, chosen),
-    chosen === "until" &&
-      field(t("mode.end"), until, t("plates.zone", { zone: zoneName() })),
+    chosen === "until" && field(t("mode.end"), until, t("plates.zone", { zone: zoneName() })),
   ];
 }
 

@@ -35,6 +35,7 @@ const KINDS = {
   out: { types: "exited,unmatched_exit" },
   denied: { types: "denied" },
   hand: { manual: "true" },
+  timed: { types: "mode_changed" },
 };
 
 /** @param {string} argument Such as `from=2026-08-01T13:30&until=2026-08-01T14:30&gate=2&kind=out`. */
@@ -157,6 +158,7 @@ function rowsOf(events, { manual }) {
   return events
     .filter((event) => event.type !== "action" || beside(event, -1)?.type !== "entered")
     .map((event) => {
+      if (event.type === "mode_changed") return scheduledRow(event);
       const car = manual ? undefined : passage(event);
       const deed = event.type === "gate_pulsed" ? "pulse" : (event.new ?? "let_in");
       const until = event.until_ms && `${date(event.until_ms)}, ${clock(event.until_ms)}`;
@@ -171,6 +173,13 @@ function rowsOf(events, { manual }) {
         person: manual && actor(event),
       };
     });
+}
+
+/** @param {JournalEvent} event A change of admission has no gate. */
+function scheduledRow(event) {
+  const gate = event.gate ? gateName(event.gate) : "";
+  const what = lookUp(`change.by_time.${event.new}`, { gate });
+  return { event, car: undefined, gate, what, detail: "", person: "" };
 }
 
 /**

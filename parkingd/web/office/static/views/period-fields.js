@@ -85,10 +85,19 @@ export function periodFields(initial, typed, zone, needsStart = false) {
  */
 export function weeklyFields({ days, hours }, zone, needsHours = false) {
   return [
-    field(t("plates.days"), { name: "days", value: days, placeholder: translatedDays("mon-fri") }),
+    field(t("plates.days"), {
+      name: "days",
+      value: days,
+      placeholder: t("hours.example", { example: translatedDays("mon-fri") }),
+    }),
     field(
       t("plates.hours"),
-      { name: "hours", value: hours, placeholder: "08:00-18:00", required: needsHours },
+      {
+        name: "hours",
+        value: hours,
+        placeholder: t("hours.example", { example: "8-18:30" }),
+        required: needsHours,
+      },
       t("plates.zone", { zone: zone || zoneName() }),
     ),
   ];

@@ -37,6 +37,7 @@ export const REPORTS = {
   "passages.kind.out": { en: "Cars out", de: "Ausfahrten" },
   "passages.kind.denied": { en: "Not let in", de: "Abgewiesen" },
   "passages.kind.hand": { en: "Done by hand", de: "Von Hand" },
+  "passages.kind.timed": { en: "Scheduled changes", de: "Planmäßige Wechsel" },
   "passages.show": { en: "Show", de: "Anzeigen" },
   "passages.time": { en: "Time and gate", de: "Zeit und Ort" },
   "passages.what": { en: "Event", de: "Ereignis" },

@@ -2,6 +2,7 @@
 
 export const TIMETABLE = {
   "hours.daily": { en: "daily", de: "täglich" },
+  "hours.example": { en: "such as {example}", de: "z. B. {example}" },
   "hours.hint": {
     en: "Without days: every day. Without hours: all day. A night, such as 22-6, belongs to the day on which it begins.",
     de: "Ohne Tage: täglich. Ohne Zeiten: ganztags. Eine Nacht wie 22-6 gehört zu dem Tag, an dem sie beginnt.",
