@@ -21,9 +21,7 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.device_tables import shown_table
-from parkingd.core.lot.modes import (
-    shown_mode,
-)
+from parkingd.core.lot.modes import shown_mode
 from parkingd.core.lot.registers import NO_LIMIT, RULES, SPACES_MAX, TIME_ZONE
 from parkingd.core.time.zones import zone_name
 

@@ -31,9 +31,7 @@ from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.lot.groups import group_key, group_of, limit_in
 from parkingd.core.lot.hand_count import ESTIMATING, HAND_COUNT_KEYS, HandCount
-from parkingd.core.lot.modes import (
-    Modes,
-)
+from parkingd.core.lot.modes import Modes
 from parkingd.core.lot.recipients import NOTIFIED, recipients_in
 from parkingd.core.lot.registers import (
     ACTION,

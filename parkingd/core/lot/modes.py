@@ -111,12 +111,12 @@ class Modes:
         return (gate for gate in sorted(self._timetables) if self.value(gate, time) == value)
 
     def admits_only_known(self, gate: int, time: SiteTime) -> bool:
-        """Whether this gate denies visitors in the mode ``auto``. It also does so while its closed
-        hours are suspended."""
-        if not time.is_trusted:
-            timetable = self.timetable(gate)
-            has_closed_hours = any(it.value == CLOSED for it in timetable.weekly)
-            if has_closed_hours and timetable.mode(time).source == CLOCK:
+        """Whether this gate denies visitors in the mode ``auto``. It also does so if it might be
+        closed at the true time."""
+        timetable = self._timetables.get(gate, _NEVER_SET)
+        if not time.is_trusted and timetable.mode(time).source == CLOCK:
+            hold = timetable.hold_at(time.ms)
+            if any(it is not None and it.value == CLOSED for it in (hold, *timetable.weekly)):
                 return True
         return self._timetables[ADMISSION].mode(time).value == KNOWN
 

@@ -7,8 +7,8 @@ first of these rules that applies decides:
 2. Weekly hours. The closed hours of a gate precede its open hours.
 3. The mode for all other times.
 
-A clock that is not trusted is assumed to be slow. So weekly hours do not apply, a hold that opens
-may have ended, and any other hold lasts until that clock passes its end.
+A time that is not trusted is only a lower bound. It suspends the weekly hours, and a hold that may
+have ended.
 
 All times are wall milliseconds.
 """
@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import Terms, weekly_phase
-from parkingd.core.lot.registers import AUTO, MODES, OPEN
+from parkingd.core.lot.registers import AUTO, MODES
 from parkingd.core.time.zones import DAY_MS
 
 DEFAULT: Final = "default"
@@ -37,6 +37,7 @@ class SiteTime(NamedTuple):
 
     ms: int
     is_trusted: bool = True
+    """False: the true time may be any amount later."""
 
 
 class Hold(NamedTuple):
@@ -120,11 +121,15 @@ class Timetable:
         self._suspended = Mode(suspended, CLOCK)
         self._cached: tuple[range, Mode] = range(0), self._otherwise
 
+    def hold_at(self, at_ms: int) -> Hold | None:
+        """The hold, unless it has ended by this time."""
+        hold = self.hold
+        return hold if hold is None or hold.until_ms is None or at_ms < hold.until_ms else None
+
     def mode(self, time: SiteTime) -> Mode:
         """The mode at this time."""
-        hold = self.hold
-        if hold is not None and (hold.until_ms is None or time.ms < hold.until_ms):
-            if hold.value == OPEN and hold.until_ms is not None and not time.is_trusted:
+        if (hold := self.hold_at(time.ms)) is not None:
+            if hold.until_ms is not None and not time.is_trusted:
                 return self._suspended
             return Mode(hold.value, PERSON, hold.until_ms)
         if not self.weekly:

@@ -50,7 +50,10 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) 
     if car.waiting is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
     if car.listed is None and mode != OPEN and modes.admits_only_known(car.gate, time):
-        return car.lapse or _unlisted(state, car.key)
+        refusal = car.lapse or _unlisted(state, car.key)
+        # Without the true time, nobody can tell whether a holder comes within the ticket's hours.
+        may_be_on_time = not time.is_trusted and refusal.reason is Denial.UNKNOWN_PLATE
+        return None if may_be_on_time and state.rights_of(car.key, time.ms).has_ticket else refusal
     return None
 
 

@@ -167,7 +167,7 @@ class ClusterClock:
             and abs(offset_ms - self._vouched_ms) <= self._spread_ms_max
             and time_ms >= EARLIEST_MS
         )
-        return SiteTime(time_ms, is_trusted)
+        return SiteTime(time_ms if is_trusted else max(time_ms, self._recorded_ms), is_trusted)
 
     def _is_own_unset(self, now: Now) -> bool:
         """Whether the local clock has lost the time. Unless the system knows that, the evidence is

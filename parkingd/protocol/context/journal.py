@@ -57,9 +57,7 @@ from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, 
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
-from parkingd.core.lot.modes import (
-    mode_details,
-)
+from parkingd.core.lot.modes import mode_details
 from parkingd.core.lot.registers import (
     ACTION,
     HELD_KEYS,

@@ -19,11 +19,7 @@ from parkingd.core.events.records import PLATE, UNTIL, Listed
 from parkingd.core.lot.groups import group_register, limit_register, shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
-from parkingd.core.lot.modes import (
-    ADMISSION,
-    hours_text,
-    shown_hours,
-)
+from parkingd.core.lot.modes import ADMISSION, hours_text, shown_hours
 from parkingd.core.lot.registers import (
     ADMIT,
     ALMOST_FULL,

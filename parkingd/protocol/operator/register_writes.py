@@ -5,15 +5,8 @@ from __future__ import annotations
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Setting
 from parkingd.core.time.ids import Dot, Now
-from parkingd.protocol.api.commands import (
-    SetLot,
-)
-from parkingd.protocol.api.outcomes import (
-    Change,
-    ErrorCode,
-    Failure,
-    SettingChange,
-)
+from parkingd.protocol.api.commands import SetLot
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
 from parkingd.protocol.cluster.lifecycle import estimating
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.operator.version_guard import require_level_6

@@ -38,9 +38,12 @@ class ModeMonitor:
         self._shared = shared
         self._is_synced = is_synced
         self._is_suspended = False
+        self._started_ms = 0
+        """The monotonic time of the first tick."""
 
     def tick(self, now: Now) -> None:
         """Call this once a second."""
+        self._started_ms = self._started_ms or now.mono_ms
         shared = self._shared
         metadata = shared.replica.state.metadata
         if not (metadata.modes.timed or self._is_suspended):
@@ -52,12 +55,13 @@ class ModeMonitor:
         kind = WarningKind.TIMETABLE_SUSPENDED
         shared.replace_warnings((kind,), (kind.of(),) if self._is_suspended else ())
         if time.is_trusted and self._is_synced():
-            self._report_changes(gates, time.ms)
+            saved_ms = int.from_bytes(shared.replica.saved_values[META_MODES_REPORTED], "big")
+            start_ms = shared.clock_offsets.recorded_ms or time.ms - now.mono_ms + self._started_ms
+            self._report_changes(gates, saved_ms or start_ms, time.ms)
 
-    def _report_changes(self, gates: list[int], now_ms: int) -> None:
+    def _report_changes(self, gates: list[int], reported_ms: int, now_ms: int) -> None:
         replica = self._shared.replica
         metadata = replica.state.metadata
-        reported_ms = int.from_bytes(replica.saved_values[META_MODES_REPORTED], "big")
         if now_ms <= reported_ms <= now_ms + SET_BACK_MS:
             return
         lines = []
@@ -65,7 +69,7 @@ class ModeMonitor:
             writes = filter(None, map(metadata.setting_event, keys_of_timetable(gate)))
             written_ms = physical_ms(max(it.time for it in writes))
             if written_ms > now_ms + SET_BACK_MS:  # A wrong clock has stamped the write.
-                written_ms = reported_ms or now_ms
+                written_ms = reported_ms
             after_ms = max(reported_ms, written_ms, now_ms - MISSED_MS_MAX)
             changes = metadata.modes.timetable(gate).changes(after_ms, now_ms)
             lines += [_line(gate, it) for it in changes]

@@ -15,9 +15,7 @@ from parkingd.core.events.kinds import (
     Setting,
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE, dot_of
-from parkingd.core.lot.modes import (
-    ADMISSION,
-)
+from parkingd.core.lot.modes import ADMISSION
 from parkingd.core.lot.registers import CLOSED, OPEN, Thresholds
 from parkingd.core.lot.timetables import PERSON
 from parkingd.core.plates.normalization import (

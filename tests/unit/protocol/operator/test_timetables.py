@@ -54,7 +54,14 @@ def yard(*names):
     """Open from 7 to 19, and otherwise for one known plate. It is noon on Monday."""
     relay, boxes = lane(*names)
     leap(boxes[0], MONDAY + "12:00")
-    do(boxes[0], "list_add", plate="HOLDER1")
+    do(
+        boxes[0],
+        "list_add",
+        plate="HOLDER1",
+        valid_from="2027-01-01T00:00:00Z",
+        hours="21-23",
+        zone=BERLIN,
+    )
     do(boxes[0], "set_admit", admit="known")
     set_hours(boxes[0], "open", "7-19")
     return relay, boxes
@@ -212,13 +219,14 @@ def test_without_the_time_hours_that_deny_visitors_admit_only_holders(hours_of, 
     assert reasons(box, "HOLDER1", "OTHER99") == ["ok", "unknown_plate"]
 
 
-@pytest.mark.parametrize(("mode", "suspended"), [("open", "auto"), ("closed", "closed")])
-def test_without_the_time_only_a_mode_without_an_end_opens(mode, suspended):
+@pytest.mark.parametrize(("mode", "visitor"), [("open", "ok"), ("closed", "unknown_plate")])
+def test_without_the_time_only_a_mode_without_an_end_applies(mode, visitor):
     _, (box,) = yard("a")
+    do(box, "set_admit", admit="all")
     do(box, "set_mode", gate=1, mode=mode, for_s=3_600)
     cut_power([box], MONDAY + "22:00", -11 * HOUR_MS)
     box.stage.pass_ms(5_000)
-    assert rows(box)[1].mode == suspended
+    assert (rows(box)[1].mode, reasons(box, "HOLDER1", "GUEST55")) == ("auto", ["ok", visitor])
     assert "clock" in do(box, "set_mode", gate=1, mode="open", for_s=60).reason
     do(box, "set_mode", gate=1, mode="open")
     assert reasons(box, "OTHER99") == ["ok"]
@@ -240,6 +248,24 @@ def test_the_system_says_whether_the_clock_is_set(tmp_path, files, hardware_behi
         (hardware := tmp_path / "sys/class/rtc/rtc0").mkdir(parents=True)
         (hardware / "since_epoch").write_text(f"{clocks.wall_ms() // 1_000 - hardware_behind_s}\n")
     assert clocks.is_clock_set(tmp_path) is is_set
+
+
+def test_clocks_that_agree_on_an_old_year_bring_back_no_ended_closure():
+    _, boxes = lane("a", "b")
+    leap(boxes[0], MONDAY + "12:00")
+    do(boxes[0], "set_mode", gate=1, mode="closed", for_s=60)
+    leap(boxes[0], MONDAY + "12:05")
+    boxes[0].track("ONE111")
+    cut_power(boxes, MONDAY + "22:00", *[SLOW_CLOCKS["years behind"][0]] * 2)
+    boxes[0].stage.pass_ms(10_000)
+    assert reasons(boxes[0], "GUEST55") == ["ok"]
+
+
+def test_a_new_node_does_not_announce_the_changes_before_its_start():
+    _, (a,) = yard("a")
+    leap(a, "2027-01-06T12:00")
+    switch_on([new := a.stage.box("new", 7)], 8_000)
+    assert (len(a.lines("mode_changed")), new.lines("mode_changed")) == (4, [])
 
 
 def test_a_new_time_zone_says_that_the_hours_keep_theirs():
