@@ -269,7 +269,8 @@ def test_a_new_node_does_not_announce_the_changes_before_its_start():
 
 
 def test_a_new_time_zone_says_that_the_hours_keep_theirs():
-    _, (box,) = yard("a")
+    (box,) = Stage().found("a")
+    set_hours(box, "open", "7-19")
     assert do(box, "set_time_zone", time_zone="Europe/Paris")["warnings"] == []
     assert "keep another" in do(box, "set_time_zone", time_zone="Europe/London")["warnings"][0]
 
