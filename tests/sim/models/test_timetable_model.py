@@ -10,6 +10,7 @@ from parkingd.protocol.lanes.pulses import HOLD_MS
 from tests.sim.models.test_gate_model import REASONS, SITES, STEPS, Entrance
 from tests.sim.models.timetable_reference import STEP_MS, Hours, Rules, wall_ms
 from tests.support.nights import switch_on
+from tests.unit.protocol.lanes.site import IN, message
 
 EVES = (
     ("2027-03-27T20:01", "Europe/Berlin"),
@@ -30,6 +31,9 @@ class TimedEntrance(Entrance):
         self.leap_to(wall_ms(eve, self.zone))
         for box in self.site.boxes:
             box.on_order = self.switch
+            # A node that has seen no car yet takes one that backs out for a rear plate.
+            earlier = message("hikvision", "EARLIER1", 1, self.now_ms, way="forward")
+            list(self.site.cameras[box.name].readers[IN].read_parsed([earlier], self.now_ms / 1000))
 
     @property
     def now_ms(self):
@@ -62,7 +66,7 @@ class TimedEntrance(Entrance):
         if (plate := self.in_view) and self.reason(plate) == self.denied_as:
             super().stand()
         elif plate:
-            assert self.site.read("gate-1", plate, 1, way="forward").reason == self.reason(plate)
+            assert self.site.read(IN, plate, 1, way="forward").reason == self.reason(plate)
             self.note(plate, self.reason(plate))
 
     def hold(self):
