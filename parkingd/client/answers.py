@@ -886,6 +886,31 @@ class Report(ListAnswer[Period]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class GroupTraffic:
+    """How the cars of one group have used the car park in a period."""
+
+    group: str | None
+    entries: int
+    hours: float
+    peak: int
+    inside: int
+    inside_hours: float
+    no_exit: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GroupReport(ListAnswer[GroupTraffic]):
+    """The entries, hours parked and peak of each group."""
+
+    since: datetime
+    until: datetime
+    known_since: datetime | None
+    groups_since: datetime | None
+    is_copying: bool
+    items: tuple[GroupTraffic, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Finding:
     """One result of a check."""
 

@@ -35,6 +35,7 @@ from parkingd.client.answers import (
     Exit,
     Fence,
     GateList,
+    GroupReport,
     ImportResult,
     Invitation,
     Isolation,
@@ -280,6 +281,19 @@ class Requests:
             lambda ask: traffic_report.report(ask, *period, each_gate=each_gate), total_s
         )
         return answer_of(Report, found)
+
+    @_request
+    def group_report(
+        self,
+        *,
+        since: datetime | timedelta | None = None,
+        until: datetime | timedelta | None = None,
+    ) -> GroupReport:
+        """The entries, hours parked and peak of each group, by default in this month. A `timedelta`
+        is a time that long ago."""
+        return self._ask(
+            GroupReport, "group_report", since_ms=_bound_ms(since), until_ms=_bound_ms(until)
+        )
 
     @_request
     def correct(self, old: str, new: str, *, request: str | None = None) -> Change:

@@ -11,6 +11,7 @@ from typing import assert_never
 
 from parkingd import __version__
 from parkingd.control.backup_parts import BackupParts
+from parkingd.control.group_report import serve_group_report
 from parkingd.control.isolation import IsolationSwitch
 from parkingd.control.office_verbs import OfficeVerbs
 from parkingd.control.server import ControlServer
@@ -27,6 +28,7 @@ from parkingd.protocol.api.commands import (
     Isolate,
     Join,
     ReadCounts,
+    ReadGroupReport,
     ReadJournal,
     ReadMachine,
     ReadOffice,
@@ -103,6 +105,8 @@ class DaemonVerbs:
                 self._past.counts(handle, verb, self._control)
             case ReadPast():
                 self._past.lines(handle, verb, self._control)
+            case ReadGroupReport():
+                serve_group_report(handle, verb, self._office.queries, self._past, self._control)
             case ReadOffice():
                 self._office.overview(handle)
             case SearchPlates():

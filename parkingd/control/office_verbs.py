@@ -51,7 +51,7 @@ class OfficeVerbs:
         self._sink = sink
         self._store = store
         self._oldest_ms = oldest_ms
-        self._queries = queries
+        self.queries = queries
         self._site = site
         self._pictures = pictures or Pictures()
         self._is_overdue = False
@@ -71,8 +71,8 @@ class OfficeVerbs:
         has_pictures = self._pictures.is_on()
         if isinstance(answer, values.Latest):
             past = office.office_past(answer, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
-            past = office.with_record(past, self._queries, self._pictures.id_for, now)
-        body = office.office_body(self._site(), self._queries.view(now), past)
+            past = office.with_record(past, self.queries, self._pictures.id_for, now)
+        body = office.office_body(self._site(), self.queries.view(now), past)
         return body | {"has_pictures": has_pictures}
 
     def search(self, handle: int, asked: SearchPlates) -> None:
@@ -83,7 +83,7 @@ class OfficeVerbs:
         def on_answer(answer: values.PastAnswer | StorageError) -> None:
             body_of = partial(self._search_body, query, answer)
             run_in_steps(
-                self._queries.search_texts(asked.text),
+                self.queries.search_texts(asked.text),
                 lambda named: self._reply(handle, "SearchResult", partial(body_of, named or {})),
             )
 
@@ -101,9 +101,9 @@ class OfficeVerbs:
         lines = answer.lines if isinstance(answer, values.PastSlice) else ()
         last = {it.plate: past_item(it) for it in lines}
         seen_ms = {it.plate: it.at_ms for it in lines if it.plate}
-        plates = self._queries.search(query.text, seen_ms, named)
+        plates = self.queries.search(query.text, seen_ms, named)
         items = [
-            office.search_item(self._queries, plate, match, last.get(plate), read_now())
+            office.search_item(self.queries, plate, match, last.get(plate), read_now())
             for plate, match in plates[: query.limit]
         ]
         has_journal = not isinstance(answer, StorageError)
@@ -113,7 +113,7 @@ class OfficeVerbs:
         self, query: values.PastQuery, then: Callable[[values.PastAnswer | StorageError], None]
     ) -> None:
         """Call ``then`` once: with the answer, or with an error if the disk stalls."""
-        if self._is_overdue and self._queries.is_disk_stalling:
+        if self._is_overdue and self.queries.is_disk_stalling:
             then(_STALLED)
             return
 
@@ -121,7 +121,7 @@ class OfficeVerbs:
 
         def check() -> None:
             nonlocal timer
-            if self._queries.is_disk_stalling:
+            if self.queries.is_disk_stalling:
                 finish(_STALLED)
             else:
                 timer = self._loop.call_later(PATIENCE_MS / 1_000, check)

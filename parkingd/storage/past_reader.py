@@ -17,7 +17,7 @@ from parkingd.protocol.api.arguments import past_cursor
 from parkingd.protocol.api.commands import LINES_MAX, ReadCounts
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.values.lines import LineFilter, Occurrence
-from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadPast
+from parkingd.protocol.values.past import PastAnswer, PastQuery, PastSlice, ReadPast
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.counts_table import Counts
 from parkingd.storage.history.journal import ReplySink, line_document
@@ -40,8 +40,8 @@ class PastReader:
         """``oldest_ms`` returns the time before which journal lines are not shown. A node deletes
         expired lines only once its clock is confirmed, so without this limit nodes would show
         different lines. ``is_copying`` says whether lines of other nodes are still awaited."""
-        self._is_copying = is_copying
-        self._oldest_ms = oldest_ms
+        self.is_copying = is_copying
+        self.oldest_ms = oldest_ms
         self._loop = loop
         self._store = store
 
@@ -52,11 +52,22 @@ class PastReader:
 
     def lines(self, handle: int, asked: ReadPast, sink: ReplySink) -> None:
         """Serve the verb ``past``."""
-        oldest_ms = self._oldest_ms()
+        oldest_ms = self.oldest_ms()
         since_ms = max(asked.filter.since_ms or 0, oldest_ms)
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
-        body_of = partial(_page, asked.filter, oldest_ms, is_copying=self._is_copying())
-        self._store.store.query_past(query, self._replier(handle, sink, "PastList", body_of))
+        body_of = partial(_page, asked.filter, oldest_ms, is_copying=self.is_copying())
+        self.answer(handle, query, sink, "PastList", body_of)
+
+    def answer(
+        self,
+        handle: int,
+        query: PastQuery,
+        sink: ReplySink,
+        kind: str,
+        body_of: Callable[[PastAnswer], Document],
+    ) -> None:
+        """Reply with a document of this kind, made from the store's answer."""
+        self._store.store.query_past(query, self._replier(handle, sink, kind, body_of))
 
     def count_lines(self, plate: str, timeout_s: float, then: Callable[[int | None], None]) -> None:
         """Count the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None

@@ -50,6 +50,7 @@ from parkingd.protocol.values.past import (
     FindPlates,
     PastAnswer,
     PastQuery,
+    ReadGroupUsage,
     ReadLatest,
     ReadPast,
     TakePage,
@@ -229,7 +230,7 @@ class SqliteStore:
         `read_journal`."""
         is_take = isinstance(query, TakePage)
         what = "store copies" if is_take else "read the past"
-        is_background = not isinstance(query, ReadPast | FindPlates | ReadLatest)
+        is_background = not isinstance(query, ReadPast | FindPlates | ReadLatest | ReadGroupUsage)
         self._queue.put(_Work(what, lambda it: it.answer(query), on_done, is_background, is_take))
 
     def close(self, timeout_s: float) -> bool:

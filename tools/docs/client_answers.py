@@ -36,6 +36,7 @@ _ANSWERS: Final = (
     document_shapes.Join,
     document_shapes.Version,
     document_shapes.Report,
+    document_shapes.GroupReport,
     document_shapes.Checkup,
     document_shapes.CameraTrial,
     document_shapes.Office,

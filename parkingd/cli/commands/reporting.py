@@ -1,15 +1,17 @@
-"""`report`: the traffic of each hour, day or month, as a table, JSON or CSV."""
+"""`report`: the traffic of each hour, day, month or group, as a table, JSON or CSV."""
 
 from __future__ import annotations
 
 from datetime import datetime
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
-from parkingd.cli.text.times import parse_time
+from parkingd.cli.text.report_table import GROUP_COLUMNS
+from parkingd.cli.text.times import local_time, parse_time
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.traffic_report import report
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.documents.spreadsheet import csv_line
 from parkingd.system.clock import wall_ms
 
 
@@ -26,6 +28,8 @@ def run_report(session: Session) -> int:
             "--until is not later than --since", "give an earlier --since or a later --until"
         )
     try:
+        if args.by == "group":
+            return _report_groups(session, since_ms, until_ms)
         found = report(session.call, args.by, since_ms, until_ms, each_gate=args.each_gate)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
@@ -40,6 +44,29 @@ def run_report(session: Session) -> int:
     rows = found["items"]
     session.write([",".join(rows[0] if rows else ["begins", "entries", "exits", "denied"])])
     session.write(",".join(map(_cell, row.values())) for row in rows)
+    return EXIT_DONE
+
+
+def _report_groups(session: Session, since_ms: int | None, until_ms: int | None) -> int:
+    if session.args.each_gate:
+        raise UsageError("--each-gate does not apply to --by group", "omit one of them")
+    period = {"since_ms": since_ms, "until_ms": until_ms}
+    found = session.call("group_report", {key: it for key, it in period.items() if it is not None})
+    if isinstance(found, Trouble):
+        return session.fail(found)
+    if known := found["known_since"]:
+        text = f"the numbers begin with the journal, at {local_time(known)}"
+        session.note("known_since", text, "`journal_days` sets how long a node keeps it")
+    if upgraded := found["groups_since"]:
+        text = f"cars that came before {local_time(upgraded)} may lack their group"
+        session.note("groups_since", text, "only nodes of version 0.6.0 or later record it")
+    if found["is_copying"]:
+        text = "cars may be missing, because this node is still copying the journal"
+        session.note("copying", text, "`wait --for past` waits for the copy")
+    if session.args.format != "csv":
+        return session.emit(found)
+    session.write([csv_line(GROUP_COLUMNS)])
+    session.write(csv_line(_cell(row[it]) for it in GROUP_COLUMNS) for row in found["items"])
     return EXIT_DONE
 
 

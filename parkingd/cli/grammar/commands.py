@@ -145,11 +145,12 @@ _EVERYDAY: Final = {
     ),
     "report": CommandHelp(
         "",
-        "Show traffic and occupancy by hour, day or month.",
+        "Show traffic and occupancy by hour, day, month or group.",
         (
             "report",
             "report --by day --since 30d --format csv > month.csv",
             "report --since yesterday --until today --each-gate",
+            "report --by group --since 2026-08-01 --until 2026-09-01",
         ),
         add_report_flags,
     ),

@@ -127,17 +127,18 @@ def add_report_flags(parser: argparse.ArgumentParser) -> None:
     """The arguments of `report`."""
     parser.add_argument(
         "--by",
-        metavar="PERIOD",
-        choices=("hour", "day", "month"),
+        metavar="UNIT",
+        choices=("hour", "day", "month", "group"),
         default="hour",
-        help="one line for each hour, day or month, in local time; default: hour",
+        help="one line for each hour, day or month, in local time, or for each group of tickets;"
+        " default: hour",
     )
     parser.add_argument(
         "--since",
         metavar="TIME",
         help="start at this time: 2h (ago), 3d, today, yesterday, 2026-08-01 or 2026-08-01T12:30;"
-        " default: today, 30d with --by day, or a year with --by month. Counts are kept for more"
-        " than a year",
+        " default: today, 30d with --by day, a year with --by month, or the first of the month with"
+        " --by group. Counts are kept for more than a year, and groups as long as the journal",
     )
     parser.add_argument(
         "--until", metavar="TIME", help="end at this time, in the same formats; default: now"

@@ -18,7 +18,7 @@ from typing import Any, Final
 
 from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
-from parkingd.cli.text.report_table import report_rows
+from parkingd.cli.text.report_table import GROUP_COLUMNS, group_rows, report_rows
 from parkingd.cli.text.times import local_time
 from parkingd.formats.documents.document_values import ENVELOPE, Document
 from parkingd.formats.documents.printable import printable
@@ -49,6 +49,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "EventList": "time type plate gate dot detail",
     "Report": "begins entries exits denied peak mean_stay_s",
     "GateReport": "begins gate entries exits denied mean_stay_s",
+    "GroupReport": " ".join(GROUP_COLUMNS),
     "Wait": "condition met value",
     "Checkup": "state check code text remedy",
 }
@@ -87,6 +88,7 @@ _LINE_KINDS: Final[Mapping[str, str]] = {
     "SearchResult": "FoundPlate",
     "Report": "Period",
     "GateReport": "Period",
+    "GroupReport": "GroupTraffic",
 }
 """The kind of a line of ``-o jsonl``. By default the lines of a ``GateList`` have the kind
 ``Gate``."""
@@ -97,6 +99,7 @@ _EMPTY: Final[Mapping[str, str]] = {
     "RecipientList": "(none: `parkingd-ctl notify add NAME URL` adds one)",
     "TokenList": "(none: `parkingd-ctl token add NAME ROLE` adds one)",
     "UserList": "(none: `parkingd-ctl user add NAME ROLE` adds one)",
+    "GroupReport": "(none: the journal has no car in this period)",
     "ConflictList": "(none: no plate is inside more than once)",
     "PlateList": "(none: `parkingd-ctl list add PLATE` puts a plate on the list)",
     "UnmatchedList": "(none: every exit of the last 24 hours matched a car, or was settled)",
@@ -215,7 +218,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
 
         yield from replica_lines(document)
         return
-    if kind in ("Report", "GateReport") and document["items"]:
+    if kind in ("Report", "GateReport", "GroupReport") and document["items"]:
         yield from _report_table(document)
         return
     columns = _columns(document, _TABLE_COLUMNS)
@@ -250,10 +253,16 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
 
 def _report_table(report: Document) -> Iterator[str]:
     """The lines of a report, with its numbers aligned to the right."""
-    rows = report_rows(report)
-    first, *widths = (max(map(len, cells)) for cells in zip(*rows, strict=True))
-    for period, *numbers in rows:
-        yield "  ".join((period.ljust(first), *map(str.rjust, numbers, widths)))
+    if report["kind"] == "GroupReport":
+        since = report["known_since"] or report["since"]
+        yield f"from {local_time(since)} to {local_time(report['until'])}"
+        rows = group_rows(report)
+    else:
+        rows = report_rows(report)
+    first, *widths = (max(map(width_of, cells)) for cells in zip(*rows, strict=True))
+    for label, *numbers in rows:
+        padding = " " * (first - width_of(label))
+        yield "  ".join((label + padding, *map(str.rjust, numbers, widths)))
 
 
 def _cell(field: str, value: object) -> str:

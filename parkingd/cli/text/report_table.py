@@ -7,8 +7,21 @@ from datetime import datetime
 from typing import Final
 
 from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.printable import printable
 
 _FORMS: Final = {"hour": "%a %Y-%m-%d %H:%M", "day": "%a %Y-%m-%d", "month": "%Y-%m"}
+
+GROUP_COLUMNS: Final = ("group", "entries", "hours", "peak", "inside", "inside_hours", "no_exit")
+
+
+def group_rows(report: Document) -> list[list[str]]:
+    """The header, and a row for each group."""
+    rows = [[it.replace("_", " ").upper() for it in GROUP_COLUMNS]]
+    for item in report["items"]:
+        group, *numbers = (item[it] for it in GROUP_COLUMNS)
+        cells = (f"{it:.2f}" if isinstance(it, float) else str(it) for it in numbers)
+        rows.append([printable(group or "(no group)"), *cells])
+    return rows
 
 
 def report_rows(report: Document) -> list[list[str]]:

@@ -85,6 +85,14 @@ def rights_of(plates: PlateList, key: str, now_ms: int) -> Rights:
     return min(lapsed, key=_distance, default=_UNLISTED)
 
 
+def ticket_group(plates: PlateList, key: str, at_ms: int) -> str:
+    """The group of the ticket that this car has, at any hour; empty if there is none."""
+    if not plates.entries:
+        return ""
+    rights = rights_of(plates, key, at_ms)
+    return rights.entry[GROUP] if rights.entry and rights.has_ticket else ""
+
+
 def rights_span(plates: PlateList, key: str, now_ms: int) -> tuple[int, int]:
     """The start and the end of a period around ``now_ms`` in which this key's rights cannot
     change."""

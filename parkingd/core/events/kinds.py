@@ -36,8 +36,8 @@ REASON_MOVED: Final = "moved"
 to another plate. It names no plate, so that either can be erased alone."""
 
 LaterFields: TypeAlias = tuple[object, ...]
-"""Fields that a later version has appended to an entry. This version stores them with the stay and
-forwards them unchanged."""
+"""The last fields of an entry: its author, its group, and any that a later version has appended.
+Every version stores them with the stay and forwards them unchanged."""
 
 WITHDRAWN_ENTRY: Final = 1
 WITHDRAWN_EXIT: Final = 2
@@ -45,6 +45,16 @@ WITHDRAWN_EXIT: Final = 2
 MATCHED_NONE: Final = 0
 MATCHED_EXACT: Final = 1
 MATCHED_CONFLICT: Final = 2
+
+
+def group_in(later: LaterFields) -> str:
+    """The group of the ticket with which a car came in; empty if it had none."""
+    return later[1] if len(later) > 1 and type(later[1]) is str else ""
+
+
+def with_group(later: LaterFields, group: str) -> LaterFields:
+    """The fields with this group."""
+    return later if group == group_in(later) else (later[0] if later else "", group, *later[2:])
 
 
 class Join(NamedTuple):
@@ -113,6 +123,8 @@ class Exit(NamedTuple):
     flags: int = 0
     by: str = ""
     """The person or token that asked for the exit; empty if it is not known."""
+    group: str = ""
+    """The group of the ended stay, or else of the car's ticket. Only the journal reads it."""
 
 
 class Removal(NamedTuple):

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from parkingd.core.events.kinds import MATCHED_NONE
+from parkingd.core.events.kinds import MATCHED_NONE, group_in
 from parkingd.core.events.terms import Terms
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId, dot_cause
@@ -131,6 +131,11 @@ def time_of(record: Stay | Mark) -> HybridTime:
 def stay_cause(stay: Stay) -> bytes:
     """The id of the request that created this stay, or else the stay's own dot."""
     return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
+
+
+def stay_group(stay: Stay) -> str:
+    """The group of the ticket with which this car came in; empty if it had none."""
+    return group_in((stay[EXTRA] or ())[EXTRA_FIELDS:])
 
 
 def removal_mark(dot: Dot, plate: str, causes: tuple[bytes, ...], removed_ms: int) -> Mark:

@@ -16,7 +16,8 @@ from typing import Final
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.metadata import LotMetadata
-from parkingd.core.lot.registers import clamped
+from parkingd.core.lot.registers import clamped, decommission_key
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
 LEVEL: Final = 6
@@ -32,6 +33,8 @@ LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
 """The first level whose checksums hash the canonical encoding: see `core.state.checksums`."""
 LEVEL_OF_TIMETABLES: Final = 6
 """The first level that knows timetables, modes with an end, and the limits of groups."""
+LEVEL_OF_GROUPS_IN_ENTRIES: Final = 6
+"""The first level that records the group of a car with its entry and its exit."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 4_096
@@ -74,3 +77,23 @@ def lot_level(metadata: LotMetadata) -> int:
     """
     members = metadata.names.keys() - metadata.released
     return min([LEVEL, *(level_of(metadata, replica) for replica in members)])
+
+
+def level_reached_ms(metadata: LotMetadata, level: int, now_ms: int) -> int:
+    """When the last node that joined below this level was upgraded or forgotten; 0 if there was no
+    such node, and ``now_ms`` if one is left. A further upgrade can make the result later."""
+    reached_ms = {
+        join.name: now_ms for join in metadata.names.values() if (join.level or FIRST_LEVEL) < level
+    }
+    for replica, join in metadata.names.items():
+        if level_of(metadata, replica) >= level:
+            event = metadata.setting_event(level_key(replica))
+        elif metadata.is_forgotten(replica):
+            event = metadata.setting_event(decommission_key(replica))
+        else:
+            event = None
+        if event is not None and join.name in reached_ms:
+            reached_ms[join.name] = min(reached_ms[join.name], physical_ms(event.time))
+    if lot_level(metadata) < level:
+        return now_ms
+    return max((it for it in reached_ms.values() if it < now_ms), default=0)

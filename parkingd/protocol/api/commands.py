@@ -597,6 +597,13 @@ class ReadJournal(NamedTuple):
     filter: LineFilter
 
 
+class ReadGroupReport(NamedTuple):
+    """How each group has used the car park in a period of wall milliseconds."""
+
+    since_ms: int | None
+    until_ms: int | None
+
+
 class ReadCounts(NamedTuple):
     """How many cars came and went in each quarter of an hour."""
 
@@ -669,6 +676,7 @@ Direct: TypeAlias = (
     | Isolate
     | Join
     | ReadCounts
+    | ReadGroupReport
     | ReadJournal
     | ReadMachine
     | ReadOffice
@@ -1061,6 +1069,11 @@ VERBS: Final = {verb.name: verb for verb in (
                    " and cars that they let in", default=False),
           Argument("only_copies", types.FLAG, default=False)),
          needs_quorum=False, prepare=_prepare_past),
+    Verb("group_report", ReadGroupReport, "The entries, hours parked and peak of each group",
+         "GroupReport", _READERS,
+         (Argument("since_ms", types.TIME, "The start; default: the first day of the month"),
+          Argument("until_ms", types.TIME, "The end; default: now")),
+         needs_quorum=False),
     Verb("counts", ReadCounts, "Entries and exits in each quarter of an hour", "Counts", (),
          (required("since_ms", types.TIME),), needs_quorum=False),
     Verb("log", ReadLog, "The events that are still in the replication log", "EventList", ()),

@@ -237,6 +237,40 @@ class Report:
 
 
 @dataclass(frozen=True, slots=True)
+class GroupTraffic:
+    """How the cars of one group have used the car park in a period."""
+
+    group: str | None
+    """The group of the ticket at the time of entry; None for all other cars."""
+    entries: int
+    hours: float
+    """The hours parked within the period."""
+    peak: int
+    """The most cars inside at once."""
+    inside: int
+    """The cars of the period that are still inside now."""
+    inside_hours: float
+    """Their part of ``hours``. It is dropped if their exits turn out to be missed."""
+    no_exit: int
+    """The entries whose exit was missed. They add no hours."""
+
+
+@dataclass(frozen=True, slots=True)
+class GroupReport:
+    """The entries, hours parked and peak of each group."""
+
+    since: WallMs
+    until: WallMs
+    known_since: WallMs | None
+    """Where the journal and the numbers begin, if that is after ``since``."""
+    groups_since: WallMs | None
+    """Cars that came before this time may lack their group, because a node ran version 0.5.0."""
+    is_copying: bool
+    """Whether cars may be missing, because the node is still copying the journal."""
+    items: tuple[GroupTraffic, ...]
+
+
+@dataclass(frozen=True, slots=True)
 class TrialReading:
     """What a camera's message says of one car, or that it reports none."""
 

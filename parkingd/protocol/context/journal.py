@@ -52,6 +52,7 @@ from parkingd.core.events.kinds import (
     Seal,
     Setting,
     Unknown,
+    group_in,
 )
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, Stay, effect_dot
 from parkingd.core.lot.groups import shown_setting
@@ -82,6 +83,7 @@ from parkingd.protocol.values.lines import (
     AHEAD,
     COUNT,
     DENIAL_SUMMARY,
+    GROUP,
     LOCAL,
     MOVED_TO,
     READ_AS,
@@ -407,8 +409,8 @@ class Journal:
             detail = tuple(
                 [(key, value) for key, value in detail if _unless_erased(value) == value]
             )
-        if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
-            detail += _text(body.raw, plate)
+        if isinstance(body, _EVENTS_WITH_TEXT):
+            detail += _car_detail(body, plate)
         if at_ms > latest_ms:
             at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
         name = state.metadata.name_of(origin)
@@ -669,6 +671,13 @@ def _text(text: str | None, plate: str | None) -> Detail:
     if text and plate and (reading := misread_key(text, plate)):
         return ((READ_AS, reading),)
     return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
+
+
+def _car_detail(body: Enter | Exit | Correction, plate: str | None) -> Detail:
+    """The details for the plate as it was given, and for the car's group."""
+    detail = () if body.raw is None else _text(body.raw, plate)
+    group = body.group if isinstance(body, Exit) else group_in(body.later)
+    return (*detail, (GROUP, group)) if group else detail
 
 
 def _reason_of(body: Body) -> str | None:

@@ -278,7 +278,7 @@ class Replica:
         if not isinstance(body, self._authored):
             return body
         if isinstance(body, Enter):
-            return body._replace(later=body.later or (self._author,))
+            return body if body.by else body._replace(later=(self._author, *body.later[1:]))
         if isinstance(body, Correction):
             note = Setting(ACTION, "", None, by=self._author)
             self._mint(note, physical_ms(self.state.clock.last))

@@ -49,6 +49,8 @@ LIKE_SHOWN_AS: Final = {"denied": "used_by", "unlisted": "moved_to"}
 PERMIT: Final = "permit"
 """The detail key for the name of that permit. It may identify either car, so it is erased with
 `USED_BY`."""
+GROUP: Final = "group"
+"""The detail key for the group of a car, as its entry has recorded it."""
 CAUSE: Final = "cause"
 """The detail key for why a plate counts as unknown, such as ``expired``."""
 AFTER: Final = "after_ms"

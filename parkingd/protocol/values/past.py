@@ -212,7 +212,50 @@ class Latest(NamedTuple):
     counts: list[GateTraffic]
 
 
+class CarInside(NamedTuple):
+    """A car that counts as inside."""
+
+    since_ms: int
+    group: str
+
+
+class ReadGroupUsage(NamedTuple):
+    """Asks how each group has used the car park in a period."""
+
+    since_ms: int
+    until_ms: int
+    inside: dict[str, CarInside]
+    """By plate. The journal may be newer."""
+
+
+class GroupUsage(NamedTuple):
+    """The numbers of one group: see `document_shapes.GroupTraffic`."""
+
+    group: str
+    entries: int
+    parked_ms: int
+    peak: int
+    inside: int
+    inside_ms: int
+    no_exit: int
+
+
+class GroupUsages(NamedTuple):
+    """The answer to `ReadGroupUsage`."""
+
+    since_ms: int
+    """The start of the period, or of the journal if that is later."""
+    groups: list[GroupUsage]
+
+
 PastQuery: TypeAlias = (
-    ListChanges | Compare | ReadPage | TakePage | ReadPast | FindPlates | ReadLatest
+    ListChanges
+    | Compare
+    | ReadPage
+    | TakePage
+    | ReadPast
+    | FindPlates
+    | ReadLatest
+    | ReadGroupUsage
 )
-PastAnswer: TypeAlias = Changes | Wants | Page | Taken | PastSlice | Latest
+PastAnswer: TypeAlias = Changes | Wants | Page | Taken | PastSlice | Latest | GroupUsages

@@ -38,6 +38,7 @@ from parkingd.storage.history.counts_table import (
     first_kept,
     put_counted_seq,
 )
+from parkingd.storage.history.group_lines import read_group_usage
 from parkingd.storage.history.office_lines import LatestLines, find_plates
 from parkingd.storage.history.past_search import read_past
 from parkingd.storage.history.shared_lines import (
@@ -262,6 +263,9 @@ class History:
             case values.ReadPast():
                 found = yield from read_past(self.connection, query)
                 return found._replace(begins_ms=shared_beginning_ms(self.connection))
+            case values.ReadGroupUsage():
+                yield from self._counter.catch_up()
+                return (yield from read_group_usage(self.connection, query))
             case values.FindPlates():
                 return (yield from find_plates(self.connection, query))
             case values.ReadLatest():

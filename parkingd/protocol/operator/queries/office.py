@@ -1,4 +1,4 @@
-"""What `office` and `search` show from the node's memory. The daemon adds the journal's part."""
+"""What `office`, `search` and `group_report` take from the node's memory, and not the journal."""
 
 from __future__ import annotations
 
@@ -9,11 +9,21 @@ from typing import Final, NamedTuple
 from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import Setting
-from parkingd.core.events.records import DETAILS, EXTRA_RAW, PLATE, REASON, TIME
+from parkingd.core.events.records import (
+    DETAILS,
+    EXTRA_RAW,
+    PLATE,
+    REASON,
+    TIME,
+    stay_group,
+    time_of,
+)
+from parkingd.core.lot.levels import LEVEL_OF_GROUPS_IN_ENTRIES, level_reached_ms
 from parkingd.core.lot.registers import OFF, PICTURES, gate_key
 from parkingd.core.plates.normalization import is_unreadable, misread_key, without_region
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
+from parkingd.core.time.zones import zone_rule
 from parkingd.protocol.api.node_warnings import NodeWarning, worst_first
 from parkingd.protocol.api.outcomes import DeviceList, GateList, Lot, MemberRow, PlateList
 from parkingd.protocol.context.node_context import NodeContext
@@ -33,6 +43,7 @@ from parkingd.protocol.history.past.plate_search import (
 from parkingd.protocol.operator.known_plates import KnownPlates
 from parkingd.protocol.operator.queries.gate_rows import GateRows
 from parkingd.protocol.operator.queries.reports import Reports
+from parkingd.protocol.values.past import CarInside
 
 FOUND_MAX: Final = 1_000
 """The maximum number of plates that a search takes from memory for each kind of match. Lanes wait
@@ -78,6 +89,16 @@ class PlateFacts(NamedTuple):
     """Whether the car is probably gone: it has stays, but none of them counts."""
 
 
+class ReportFacts(NamedTuple):
+    """What determines the period of a report by group."""
+
+    now_ms: int
+    """The end of the present millisecond."""
+    zone_rule: str
+    groups_since_ms: int
+    """From when on all nodes have recorded the groups of cars."""
+
+
 class OfficeQueries:
     """Answers the office's queries from the node's memory, without a quorum. Only `publish` changes
     anything."""
@@ -103,6 +124,24 @@ class OfficeQueries:
     def is_disk_stalling(self) -> bool:
         """Whether a read of the journal may take seconds, or never end."""
         return self._shared.replica.is_stalling
+
+    def report_facts(self, now: Now) -> ReportFacts:
+        """The facts for a report by group that begins now."""
+        state = self._shared.replica.state
+        now_ms = self._shared.clock.cluster_time_ms(now) + 1
+        groups_ms = level_reached_ms(state.metadata, LEVEL_OF_GROUPS_IN_ENTRIES, now_ms)
+        return ReportFacts(now_ms, zone_rule(state.metadata.time_zone), groups_ms)
+
+    def cars_inside(self) -> Generator[None, None, dict[str, CarInside]]:
+        """The cars that count as inside, in steps between which cars may come and go."""
+        state = self._shared.replica.state
+        cars = {}
+        for place, plate in enumerate(state.stays.entry_plates(), 1):
+            if stay := max(state.count.counted(plate), key=time_of, default=None):
+                cars[plate] = CarInside(stay_since_ms(stay), stay_group(stay))
+            if place % STEP_ENTRIES == 0:
+                yield
+        return cars
 
     def picture_stamp(self) -> object:
         """A value that changes whenever the stored pictures must be dropped: at each erasure, and

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
 from parkingd.core.count.notes import COUNTED_NOTE, earlier_marks, kept_marks, since_note
 from parkingd.core.events.kinds import (
@@ -16,6 +17,7 @@ from parkingd.core.events.kinds import (
     Enter,
     Event,
     Exit,
+    with_group,
 )
 from parkingd.core.events.records import (
     CAUSE,
@@ -25,6 +27,7 @@ from parkingd.core.events.records import (
     dot_of,
     is_of_removal,
     stay_cause,
+    stay_group,
     time_of,
 )
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
@@ -90,11 +93,17 @@ def mint_entry(
             [it for it in causes_for_missed_exit(replica.state, known) if it != request]
         )
     raw = text if text != plate else None
-    body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
+    later = with_group((), _group_at(replica, plate, at, physical_ms))
+    body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags, later)
     event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
     if requests:
         replica.mint(removals.merge(plate, request, requests), physical_ms)
     return event
+
+
+def _group_at(replica: Replica, plate: str, at: HybridTime | None, physical_ms: int) -> str:
+    at_ms = physical_ms if at is None else hybrid.physical_ms(at)
+    return ticket_group(replica.state.plate_list, plate, at_ms)
 
 
 class NewCars:
@@ -107,6 +116,7 @@ class NewCars:
         self._physical_ms = physical_ms
         self._now = hybrid.from_ms(physical_ms)
         self._gates = replica.state.metadata.gates
+        self._has_list = bool(replica.state.plate_list.entries)
         self._entries: dict[str, NewCar] = {}
         self._requests: set[bytes] = set()
         self._times: list[HybridTime | None] = []
@@ -114,8 +124,8 @@ class NewCars:
     def key_of(
         self, text: str, gate: int, request: bytes, at: HybridTime | None = None
     ) -> str | None:
-        """The key of this plate if its car is outside, its request is new, and the gate exists.
-        ``at`` is when the car came, and None means now."""
+        """The key of this plate if its car is outside and in no group, its request is new, and the
+        gate exists. ``at`` is when the car came, and None means now."""
         time = self._now if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (
@@ -125,6 +135,7 @@ class NewCars:
             or request in self._requests
             or plate in UNREAD_WORDS
             or not self._replica.state.stays.is_outside(plate, request, time)
+            or (self._has_list and _group_at(self._replica, plate, at, self._physical_ms))
         ):
             return None
         return plate
@@ -205,9 +216,12 @@ def mint_exit(
         causes.update(dict.fromkeys(map(stay_cause, twins)))
     matched = min(len(inside), MATCHED_CONFLICT)
     if inside:
-        since_ms = stay_since_ms(max(inside, key=time_of))
+        ended = max(inside, key=time_of)
+        since_ms, group = stay_since_ms(ended), stay_group(ended)
     elif since_ms is not None:
-        matched = MATCHED_EXACT
+        matched, group = MATCHED_EXACT, ticket_group(replica.state.plate_list, plate, since_ms)
+    else:
+        group = _group_at(replica, plate, at, physical_ms)
     absent_ms = absences(replica.saved_values).values()
     if absent_ms and is_long_after(since_ms, min(absent_ms)):  # The new mark may be dropped first.
         kept = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
@@ -221,6 +235,7 @@ def mint_exit(
         matched,
         since_ms,
         text if text != plate else None,
+        group=group,
     )
     return (replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)), body
 

@@ -13,6 +13,7 @@ from __future__ import annotations
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
+from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import (
     VERB_EXIT,
     VERB_REREAD,
@@ -28,6 +29,7 @@ from parkingd.core.events.kinds import (
     Correction,
     Enter,
     Event,
+    with_group,
 )
 from parkingd.core.events.records import (
     CAUSES,
@@ -195,6 +197,7 @@ def mint_correction(
     stays = shared.replica.state.stays
     physical = shared.event_time_ms(now)
     _, _, time, old, gate, _, extra = stay
+    group = ticket_group(shared.replica.state.plate_list, plate, stay_since_ms(stay))
     body = Correction(
         old,
         open_dots(stays.stays_of(old)),
@@ -204,7 +207,7 @@ def mint_correction(
         request,
         stay_since_ms(stay),
         text if text != plate else None,
-        later=() if extra is None else extra[EXTRA_FIELDS:],
+        later=with_group(() if extra is None else extra[EXTRA_FIELDS:], group),
     )
     # The new stay must outrank what another node has corrected to a third plate.
     if any(it[PLATE] != old for it in stays.stays_of_cause(body.cause)):
@@ -261,4 +264,6 @@ def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTi
     if ended is not None:
         cause = derived_id(ended.request, "restored")
         flags = FLAG_IMPORTED | FLAG_REREAD
-        shared.replica.mint_at(Enter(plate, ended.gate, cause, (), None, ended.since_ms, flags), at)
+        later = with_group((), ticket_group(shared.replica.state.plate_list, plate, ended.since_ms))
+        body = Enter(plate, ended.gate, cause, (), None, ended.since_ms, flags, later)
+        shared.replica.mint_at(body, at)

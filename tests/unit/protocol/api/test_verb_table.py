@@ -39,7 +39,7 @@ def test_only_verbs_about_nodes_files_devices_and_access_run_without_a_quorum() 
     assert {name for name, verb in VERBS.items() if not verb.needs_quorum} == {
         *("status", "version", "members", "cameras", "discover", "digest", "gates", "wait"),
         *("invite", "join", "isolate", "forget_member", "leave"),
-        *("office", "search", "pulse_gate", "dismiss", "machine", "replicas"),
+        *("office", "search", "pulse_gate", "dismiss", "machine", "replicas", "group_report"),
         *("past", "backup", "counts", "journal", "try_camera", "devices", "device_check"),
         *("recipients", "notify_add", "notify_test", "notify_remove"),
         *("tokens", "token_add", "token_adopt", "token_remove", "access_confirm"),

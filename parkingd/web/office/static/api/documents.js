@@ -8,7 +8,7 @@
 /**
  * @typedef {[string, number]} Dot
  * @typedef {{code: string, text: string, values?: Record<string, string | number>}} Remark
- * @typedef {{known_since?: string, is_copying?: boolean}} Coverage
+ * @typedef {{known_since?: string | null, is_copying?: boolean}} Coverage
  * @typedef {{reason: string, remark?: Remark}} Reason
  * @typedef {{warnings?: string[], remarks?: Remark[], created?: Dot[]}} Change
  * @typedef {{title: string, name: string | null, role: string | null, has_accounts: boolean,
@@ -119,6 +119,9 @@
  *   peak: number | null}} Traffic
  * @typedef {Traffic & {begins: string}} Period
  * @typedef {List<Period> & {total: Traffic, known_since: string | null}} Report
+ * @typedef {List<{group: string | null, entries: number, hours: number, peak: number,
+ *   inside: number, inside_hours: number, no_exit: number}> & Coverage &
+ *   {groups_since: string | null}} GroupReport
  */
 
 /**
@@ -152,6 +155,7 @@
  * @property {List<ListedPlate>} list
  * @property {Blob} list_export
  * @property {Report} report
+ * @property {GroupReport} group_report
  * @property {List<Camera>} cameras
  * @property {{file: string,
  *   tables: {name: string, json: string, has_password: boolean}[]}} devices_export

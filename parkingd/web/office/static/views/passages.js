@@ -97,7 +97,7 @@ export function passagesView(argument) {
 }
 
 /** @param {Coverage} coverage */
-function coverageNote({ known_since: since, is_copying: isCopying }) {
+export function coverageNote({ known_since: since, is_copying: isCopying }) {
   const texts = [
     since && t("passages.known_since", { date: date(since), time: clock(since) }),
     isCopying && t("passages.copying"),
@@ -213,7 +213,7 @@ function passageTable(rows, entryOf) {
 async function save(args, entryOf) {
   let page = await get("past", { ...args, limit: "1000" });
   const events = page.items;
-  const name = fileName(args, page);
+  const name = partialName(`passages-${localDate(args.since ?? nowMs())}`, page);
   while (page.next) {
     page = await get("past", { ...args, limit: "1000", after: page.next });
     events.push(...page.items);
@@ -238,12 +238,12 @@ async function save(args, entryOf) {
 
 /**
  * The name says if the file is partial, because a row with a note would count as a passage.
- * @param {Values} args
+ * @param {string} name
  * @param {Coverage} coverage
  */
-function fileName(args, { known_since: since, is_copying: isCopying }) {
+export function partialName(name, { known_since: since, is_copying: isCopying }) {
   const parts = [
-    `passages-${localDate(args.since ?? nowMs())}`,
+    name,
     since &&
       t("passages.file.since", { date: localDate(since), time: clock(since).replace(/\D/g, "") }),
     isCopying && t("passages.file.copying"),

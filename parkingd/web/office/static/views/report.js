@@ -23,9 +23,11 @@ import { occupancyChart } from "../widgets/chart.js";
 import { download, pills } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { card, empty, heading, loaded, table } from "../widgets/panels.js";
+import { groupReport } from "./group-report.js";
 
 /** @typedef {import("../api/documents.js").Period} Period */
-/** @typedef {{days: Period[], hours: import("../api/documents.js").Report}} Numbers */
+/** @typedef {import("../api/documents.js").Report} Report */
+/** @typedef {{days: Period[], hours: Report, bounds: Record<string, string>}} Numbers */
 /** @typedef {{unit: "week" | "month", first: string, next: string}} Span The days before `next`. */
 
 /**
@@ -62,7 +64,8 @@ async function loadNumbers({ first, next }) {
   const end = items.find((day) => dayOf(day) === next && isPast(day));
   const since = new Date(days[0].begins).toISOString();
   const until = end && { until: new Date(end.begins).toISOString() };
-  return { days, hours: await get("report", { by: "hour", since, ...until }) };
+  const bounds = { since, ...until };
+  return { days, bounds, hours: await get("report", { by: "hour", ...bounds }) };
 }
 
 /**
@@ -127,7 +130,7 @@ export function reportView(unit, day) {
  * @param {Span} span
  * @param {Numbers} numbers
  */
-function report({ unit, first, next }, { days, hours }) {
+function report({ unit, first, next }, { days, hours, bounds }) {
   const { total, known_since: known } = hours;
   const stay = (/** @type {number | null} */ seconds) =>
     seconds === null ? "–" : duration(seconds);
@@ -187,6 +190,7 @@ function report({ unit, first, next }, { days, hours }) {
     known &&
       Date.parse(known) > fromMs &&
       h("p.soft.small", {}, t("report.known_since", { date: date(known) })),
+    groupReport(bounds, `${unit}-${first}`),
   ];
 }
 

@@ -90,4 +90,25 @@ export const REPORTS = {
     de: "Die Anlage zählte noch nicht, oder die Zahlen sind abgelaufen.",
   },
   "report.known_since": { en: "The counts begin on {date}.", de: "Die Zählung beginnt am {date}." },
+
+  // The report by group
+  "groups.title": { en: "By group", de: "Nach Gruppe" },
+  "groups.csv": { en: "Groups as CSV", de: "Gruppen als CSV" },
+  "groups.hours": { en: "Hours", de: "Stunden" },
+  "groups.peak": { en: "Most inside", de: "Höchst\u00adstand" },
+  "groups.none": { en: "No group", de: "Ohne Gruppe" },
+  "groups.inside": { en: "{count} still inside ({hours} h)", de: "{count} noch da ({hours} Std.)" },
+  "groups.no_exit": { en: "{count} without exit", de: "{count} ohne Ausfahrt" },
+  "groups.rule": {
+    en: "A car belongs to the group that its ticket had when it came in. The hours include cars that are still inside, but not those whose exit was missed.",
+    de: "Es gilt die Gruppe, die ein Fahrzeug bei der Einfahrt hatte. Die Stunden enthalten Fahrzeuge, die noch da sind, aber keine, deren Ausfahrt nicht erfasst wurde.",
+  },
+  "groups.since": {
+    en: "Cars that came before {date}, {time} may lack their group, because a machine had an older version.",
+    de: "Bei Einfahrten vor dem {date}, {time} kann die Gruppe fehlen, weil ein Rechner eine ältere Version hatte.",
+  },
+  "groups.columns": {
+    en: "Group,Cars in,Hours,Most inside,Still inside,Hours of those still inside,Without exit",
+    de: "Gruppe,Einfahrten,Stunden,Höchststand,Noch da,Stunden der noch Anwesenden,Ohne Ausfahrt",
+  },
 };

@@ -1,0 +1,73 @@
+"""Serves `group_report`, which joins the cars inside with the store's journal."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from parkingd.control.steps import run_in_steps
+from parkingd.formats.documents.car_events import HOUR_MS
+from parkingd.formats.documents.document_values import Document, midnight_ms, rfc3339
+from parkingd.protocol.api.commands import ReadGroupReport
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.operator.queries.office import OfficeQueries
+from parkingd.protocol.values import past as values
+from parkingd.storage.history.journal import ReplySink
+from parkingd.storage.past_reader import PastReader
+from parkingd.system.clock import read_now
+from parkingd.system.request_errors import INTERNAL_ERROR
+from parkingd.system.time_zones import zone_of_rule
+
+
+def serve_group_report(
+    handle: int, asked: ReadGroupReport, queries: OfficeQueries, past: PastReader, sink: ReplySink
+) -> None:
+    """Reply to the request exactly once."""
+    now_ms, zone_rule, groups_ms = queries.report_facts(read_now())
+    until_ms = now_ms if asked.until_ms is None else min(asked.until_ms, now_ms)
+    since_ms = _month_ms(until_ms - 1, zone_rule) if asked.since_ms is None else asked.since_ms
+    if since_ms >= until_ms:
+        reason = "the period is empty, or lies in the future"
+        sink.reply(handle, Failure(ErrorCode.USAGE, reason, "give an earlier since"))
+        return
+    is_copying = past.is_copying()
+    # A full hour, so that nodes which are asked one after the other report the same period.
+    kept_ms = (past.oldest_ms() // HOUR_MS + 1) * HOUR_MS
+
+    def body_of(found: values.PastAnswer) -> Document:
+        assert isinstance(found, values.GroupUsages)
+        return {
+            "since": rfc3339(since_ms),
+            "until": rfc3339(until_ms),
+            "known_since": rfc3339(found.since_ms) if found.since_ms > since_ms else None,
+            "groups_since": rfc3339(groups_ms) if groups_ms > found.since_ms else None,
+            "is_copying": is_copying,
+            "items": list(map(_item, found.groups)),
+        }
+
+    def read_journal(inside: dict[str, values.CarInside] | None) -> None:
+        if inside is None:
+            sink.reply(handle, INTERNAL_ERROR)
+            return
+        query = values.ReadGroupUsage(max(since_ms, kept_ms), until_ms, inside)
+        past.answer(handle, query, sink, "GroupReport", body_of)
+
+    run_in_steps(queries.cars_inside(), read_journal)
+
+
+def _month_ms(at_ms: int, zone_rule: str) -> int:
+    """The start of the month of this time."""
+    zone = zone_of_rule(zone_rule) if zone_rule else None
+    first = datetime.fromtimestamp(at_ms / 1_000, zone).replace(day=1, hour=12)
+    return max(0, midnight_ms(round(first.timestamp() * 1_000), zone))
+
+
+def _item(usage: values.GroupUsage) -> Document:
+    return {
+        "group": usage.group or None,
+        "entries": usage.entries,
+        "hours": round(usage.parked_ms / HOUR_MS, 2),
+        "peak": usage.peak,
+        "inside": usage.inside,
+        "inside_hours": round(usage.inside_ms / HOUR_MS, 2),
+        "no_exit": usage.no_exit,
+    }

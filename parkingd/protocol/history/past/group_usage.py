@@ -1,0 +1,182 @@
+"""Computes each group's entries, hours and peak in a period, by replaying the shared journal.
+
+An entry records the group of its ticket, so later changes of the ticket do not change the past. An
+exit repeats that group and has the length of the stay, so the replay can begin with the period. It
+must continue to the present, because only a later line shows whether a stay had an exit.
+
+A stay without an exit adds hours only while its car counts as inside.
+"""
+
+from __future__ import annotations
+
+from array import array
+from bisect import bisect_right, insort
+from collections import defaultdict
+from collections.abc import Generator
+from dataclasses import dataclass, field
+from operator import attrgetter
+from typing import Final
+
+from parkingd.core.lot.groups import group_key
+from parkingd.protocol.history.past.verdicts import Line, replay_ms, stored_verdict
+from parkingd.protocol.values.lines import GROUP, WAS
+from parkingd.protocol.values.past import CarInside, GroupUsage
+
+BUCKET_MS: Final = 3_600_000
+"""Arrivals and departures are sorted in buckets of this length, so that no step takes long."""
+
+ERASED_MATCH_MS: Final = 300_000
+ERASED_CANDIDATES: Final = 16
+"""The exit of an erased plate finds its entry by time: among this many, and at most this much
+before the start that the exit states. A second reading moves that start."""
+
+_began: Final = attrgetter("began_ms")
+
+
+@dataclass(slots=True, eq=False)
+class _Stay:
+    plate: str | None
+    group: str
+    began_ms: int
+    has_entry: bool = False
+    """Whether the replay has seen its entry."""
+    ended_ms: int | None = None
+    is_inside: bool = False
+
+
+@dataclass(slots=True)
+class _Sums:
+    name: str
+    entries: int = 0
+    parked_ms: int = 0
+    inside: int = 0
+    inside_ms: int = 0
+    no_exit: int = 0
+    edges: dict[int, array[int]] = field(default_factory=lambda: defaultdict(lambda: array("q")))
+    """By bucket: twice the time of each departure, and that plus one for each arrival."""
+
+    def occupy(self, from_ms: int, until_ms: int) -> None:
+        self.edges[from_ms // BUCKET_MS].append(2 * from_ms + 1)
+        self.edges[until_ms // BUCKET_MS].append(2 * until_ms)
+
+    def peak(self) -> Generator[None, None, int]:
+        cars = peak = 0
+        for bucket in sorted(self.edges):
+            for edge in sorted(self.edges[bucket]):
+                cars += 1 if edge % 2 else -1
+                peak = max(peak, cars)
+            yield
+        return peak
+
+
+class GroupReplay:
+    """Takes the lines from the period's start on, in `verdicts.order`."""
+
+    def __init__(self, since_ms: int, until_ms: int, inside: dict[str, CarInside]) -> None:
+        self._inside = inside
+        self._since_ms = since_ms
+        self._until_ms = until_ms
+        self._open: dict[str | None, list[_Stay]] = {}
+        """The stays without an exit, oldest first, by plate. Erased plates share the key None."""
+        self._last_left: dict[int | None, _Stay] = {}
+        """By gate: the stay that its last exit has ended. That exit may still be withdrawn."""
+        self._have_left: set[str] = set()
+        """The plates of `_inside` that have an exit since they came. It may be withdrawn."""
+        self._sums: dict[str, _Sums] = {}
+
+    def add_line(self, line: Line) -> None:
+        """Replay the next line."""
+        verdict = stored_verdict(line)
+        if verdict is not None and not verdict.is_counted:
+            return
+        plate, at_ms, group = line.plate, replay_ms(line), str(line.detail.get(GROUP) or "")
+        match line.type:
+            case "admitted" | "entered":
+                self._put(_Stay(plate, group, at_ms, has_entry=True))
+            case "entry_withdrawn":
+                self._take(plate, at_ms, group)
+            case "corrected":
+                was = line.detail.get(WAS)
+                if stay := self._take(None if was is None else str(was), at_ms, group):
+                    self._put(_Stay(plate, group, stay.began_ms, stay.has_entry))
+            case "exited" | "unmatched_exit":
+                self._add_exit(line, group)
+            case "exit_withdrawn":
+                if stay := self._last_left.pop(line.gate, None):
+                    stay.ended_ms = None
+                    self._put(stay)
+            case _:
+                pass
+
+    def _add_exit(self, line: Line, group: str) -> None:
+        if earlier := self._last_left.pop(line.gate, None):
+            self._count(earlier)
+        verdict = stored_verdict(line)
+        ends_stay = verdict.more < 0 if verdict else line.type == "exited"
+        if ends_stay:
+            stay_s = line.integer("stay_s", max(0, verdict.stay_s) if verdict else 0)
+            began_ms = line.at_ms - stay_s * 1_000
+            self._last_left[line.gate] = self._end(line.plate, began_ms, group, line.at_ms)
+            if line.plate in self._inside and self._inside[line.plate].since_ms <= line.at_ms:
+                self._have_left.add(line.plate)
+
+    def result(self) -> Generator[None, None, list[GroupUsage]]:
+        """The groups by name, and then the cars without a group. Yields between short steps."""
+        for plate, car in self._inside.items():
+            if plate in self._open or plate not in self._have_left:
+                stay = self._end(plate, car.since_ms, car.group, self._until_ms)
+                stay.is_inside = True
+                self._count(stay)
+            yield
+        for stays in (self._last_left.values(), *self._open.values()):
+            for stay in stays:
+                self._count(stay)
+                yield
+        rows = []
+        for key in sorted(self._sums, key=lambda it: (not it, it)):
+            it = self._sums[key]
+            peak = yield from it.peak()
+            doubts = it.inside, it.inside_ms, it.no_exit
+            rows.append(GroupUsage(it.name, it.entries, it.parked_ms, peak, *doubts))
+        return rows
+
+    def _put(self, stay: _Stay) -> None:
+        insort(self._open.setdefault(stay.plate, []), stay, key=_began)
+
+    def _end(self, plate: str | None, began_ms: int, group: str, at_ms: int) -> _Stay:
+        stay = self._take(plate, began_ms, group) or _Stay(plate, group, began_ms)
+        stay.ended_ms = at_ms
+        return stay
+
+    def _take(self, plate: str | None, began_ms: int, group: str) -> _Stay | None:
+        """Remove the latest open stay of this plate, or else an erased one that began then."""
+        if plate is not None and (stays := self._open.get(plate)):
+            if len(stays) == 1:
+                del self._open[plate]
+            return stays.pop()
+        erased = self._open.get(None, [])
+        end = bisect_right(erased, began_ms, key=_began)
+        places = range(max(0, end - ERASED_CANDIDATES), end)
+        near = [it for it in places if began_ms - erased[it].began_ms < ERASED_MATCH_MS]
+        if not near:
+            return None
+        return erased.pop(
+            max(near, key=lambda it: (erased[it].began_ms, erased[it].group == group))
+        )
+
+    def _count(self, stay: _Stay) -> None:
+        from_ms = max(stay.began_ms, self._since_ms)
+        until_ms = from_ms if stay.ended_ms is None else min(stay.ended_ms, self._until_ms)
+        has_entered = stay.has_entry and stay.began_ms < self._until_ms
+        if not has_entered and from_ms >= until_ms:
+            return
+        key = group_key(stay.group)
+        sums = self._sums.get(key) or self._sums.setdefault(key, _Sums(stay.group))
+        sums.name = min(sums.name, stay.group)  # The spelling must not depend on the order.
+        sums.entries += has_entered
+        sums.parked_ms += until_ms - from_ms
+        sums.no_exit += stay.ended_ms is None
+        if stay.is_inside:
+            sums.inside += 1
+            sums.inside_ms += until_ms - from_ms
+        sums.occupy(from_ms, max(until_ms, from_ms + 1))

@@ -1,0 +1,186 @@
+"""The report by group on scripted nodes, against a list of stays that the test keeps itself."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import dataclass
+
+import pytest
+
+from parkingd.protocol.api.commands import (
+    BackOut,
+    Correct,
+    ForgetPlate,
+    Remove,
+    SetRule,
+    Track,
+    UnlistPlate,
+)
+from parkingd.protocol.api.outcomes import Change, Entry
+from parkingd.protocol.values.past import ReadGroupUsage
+from parkingd.storage.history.history import History, run_steps
+from tests.support.ruled_lots import lot_with, put
+from tests.support.scripted import Box
+
+pytestmark = pytest.mark.slow
+
+PLATES = ("AAA111", "CCC333", "KKK444", "MMM777", "XXX999")
+SECOND = 1_000
+
+
+def _nodes(**rules: str | int) -> list[Box]:
+    boxes = lot_with("a", "b", **rules)
+    for box in boxes:
+        box.disk.keeps_lines, box.disk.history = True, History.in_memory()
+    return boxes
+
+
+def _report(box: Box, since_ms: int, until_ms: int) -> dict[str, tuple[int, ...]]:
+    inside = run_steps(box.node.office.cars_inside())
+    found = box.disk.history.run(ReadGroupUsage(since_ms, until_ms, inside))
+    return {group: tuple(numbers) for group, *numbers in found.groups}
+
+
+@dataclass
+class Visit:
+    group: str
+    came: int
+    left: int | None = None
+    is_lost: bool = False
+
+
+def _expected(visits: list[Visit], since: int, until: int) -> dict[str, tuple[int, ...]]:
+    """Count the cars of each second."""
+    rows = {}
+    for group in {it.group for it in visits}:
+        own = [it for it in visits if it.group == group]
+        entered = [it for it in own if since <= it.came < until]
+        parked = parked_inside = peak = 0
+        for second in range(since, until, SECOND):
+            there = [it for it in own if not it.is_lost and it.came <= second < (it.left or until)]
+            parked += SECOND * len(there)
+            parked_inside += SECOND * sum(it.left is None for it in there)
+            peak = max(peak, len(there) + sum(it.is_lost and it.came == second for it in own))
+        inside = sum(it.left is None and not it.is_lost and it.came < until for it in own)
+        lost = sum(it.is_lost for it in entered)
+        if peak:
+            rows[group] = (len(entered), parked, peak, inside, parked_inside, lost)
+    return rows
+
+
+class Site:
+    """Acts at random, and notes what has really happened."""
+
+    def __init__(self, seed: int) -> None:
+        self.rng = random.Random(seed)
+        self.boxes = _nodes()
+        self.visits: list[Visit] = []
+        self.inside: dict[str, Visit] = {}
+        self.tickets: dict[str, tuple[str, int]] = {}
+
+    def step(self) -> None:
+        actions = [self.come, self.leave] * 3 + [self.sell] * 2
+        actions += [self.cancel, self.misread, self.remove, self.back_out, self.erase]
+        self.rng.choice(actions)(self.rng.choice(self.boxes), self.rng.choice(PLATES))
+        self.boxes[0].stage.pass_ms(2 * SECOND)
+
+    def sell(self, box: Box, plate: str) -> None:
+        group, end = self.rng.choice(("acme", "staff")), box.now.wall_ms + 61 * SECOND
+        put(box, plate, group=group, until_ms=end)
+        self.tickets[plate] = group, end
+
+    def cancel(self, box: Box, plate: str) -> None:
+        if self.tickets.pop(plate, None):
+            box.ask(UnlistPlate(plate), Change)
+
+    def come(self, box: Box, plate: str, read_as: str = "") -> None:
+        box.ask(Track(read_as or plate, 1, self.rng.randbytes(16), by="lane"), Entry)
+        if plate in self.inside:
+            self.inside[plate].is_lost = True
+        group, end = self.tickets.get(plate, ("", 0))
+        self.inside[plate] = Visit(group if box.now.wall_ms < end else "", box.now.wall_ms)
+        self.visits.append(self.inside[plate])
+
+    def leave(self, box: Box, plate: str) -> None:
+        box.exit(plate, self.rng.randbytes(16), 2)
+        if plate in self.inside:
+            self.inside.pop(plate).left = box.now.wall_ms
+
+    def misread(self, box: Box, plate: str) -> None:
+        wrong = self.rng.choice(PLATES)
+        if wrong != plate and not self.inside.keys() & {plate, wrong}:
+            self.come(box, plate, wrong)
+            box.stage.pass_ms(4 * SECOND)
+            box.ask(Correct(wrong, plate, self.rng.randbytes(16)), Change)
+
+    def remove(self, box: Box, plate: str) -> None:
+        if plate in self.inside:
+            box.ask(Remove(plate, None, self.rng.randbytes(16)), Change)
+            self.inside.pop(plate).is_lost = True
+
+    def back_out(self, box: Box, plate: str) -> None:
+        (box.exit if plate in self.inside else box.track)(plate, self.rng.randbytes(16), 3)
+        box.stage.pass_ms(2 * SECOND)
+        assert box.ask(BackOut(plate, 3, self.rng.randbytes(16)), Change).created
+
+    def erase(self, box: Box, plate: str) -> None:
+        if plate not in self.inside:
+            self.cancel(box, plate)
+            box.ask(ForgetPlate(plate), Change)
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_every_node_reports_the_real_stays_of_any_period(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("parkingd.storage.history.group_lines.PAGE_LINES", 3)
+    site = Site(seed)
+    first_ms = site.boxes[0].now.wall_ms
+    for _ in range(80):
+        site.step()
+    times = range(first_ms, site.boxes[0].now.wall_ms, SECOND)
+    for period in [(times[0], times[-1]), *(sorted(site.rng.sample(times, 2)) for _ in range(8))]:
+        for box in site.boxes:
+            assert _report(box, *period) == _expected(site.visits, *period)
+
+
+def test_a_stay_counts_once_whatever_each_side_of_a_partition_has_seen() -> None:
+    a, b = _nodes()
+    for plate in PLATES:
+        put(a, plate, group="acme")
+    a.stage.pass_ms(SECOND)
+    a.stage.partition("a")
+    since_ms = a.now.wall_ms
+    a.track("AAA111", b"1" * 16)
+    for box in (a, b):
+        box.track("CCC333", b"2" * 16)
+    a.stage.pass_ms(10 * SECOND)
+    b.exit("AAA111", b"3" * 16)
+    for box in (a, b):
+        box.exit("CCC333", box.name.encode() * 16)
+    a.stage.heal()
+    a.stage.pass_ms(30 * SECOND)
+    for box in (a, b):
+        assert _report(box, since_ms, a.now.wall_ms) == {"acme": (2, 20_000, 2, 0, 0, 0)}
+        assert _report(box, since_ms + SECOND, a.now.wall_ms) == {"acme": (0, 18_000, 2, 0, 0, 0)}
+
+
+def test_a_car_that_is_probably_gone_adds_no_hours() -> None:
+    a, _ = _nodes(count="likely")
+    put(a, "AAA111", group="acme")
+    until_ms = a.now.wall_ms
+    since_ms = until_ms - 7_200_000
+    a.ask(Track("AAA111", 1, bytes(16), since_ms), Entry)
+    assert _report(a, since_ms, until_ms) == {"acme": (1, 7_200_000, 1, 1, 7_200_000, 0)}
+    a.ask(SetRule("stayhours", 1, None), Change)
+    a.stage.pass_ms(2 * SECOND)
+    assert _report(a, since_ms, until_ms) == {"acme": (1, 0, 1, 0, 0, 1)}
+
+
+def test_a_car_that_leaves_while_the_report_is_made_counts_once() -> None:
+    a, _ = _nodes()
+    a.track("AAA111")
+    a.stage.pass_ms(SECOND)
+    query = ReadGroupUsage(0, a.now.wall_ms, run_steps(a.node.office.cars_inside()))
+    a.exit("AAA111")
+    assert a.disk.history.run(query).groups == [("", 1, SECOND, 1, 0, 0, 0)]
