@@ -392,7 +392,8 @@ class Requests:
 
         ``days``, ``hours``, ``zone``: for ``admit``, when the value applies instead of the other.
         ``clear``: for ``almost-full`` and ``full``, the percentage below which the state clears.
-        ``group``: for ``spaces``, the group of known plates for which they are reserved.
+        ``group``: for ``spaces`` and ``limit``, the group of known plates. The value ``"none"``
+        removes a limit.
         """
         try:
             verb, args = setting_of(what, value, group)
