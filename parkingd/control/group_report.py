@@ -49,7 +49,7 @@ def serve_group_report(
             sink.reply(handle, INTERNAL_ERROR)
             return
         query = values.ReadGroupUsage(max(since_ms, kept_ms), until_ms, inside)
-        past.answer(handle, query, sink, "GroupReport", body_of)
+        past.group_usage(handle, query, sink, body_of)
 
     run_in_steps(queries.cars_inside(), read_journal)
 

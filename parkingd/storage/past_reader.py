@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import threading
 from collections.abc import Callable
 from functools import partial
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, rfc3339
@@ -17,13 +18,16 @@ from parkingd.protocol.api.arguments import past_cursor
 from parkingd.protocol.api.commands import LINES_MAX, ReadCounts
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.values.lines import LineFilter, Occurrence
-from parkingd.protocol.values.past import PastAnswer, PastQuery, PastSlice, ReadPast
+from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadGroupUsage, ReadPast
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.counts_table import Counts
 from parkingd.storage.history.journal import ReplySink, line_document
 from parkingd.system.request_errors import fail_request
 
 _T = TypeVar("_T")
+
+REPLAYS_MAX: Final = 3
+"""A replay may take seconds, and continues when its client has gone."""
 
 
 class PastReader:
@@ -44,6 +48,7 @@ class PastReader:
         self.oldest_ms = oldest_ms
         self._loop = loop
         self._store = store
+        self._replays = threading.Semaphore(REPLAYS_MAX)
 
     def counts(self, handle: int, asked: ReadCounts, sink: ReplySink) -> None:
         """Serve the verb ``counts``."""
@@ -56,18 +61,27 @@ class PastReader:
         since_ms = max(asked.filter.since_ms or 0, oldest_ms)
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
         body_of = partial(_page, asked.filter, oldest_ms, is_copying=self.is_copying())
-        self.answer(handle, query, sink, "PastList", body_of)
+        self._store.store.query_past(query, self._replier(handle, sink, "PastList", body_of))
 
-    def answer(
+    def group_usage(
         self,
         handle: int,
-        query: PastQuery,
+        query: ReadGroupUsage,
         sink: ReplySink,
-        kind: str,
         body_of: Callable[[PastAnswer], Document],
     ) -> None:
-        """Reply with a document of this kind, made from the store's answer."""
-        self._store.store.query_past(query, self._replier(handle, sink, kind, body_of))
+        """Replay the journal for the verb ``group_report``."""
+        if not self._replays.acquire(blocking=False):
+            reason = f"this node is already computing {REPLAYS_MAX} reports by group"
+            sink.reply(handle, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment"))
+            return
+        reply = self._replier(handle, sink, "GroupReport", body_of)
+
+        def on_done(found: PastAnswer | StorageError) -> None:
+            self._replays.release()
+            reply(found)
+
+        self._store.store.query_past(query, on_done)
 
     def count_lines(self, plate: str, timeout_s: float, then: Callable[[int | None], None]) -> None:
         """Count the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None

@@ -30,7 +30,8 @@ LONGER_TIMEOUTS_S: Final[Mapping[str, float]] = {
     **dict.fromkeys(("notify", "notify_add", "notify_test"), 30.0),
     **dict.fromkeys(("devices", "device_check"), 15.0),
     "backup": 60.0,
-    **dict.fromkeys(("report", "group_report"), 30.0),
+    "report": 30.0,
+    "group_report": 120.0,
 }
 """The default timeouts of the slow commands. A leaving node waits up to 8 s for its peers, and a
 backup depends on the disk. After an upgrade or a large import, the first report waits until the

@@ -37,6 +37,7 @@ from parkingd.core.lot.modes import (
 from parkingd.core.lot.recipients import NOTIFIED, recipients_in
 from parkingd.core.lot.registers import (
     ACTION,
+    ADMIT,
     APART_KEY,
     AUTO,
     CLOSED,
@@ -44,8 +45,10 @@ from parkingd.core.lot.registers import (
     DEFAULT_THRESHOLDS,
     DISPLAY_NAME_MAX,
     GATES_MAX,
+    GUARD_REASON,
     HELD_KEYS,
     LEVEL_3_RULES,
+    LEVEL_6_RULES,
     LIKELY,
     NEAR_MATCH,
     POLICY,
@@ -156,6 +159,7 @@ class LotMetadata:
         """The number of gates; 0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
+        self.has_level_6_mark = False
         self.time_zone = ""
         """A stored zone (see `core.time.zones`); empty if none is set."""
         self.near_match = str(self.rule(NEAR_MATCH))
@@ -204,8 +208,8 @@ class LotMetadata:
                 self.access_changed += 1
             case Setting(key=name, value=str(text)) if name.startswith(NOTIFIED):
                 self.notified[name] = text
-            case Setting(key=name, value=value):
-                self._set(name, value)
+            case Setting(key=name) as setting:
+                self._set(name, stored_value(setting))
                 self.settings_changed += 1
             case Claim(gate=gate) as claim:
                 self._claim_events[gate], self._claims[gate] = event, claim
@@ -282,7 +286,8 @@ class LotMetadata:
             self.gates = clamped(registers.get("gates"), 0, GATES_MAX, founding.gates)
             admission = registers.get("admission")
             mode = admission if isinstance(admission, str) else founding.admission
-            self.admission = mode.removesuffix(LEVEL_3_RULES)
+            self.admission = mode.removesuffix(LEVEL_3_RULES).removesuffix(LEVEL_6_RULES)
+            self.has_level_6_mark = mode.endswith(LEVEL_6_RULES)
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
@@ -300,6 +305,11 @@ class LotMetadata:
         self.held = was_almost_full, was_full
         almost_full, full = self.bands
         self._limits = almost_full.limit(was_almost_full), full.limit(was_full)
+
+    @property
+    def needs_level_6(self) -> bool:
+        """Whether version 0.5.0 must be kept out. A setting may arrive before the mark does."""
+        return self.has_level_6_mark or bool(self.modes.timed or self.limits)
 
     def rule(self, key: str) -> int | str:
         """The effective value of this key of `registers.RULES`. For ``admit``, see `modes`."""
@@ -457,6 +467,18 @@ class LotMetadata:
             return AGREED_NAME
         join = self.names.get(replica)
         return join.name if join is not None else f"{replica:016x}"
+
+
+def is_guard(setting: Setting) -> bool:
+    """Whether this write changes something only for version 0.5.0."""
+    has_second_value = setting.key == ADMIT and bool(setting.secret)
+    return setting.reason == GUARD_REASON and (has_second_value or setting.key == "admission")
+
+
+def stored_value(setting: Setting) -> int | str:
+    """The value of this write. If it restates ``admit`` for version 0.5.0, the real value is in the
+    field ``secret``, which that version only forwards."""
+    return setting.secret if setting.secret and is_guard(setting) else setting.value
 
 
 def is_known_register(key: str, value: int | str) -> bool:

@@ -171,6 +171,10 @@ CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
 LEVEL_3_RULES: Final = "+level3"
 """Versions 0.3.0 and 0.4.0 append this to the mode in the register ``admission``, so that version
 0.2.0 finds an unknown mode and decides no car. This version only ignores it."""
+LEVEL_6_RULES: Final = "+level6"
+"""Appended likewise at the first timetable, mode with an end, or limit, against version 0.5.0."""
+GUARD_REASON: Final = "restated for version 0.5.0"
+"""The reason of a write that changes something only for that version. The journal omits it."""
 
 AUTO: Final = "auto"
 OPEN: Final = "open"

@@ -68,6 +68,8 @@ class Persist(NamedTuple):
     """Numbers of pending stays (see `StoredState.pending`) that have now been recorded again."""
     meta: tuple[tuple[str, bytes], ...] = ()
     """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
+    needs_level_6: bool = False
+    """From this batch on, version 0.5.0 must refuse the database."""
     is_whole_state: bool = False
     """The batch wipes, and holds the whole state and every meta value: the answer to
     `facts.StorageDamaged`."""

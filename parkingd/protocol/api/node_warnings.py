@@ -338,6 +338,10 @@ class WarningKind(Enum):
         "Stop that node, and upgrade it. Until then its cars are missing here, and its lanes "
         "either admit no car or decide alone, as in a partition.",
         "That node is upgraded, or has been stopped for 15 s.")
+    MEMBER_NEEDS_UPGRADE = (_QUIET, "versions",
+        "{name} serves no gate, because its version {version} knows no timetables or limits",
+        "Upgrade that node. Until then it passes its cars to the others, and admits none alone.",
+        "That node is upgraded, or stops.")
     UNKNOWN_EVENTS = (_QUIET, "versions",
         "the record has {count} {events} from a version newer than {version}: this node stores "
         "and forwards such events, but cannot apply them",

@@ -57,7 +57,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, Stay, effect_dot
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
-from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
+from parkingd.core.lot.metadata import FOUNDING_KEYS, is_guard, is_known_register, stored_value
 from parkingd.core.lot.modes import (
     mode_details,
 )
@@ -540,7 +540,7 @@ class Journal:
         for event in metadata.events.values():
             if isinstance(event.body, Setting) and not is_early:
                 self._settings[event.body.key] = _SettingWrite(
-                    event.time, event.origin, event.body.value
+                    event.time, event.origin, stored_value(event.body)
                 )
 
     def _excess(self) -> int:
@@ -710,7 +710,9 @@ def _has_no_line(body: Body) -> bool:
         return body.is_bookkeeping
     if isinstance(body, Listing):
         return is_erased(body.plate)
-    return isinstance(body, Setting) and not is_known_register(body.key, body.value)
+    return isinstance(body, Setting) and (
+        is_guard(body) or not is_known_register(body.key, body.value)
+    )
 
 
 def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - one arm per kind

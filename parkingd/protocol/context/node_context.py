@@ -9,6 +9,7 @@ from random import Random
 
 from parkingd.core.events.kinds import Enter, Exit, Removal
 from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
+from parkingd.core.lot.levels import LEVEL_OF_TIMETABLES
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
@@ -259,6 +260,12 @@ class NodeContext:
         """The live members of this node's lot, by name. State is replicated with them."""
         lot = self.replica.lot
         return [m for m in self.members.alive() if lot is not None and m.lot == lot]
+
+    def barred_members(self) -> list[Member]:
+        """The live members whose version is too old for the lot's settings. They serve no gate."""
+        if not self.replica.state.metadata.needs_level_6:
+            return []
+        return [it for it in self.members.alive() if it.level < LEVEL_OF_TIMETABLES]
 
     def is_linked(self, member: Member) -> bool:
         """Whether this node and the member hear each other, as far as heartbeats show."""

@@ -102,6 +102,7 @@ from parkingd.protocol.lanes.pulses import LIVE_MS
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node.schedule import Schedule
 from parkingd.protocol.node.wiring import wire
+from parkingd.protocol.operator.version_guard import keep_guard
 from parkingd.protocol.operator.waiting_drivers import refusal_of_click
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_count import start_count
@@ -895,6 +896,7 @@ class Node:
             self._snapshots.recover(now)
             self._decommissioning.tick(now)
             self._own_level.tick(now)
+            keep_guard(self._shared, self._readiness.may_mint_unprompted, now)
             self._own_goodbye.tick(now)
             self._access.housekeep(now)
             self._intake.exit_queue.tick(now)

@@ -337,7 +337,7 @@ class LotSettings:
     def _source(self, key: str) -> Event | None:
         """The event since which this setting has its value."""
         record = self._record
-        event = record.setting_event(key)
+        event = None if key == "admission" else record.setting_event(key)  # Only marks write it.
         if key == STAY_HOURS:
             return event or record.setting_event(ESTIMATING)
         return event or (record.founding_event() if key in FOUNDING_KEYS else None)

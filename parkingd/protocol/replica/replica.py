@@ -769,6 +769,7 @@ class Replica:
             journal_before=forget_before,
             pending_done=tuple(self._pending_done),
             meta=() if self._open_ended else self._meta(),
+            needs_level_6=self.state.metadata.changed and self.state.metadata.needs_level_6,
             is_whole_state=is_whole_state,
             own_seq=self.own_seq,
             token=self._token,

@@ -15,7 +15,7 @@ from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.shared_lines import FIRST_COPY, position_of, select, select_after
 
 PAGE_LINES: Final = 200
-"""Reading a page takes about a millisecond."""
+"""Reading a page takes a few milliseconds."""
 
 
 def read_group_usage(connection: sqlite3.Connection, query: ReadGroupUsage) -> Steps[GroupUsages]:

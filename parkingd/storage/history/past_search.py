@@ -5,6 +5,7 @@ from __future__ import annotations
 import sqlite3
 from typing import Final
 
+from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.protocol.api.event_types import RECOUNTED
 from parkingd.protocol.context.journal import MORE
 from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, Line, stored_verdict
@@ -21,6 +22,10 @@ FOUND_MAX: Final = 500
 
 _KEY: Final = ("at_ms", "replica", NUMBER)
 _HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
+
+_IS_GUARD: Final = f"""(reason IS '{GUARD_REASON}' AND type = 'setting'
+    AND json_extract(detail, '$.by') IS NULL)"""
+"""Only version 0.5.0 writes such a line, but every node copies it."""
 
 _LET_IN_GATE: Final = """CASE WHEN type = 'action' AND json_extract(detail, '$.verb') = 'let_in'
     THEN CAST(substr(json_extract(detail, '$.name'), length('gate ')) AS INTEGER) END"""
@@ -41,7 +46,7 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     is_back = query.is_newest_first
     beyond, direction = ("<", "DESC") if is_back else (">", "ASC")
     conditions, parameters = journal_table.filter_conditions(connection, query.filter)
-    conditions.append(f"NOT {IS_REPEAT}")
+    conditions.append(f"NOT {IS_REPEAT} AND NOT {_IS_GUARD}")
     if query.only_copies:
         conditions.append("+seq < 0")
     if query.gate is not None:

@@ -76,6 +76,7 @@ from parkingd.storage.state.checksums import (
 )
 from parkingd.storage.state.database_format import (
     create_or_migrate,
+    raise_format,
 )
 from parkingd.storage.state.integrity import (
     check_in_steps,
@@ -335,10 +336,7 @@ class Database:
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""
         if batch.wipe:
-            self._clear_buffers(keep_meta=True)
-            for table in ("run", "record", "request"):
-                self.connection.execute(f"DELETE FROM {table}")
-                self._checksums.clear(table)
+            self._wipe()
         for run in batch.runs:
             self._runs[signed(run.origin), run.first] = (run.last, pack_events(run.events))
         if batch.floors:
@@ -353,6 +351,8 @@ class Database:
         self._requests.update(zip(batch.expired, repeat(None)))
         self._pending_done += batch.pending_done
         self._meta.update(batch.meta)
+        if batch.needs_level_6:
+            raise_format(self.connection)
         self._apply_lines(batch)
         self._is_buffered = True
         if len(self._runs) >= RUNS_WAITING_MAX:
@@ -363,6 +363,12 @@ class Database:
             self._write_requests()
         if len(self._lines) >= self._lines_max:
             self._write_lines(len(self._lines) // self._lines_max * self._lines_max)
+
+    def _wipe(self) -> None:
+        self._clear_buffers(keep_meta=True)
+        for table in ("run", "record", "request"):
+            self.connection.execute(f"DELETE FROM {table}")
+            self._checksums.clear(table)
 
     def commit(self) -> None:
         """End the open transaction: everything applied is on the disk when this returns."""

@@ -2,6 +2,7 @@
 
 Format 1 lacks the journal. Formats 2 and 3 have the same tables, but versions 0.1.0 and 0.2.0,
 which would misread today's rows, refuse format 3. Every file gets that number when it is opened.
+Format 4 also has these tables. A file gets it only with a setting that version 0.5.0 would misread.
 """
 
 from __future__ import annotations
@@ -16,7 +17,9 @@ from parkingd.storage.history.journal_table import JOURNAL_SCHEMA
 from parkingd.storage.history.shared_lines import keep_released_counts
 from parkingd.storage.state.checksums import STORE_CHECKSUM
 
-FORMAT: Final = 3
+BASE_FORMAT: Final = 3
+"""The format of a new or migrated file."""
+FORMAT: Final = 4
 """The newest format, kept in ``PRAGMA user_version``. A file with a larger number is refused."""
 
 TABLE_OF_0_3_0: Final = "previous_version"
@@ -53,10 +56,10 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     refuse_newer_format(path, version)
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
     statements = [f"DROP TABLE IF EXISTS {TABLE_OF_0_3_0}"]
-    if version < FORMAT:
-        statements.append(f"PRAGMA user_version = {FORMAT}")
+    if version < BASE_FORMAT:
+        statements.append(f"PRAGMA user_version = {BASE_FORMAT}")
     if version:
-        for step in range(version, FORMAT):
+        for step in range(version, BASE_FORMAT):
             statements += _UPGRADES[step]
     else:
         if tables:
@@ -70,6 +73,12 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     if tables and ("quarter" not in tables or not _has_checksums(connection)):
         History(connection).adopt()
     connection.execute("COMMIT")
+
+
+def raise_format(connection: sqlite3.Connection) -> None:
+    """Give the file the newest format, as part of the open transaction."""
+    if connection.execute("PRAGMA user_version").fetchone()[0] < FORMAT:
+        connection.execute(f"PRAGMA user_version = {FORMAT}")
 
 
 def _has_checksums(connection: sqlite3.Connection) -> bool:

@@ -17,7 +17,7 @@ from tests.support.http import fetch, json_headers
 from tests.support.polling import until
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
-from tests.system.office.desk import Desk, check
+from tests.system.office.desk import Desk
 
 pytestmark = pytest.mark.slow
 
@@ -88,7 +88,8 @@ def test_the_office_shows_and_saves_the_groups(lot: AttendedLot, tmp_path: Path)
         desk.do("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
         desk.go_to(f"week={START.date()}")
         desk.sees("1 still inside (10.00 h)")
-        check(desk, "groups")
+        desk.look_like(390, 844)
+        assert desk.flaws("groups") == []
         desk.click("Groups as CSV")
         file = tmp_path / f"groups-week-{START.date()}.csv"
         text = until(lambda: file.exists() and file.read_text("utf-8"), "the file is saved")

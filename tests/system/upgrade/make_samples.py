@@ -79,6 +79,17 @@ OF_LEVEL_4: Final = (
     "list add TICKET1 --merge --from 2092-01-01 --until 2092-12-31",
 )
 """No recipient and no relay: every daemon that opens the sample would connect to them."""
+OF_LEVEL_6: Final = (
+    "set time-zone Europe/Berlin",
+    "list add ACME1 --group acme",
+    "set limit 10 --group acme",
+    "gate open 2 --days mon-sun --hours 0-24",
+    "gate close 3 --days sat-sun --hours 19-7",
+    "gate close 4 --for 3h",
+    "set admit known --hours 19-7",
+    "enter ACME1 1",
+)
+"""These settings give the database format 4."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
 DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
@@ -144,6 +155,7 @@ def record_stored(release: Release, folder: Path, scratch: Path) -> None:
     """Write the data directories and the keys of etcd."""
     record(release, folder / "local", scratch / "local")
     record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS + OF_LEVEL_4)
+    record(release, folder / "timetables", scratch / "timetables", history=OF_LEVEL_6)
     with EtcdCluster(scratch / "etcd") as etcd:
         flags = ("--admission", "strong", *etcd.flags)
         record(release, folder / "strong", scratch / "strong", flags)

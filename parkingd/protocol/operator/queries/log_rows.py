@@ -19,7 +19,7 @@ from parkingd.core.events.kinds import (
     Unknown,
 )
 from parkingd.core.lot.groups import shown_setting
-from parkingd.core.lot.metadata import is_known_register
+from parkingd.core.lot.metadata import is_guard, is_known_register
 from parkingd.core.lot.registers import HELD_KEYS
 from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.time.hybrid import physical_ms
@@ -64,7 +64,7 @@ def log_row(event: Event) -> LogRow:
 
 
 def _setting_detail(setting: Setting) -> str:
-    if not is_known_register(setting.key, setting.value):
+    if is_guard(setting) or not is_known_register(setting.key, setting.value):
         return setting.key
     if setting.key in HELD_KEYS:
         what = "almost full" if setting.key == HELD_KEYS[0] else "full"

@@ -5,6 +5,8 @@ const REPEAT_MS = 5000;
 const ATTEMPT_MS = 2000;
 const PAUSE_MS = 250;
 const PATIENT_MS = 20_000;
+/** A small machine reads the journal of a busy month slowly. */
+const GROUP_REPORT_MS = 120_000;
 
 /** After these errors a request may succeed when it is repeated, here or at another node. */
 const TRANSIENT = ["no_answer", "not_ready", "draining", "timed_out", "overloaded", "no_majority"];
@@ -96,7 +98,8 @@ const isTransient = (/** @type {unknown} */ error) =>
 export function get(verb, args = {}) {
   const query = String(new URLSearchParams(args));
   const path = query ? `${verb}?${query}` : verb;
-  const answer = verb === "office" ? hedged(path, {}, PATIENT_MS) : request(path, {}, PATIENT_MS);
+  const limitMs = verb === "group_report" ? GROUP_REPORT_MS : PATIENT_MS;
+  const answer = verb === "office" ? hedged(path, {}, limitMs) : request(path, {}, limitMs);
   return /** @type {Promise<import("./documents.js").Reads[Verb]>} */ (answer);
 }
 

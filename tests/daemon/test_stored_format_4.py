@@ -1,0 +1,25 @@
+"""A data directory with timetables and a limit, made from `make_samples.OF_LEVEL_6`."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support.harness import Cluster
+from tests.support.samples import Sample
+
+
+@pytest.mark.slow
+def test_a_database_of_format_4_keeps_its_settings_and_its_format(cluster: Cluster) -> None:
+    sample = Sample("format-4")
+    path = sample.restore("gary", cluster) / "parkingd.db"
+    gary = sample.start(cluster, "gary")
+    found = {it["key"]: it["value"] for it in gary.read("settings")["items"]}
+    stored = {it["key"]: it["value"] for it in sample.answers["settings"]}
+    for key in ("admission", "admit-hours", "open-hours-2", "closed-hours-3", "limit-acme"):
+        assert found[key] == stored[key]
+    assert gary.read("gates")["items"][3]["mode_source"] != "default"
+    assert (
+        gary.read("report", "--by", "group", "--since", "2020-01-01")["items"][0]["group"] == "acme"
+    )
+    gary.stop()
+    assert path.read_bytes()[60:64] == (4).to_bytes(4, "big")

@@ -1,0 +1,118 @@
+"""The mark and the format that keep version 0.5.0 away from timetables and limits."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.terms import Terms
+from parkingd.core.lot.levels import level_key
+from parkingd.protocol.api.commands import (
+    Command,
+    ReadLot,
+    ReadSettings,
+    SetLimit,
+    SetMode,
+    SetRule,
+    SetTimetable,
+)
+from parkingd.protocol.api.outcomes import Change, Failure, Outcome
+from tests.support.ruled_lots import enter
+from tests.support.scripted import Box, Stage
+from tests.support.watching import wait_until
+
+pytestmark = pytest.mark.slow
+
+HOURS = Terms(hours="00:00-23:00", zone="UTC UTC0")
+LIMIT = SetLimit("acme", 10, None)
+NEW = (
+    LIMIT,
+    SetMode(1, "open", None, for_s=60),
+    SetTimetable(1, "open", HOURS, None),
+    SetRule("admit", "all", None, terms=HOURS),
+)
+
+
+def _ask(box: Box, command: Command) -> Outcome | None:
+    handle = box.submit(command)
+    wait_until(box.stage, lambda: box.answer(handle) is not None)
+    return box.answer(handle)
+
+
+def _stored(box: Box, key: str) -> object:
+    event = box.node.state.metadata.setting_event(key)
+    return event and event.body.value
+
+
+def _has_new_format(box: Box) -> bool:
+    return any(it.needs_level_6 for it in box.batches)
+
+
+def _write(box: Box, key: str, value: int | str) -> None:
+    box.node._shared.replica.mint(Setting(key, value, None), box.now.wall_ms)
+    box.take()
+
+
+@pytest.mark.parametrize("mode", ["local", "strong"])
+@pytest.mark.parametrize("command", NEW, ids=lambda it: type(it).__name__)
+def test_a_new_setting_marks_every_node_invisibly(command: Command, mode: str) -> None:
+    a, b = Stage().found("a", "b", admission=mode)
+    before = _ask(a, ReadSettings())
+    assert isinstance(_ask(a, command), Change)
+    assert _stored(a, "admission") == f"{mode}+level6"
+    late = a.stage.box("c", 9, admission=mode).start(knows=["a"], has_peers=True)
+    a.stage.pass_ms(3_000)
+    for box in (a, b, late):
+        assert _has_new_format(box)
+        assert _ask(box, ReadLot()).admission == mode
+        assert _ask(box, ReadSettings()).items[:3] == before.items[:3]
+        assert "level6" not in str(box.journal)
+    assert enter(b, "AB1", 2).reason == "ok"
+
+
+def test_other_settings_and_removals_keep_the_way_back_open() -> None:
+    (a,) = Stage().found("a")
+    removals = SetLimit("acme", None, None), SetTimetable(1, "open", None, None)
+    for command in (*removals, SetMode(1, "open", None), SetRule("admit", "known", None)):
+        a.ask(command, Change)
+    a.stage.pass_ms(2_000)
+    assert (_stored(a, "admission"), _has_new_format(a)) == (None, False)
+
+
+def test_the_hello_of_a_member_goes_before_the_record() -> None:
+    a, b = Stage().found("a", "b")
+    (member,) = a.node._shared.members.alive()
+    member.level = 5
+    assert a.ask(LIMIT, Failure).reason.values == {"names": "b"}
+    assert not _has_new_format(a)
+    member.level = 6
+    for box in (a, b):
+        _write(a, level_key(box.replica), 5)
+    a.ask(LIMIT, Change)
+
+
+def test_the_mark_survives_a_merge_with_a_later_write_of_its_register() -> None:
+    stage = Stage()
+    a, b = (stage.box(name, place).start() for place, name in enumerate("ab", 1))
+    stage.pass_ms(6_000)
+    b.ask(LIMIT, Change)
+    stage.pass_ms(1_000)
+    _write(a, "admission", "local+level3")
+    b.start(knows=["a"])
+    stage.pass_ms(10_000)
+    for box in (a, b):
+        assert (_stored(box, "admission"), _has_new_format(box)) == ("local+level6", True)
+
+
+@pytest.mark.parametrize("mode", ["local", "strong"])
+def test_restating_admission_for_an_old_member_keeps_its_hours(mode: str) -> None:
+    a, b = Stage().found("a", "b", admission=mode)
+    _ask(a, NEW[-1])
+    before = _ask(a, ReadLot())
+    a.node._shared.members.alive()[0].level = 5
+    a.stage.pass_ms(3_000)
+    b.start(knows=["a"])
+    a.stage.pass_ms(3_000)
+    assert _stored(b, "admit") == "known"
+    assert _ask(b, ReadLot()).admit_hours == before.admit_hours is not None
+    assert len(b.lines("setting")) == 1
