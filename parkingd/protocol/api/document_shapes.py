@@ -358,6 +358,9 @@ class PastEvent:
     old: Omitted[int | str]
     new: Omitted[int | str]
     superseded_by: Omitted[int | str]
+    until_ms: Omitted[int]
+    """The end of a gate's mode, in milliseconds since 1970."""
+    hours: Omitted[str]
     # The type ``action``.
     verb: Omitted[str]
     name: Omitted[str]
