@@ -38,6 +38,10 @@ def _setting(daemon: Daemon, key: str) -> object:
     return {it["key"]: it["value"] for it in daemon.read("settings")["items"]}.get(key)
 
 
+def _groups_since(daemon: Daemon) -> object:
+    return daemon.read("report", "--by", "group", "--since", "1d")["groups_since"]
+
+
 def test_the_settings_wait_for_the_upgrade_and_then_close_the_way_back(
     cluster: Cluster, release: Release, tmp_path: Path
 ) -> None:
@@ -51,7 +55,7 @@ def test_the_settings_wait_for_the_upgrade_and_then_close_the_way_back(
     for verb in ("track", "exit", "track"):
         gary.read(verb, "AB1", 1 + (verb == "exit"))
     until(lambda: old.ctl("digest").status == 0, "the old version has the cars of a group")
-    assert gary.read("report", "--by", "group")["groups_since"]
+    assert _groups_since(gary)
     assert "0.6.0" in old.ctl("report", "--by", "group").error["reason"]
     old.stop()
     until(lambda: "forget diane" in gary.ctl(*SETTINGS[0]).error["hint"], "diane is absent")
@@ -61,6 +65,8 @@ def test_the_settings_wait_for_the_upgrade_and_then_close_the_way_back(
     for words in SETTINGS:
         gary.read(*words)
     until(lambda: _setting(diane, "admit-hours"), "diane has the settings")
+    until(lambda: _groups_since(gary) == _groups_since(diane), "both know the time of the upgrade")
+    assert _groups_since(gary)
     diane.read("backup", tmp_path / "backup.db")
     assert (tmp_path / "backup.db").read_bytes()[60:64] == (4).to_bytes(4, "big")
     diane.end()

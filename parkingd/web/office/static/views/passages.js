@@ -226,7 +226,7 @@ async function save(args, entryOf) {
       gate,
       plate,
       holder,
-      group,
+      event.group ?? group,
       what,
       detail,
       person ?? actor(event),
