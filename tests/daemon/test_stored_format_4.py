@@ -12,7 +12,7 @@ from tests.support.samples import Sample
 def test_a_database_of_format_4_keeps_its_settings_and_its_format(cluster: Cluster) -> None:
     sample = Sample("format-4")
     path = sample.restore("gary", cluster) / "parkingd.db"
-    gary = sample.start(cluster, "gary")
+    gary = sample.start(cluster, "gary", "--data-dir", path.parent)
     found = {it["key"]: it["value"] for it in gary.read("settings")["items"]}
     stored = {it["key"]: it["value"] for it in sample.answers["settings"]}
     for key in ("admission", "admit-hours", "open-hours-2", "closed-hours-3", "limit-acme"):

@@ -381,7 +381,8 @@ class Entering:
             # The state cannot be read either: a snapshot may be half joined.
             return self._expire(car, Denial.NOT_READY, now)
         mode = self._mode
-        assert mode is not None, "a node that does not know the mode serves no gate"
+        if mode is None:  # In the mode `strong`, a node also decides for the gates of others.
+            return self._deny_in_unknown_mode(car, now)
         identified = self._arrivals.identify(car, now)
         if isinstance(identified, Failure):
             self._respond(car, identified)

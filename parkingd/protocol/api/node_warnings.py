@@ -340,7 +340,7 @@ class WarningKind(Enum):
         "That node is upgraded, or has been stopped for 15 s.")
     MEMBER_NEEDS_UPGRADE = (_QUIET, "versions",
         "{name} serves no gate, because its version {version} knows no timetables or limits",
-        "Upgrade that node. Until then it passes its cars to the others, and admits none alone.",
+        "Upgrade that node. Until then it admits no car by itself.",
         "That node is upgraded, or stops.")
     UNKNOWN_EVENTS = (_QUIET, "versions",
         "the record has {count} {events} from a version newer than {version}: this node stores "

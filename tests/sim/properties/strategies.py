@@ -162,6 +162,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         raws,
         flags,
         texts,
+        st.text(max_size=GROUP_LENGTH_MAX),
     ),
     ev.Removal: every_field(
         ev.Removal,

@@ -666,7 +666,7 @@ def test_a_locked_database_is_an_error_and_not_corruption(
     assert started(path).replica == before.replica
 
 
-@pytest.mark.parametrize("number", [4, 999, 2**31 - 1])
+@pytest.mark.parametrize("number", [5, 999, 2**31 - 1])
 def test_a_newer_format_is_refused_and_left_alone(tmp_path: Path, number: int) -> None:
     path = tmp_path / "n"
     started(path)

@@ -43,6 +43,10 @@ class _Stay:
     ended_ms: int | None = None
     is_inside: bool = False
 
+    def may_have_begun(self, stated_ms: int) -> bool:
+        """Whether an exit may state this start. It gives the length of a stay in whole seconds."""
+        return stated_ms - self.began_ms < (ERASED_MATCH_MS if self.has_entry else 1_000)
+
 
 @dataclass(slots=True)
 class _Sums:
@@ -157,7 +161,7 @@ class GroupReplay:
         erased = self._open.get(None, [])
         end = bisect_right(erased, began_ms, key=_began)
         places = range(max(0, end - ERASED_CANDIDATES), end)
-        near = [it for it in places if began_ms - erased[it].began_ms < ERASED_MATCH_MS]
+        near = [it for it in places if erased[it].may_have_begun(began_ms)]
         if not near:
             return None
         return erased.pop(

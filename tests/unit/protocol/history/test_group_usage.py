@@ -84,6 +84,10 @@ class Site:
         self.rng.choice(actions)(self.rng.choice(self.boxes), self.rng.choice(PLATES))
         self.boxes[0].stage.pass_ms(2 * SECOND)
 
+    def _group(self, plate: str, at_ms: int) -> str:
+        group, end = self.tickets.get(plate, ("", 0))
+        return group if at_ms < end else ""
+
     def sell(self, box: Box, plate: str) -> None:
         group, end = self.rng.choice(("acme", "staff")), box.now.wall_ms + 61 * SECOND
         put(box, plate, group=group, until_ms=end)
@@ -97,8 +101,7 @@ class Site:
         box.ask(Track(read_as or plate, 1, self.rng.randbytes(16), by="lane"), Entry)
         if plate in self.inside:
             self.inside[plate].is_lost = True
-        group, end = self.tickets.get(plate, ("", 0))
-        self.inside[plate] = Visit(group if box.now.wall_ms < end else "", box.now.wall_ms)
+        self.inside[plate] = Visit(self._group(plate, box.now.wall_ms), box.now.wall_ms)
         self.visits.append(self.inside[plate])
 
     def leave(self, box: Box, plate: str) -> None:
@@ -119,6 +122,9 @@ class Site:
             self.inside.pop(plate).is_lost = True
 
     def back_out(self, box: Box, plate: str) -> None:
+        visit = self.inside.get(plate)
+        if visit and visit.group != self._group(plate, visit.came):
+            return  # A restored stay takes its group from the changed ticket.
         (box.exit if plate in self.inside else box.track)(plate, self.rng.randbytes(16), 3)
         box.stage.pass_ms(2 * SECOND)
         assert box.ask(BackOut(plate, 3, self.rng.randbytes(16)), Change).created

@@ -116,3 +116,9 @@ def test_restating_admission_for_an_old_member_keeps_its_hours(mode: str) -> Non
     assert _stored(b, "admit") == "known"
     assert _ask(b, ReadLot()).admit_hours == before.admit_hours is not None
     assert len(b.lines("setting")) == 1
+
+
+def test_a_node_of_the_mode_strong_denies_cars_under_the_mark_of_a_later_version() -> None:
+    (a,) = Stage().found("a", admission="strong")
+    _write(a, "admission", "strong+level7")
+    assert enter(a, "AB1", 1).warnings == ("unknown_admission_mode",)
