@@ -64,7 +64,10 @@ function nameAndDoubts(row) {
     row.inside > 0 && t("groups.inside", { count: row.inside, hours: hours(row.inside_hours) }),
     row.no_exit > 0 && t("groups.no_exit", { count: row.no_exit }),
   ];
-  return [h("div.group-name", {}, row.group ?? t("groups.none")), doubts.map((it) => it && h("div.soft.small", {}, it))];
+  return [
+    h("div.group-name", {}, row.group ?? t("groups.none")),
+    doubts.map((it) => it && h("div.soft.small", {}, it)),
+  ];
 }
 
 /** @param {number} value */
