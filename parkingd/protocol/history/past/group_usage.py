@@ -150,6 +150,8 @@ class GroupReplay:
     def _end(self, plate: str | None, began_ms: int, group: str, at_ms: int) -> _Stay:
         stay = self._take(plate, began_ms, group) or _Stay(plate, group, began_ms)
         stay.ended_ms = at_ms
+        if stay.plate is None:  # An entry that arrives after its erasure has lost its group.
+            stay.group = stay.group or group
         return stay
 
     def _take(self, plate: str | None, began_ms: int, group: str) -> _Stay | None:

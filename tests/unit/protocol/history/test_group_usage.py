@@ -190,3 +190,18 @@ def test_a_car_that_leaves_while_the_report_is_made_counts_once() -> None:
     query = ReadGroupUsage(0, a.now.wall_ms, run_steps(a.node.office.cars_inside()))
     a.exit("AAA111")
     assert a.disk.history.run(query).groups == [("", 1, SECOND, 1, 0, 0, 0)]
+
+
+def test_a_stay_that_arrives_after_its_erasure_keeps_its_group() -> None:
+    a, b = _nodes()
+    put(a, "AAA111", group="acme")
+    a.stage.partition("a")
+    a.track("AAA111")
+    a.stage.pass_ms(10 * SECOND)
+    a.exit("AAA111")
+    a.ask(ForgetPlate("AAA111"), Change)
+    a.stage.pass_ms(10 * SECOND)
+    a.stage.heal()
+    a.stage.pass_ms(20 * SECOND)
+    for box in (a, b):
+        assert _report(box, 0, a.now.wall_ms) == {"acme": (1, 10_000, 1, 0, 0, 0)}

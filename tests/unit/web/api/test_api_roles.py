@@ -20,7 +20,7 @@ TABLE = {
     "lane operator": "enter track exit back_out try_camera",
     "read attendant operator": """
         vehicles where similar export conflicts unmatched settings devices
-        recipients cameras list list_export
+        recipients cameras list list_export group_report
         journal events past report members discover digest replicas wait office search doctor""",
     "attendant operator": """
         correct correct_to_exit remove set_inside set_mode pulse_gate list_add list_rows
