@@ -25,7 +25,16 @@ from typing import Final, NamedTuple, TypeAlias, cast
 from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.events.erased import ALL_PLATES, erased_by, erased_event, erased_key
-from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
+from parkingd.core.events.kinds import (
+    WITH_AUTHOR,
+    Body,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Setting,
+    Unknown,
+)
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, RequestEffect, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.lot.registers import ACTION
@@ -115,13 +124,17 @@ class _SubmittedBatch(NamedTuple):
 
 
 def head_after(head: Head, *events: Event) -> Head:
-    """The head of the agreed log after these events are appended. It does not cover the author of
-    an event, because version 0.2.0 does not read that field."""
-    unsigned = (
-        it._replace(body=it.body._replace(by="")) if isinstance(it.body, WITH_AUTHOR) else it
-        for it in events
-    )
-    return head.then([pack_event(erased_event(event, ALL_PLATES)) for event in unsigned])
+    """The head of the agreed log after these events are appended."""
+    return head.then([pack_event(erased_event(_as_hashed(it), ALL_PLATES)) for it in events])
+
+
+def _as_hashed(event: Event) -> Event:
+    """The event without the fields that an earlier version does not read: its author (0.2.0), and
+    the group of an exit (0.5.0)."""
+    body = event.body
+    if isinstance(body, Exit):
+        body = body._replace(group="")
+    return event._replace(body=body._replace(by="")) if isinstance(body, WITH_AUTHOR) else event
 
 
 class Replica:

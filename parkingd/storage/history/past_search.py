@@ -9,7 +9,7 @@ from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.protocol.api.event_types import RECOUNTED
 from parkingd.protocol.context.journal import MORE
 from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, Line, stored_verdict
-from parkingd.protocol.values.lines import AHEAD, MOVED, Occurrence
+from parkingd.protocol.values.lines import AHEAD, GROUP, MOVED, Occurrence
 from parkingd.protocol.values.past import PastSlice, ReadPast
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import journal_table
@@ -94,7 +94,8 @@ def _key(line: Line) -> tuple[int, int, int]:
 def shown(line: Line) -> Occurrence:
     """The line without the details that differ between nodes."""
     if line.plate is None and line.type in JUDGED_TYPES:
-        line = line._replace(request="")  # An event that arrived after an erasure still has it.
+        # An event that arrived after an erasure still has its request id, and may lack its group.
+        return occurrence_of(line._replace(request=""), 0, (*_HIDDEN, MORE, GROUP))
     if line.type == RECOUNTED and (verdict := stored_verdict(line)) is not None:
         return occurrence_of(line._replace(detail=line.detail | {MORE: verdict.more}), 0, _HIDDEN)
     return occurrence_of(line, 0, (*_HIDDEN, MORE))

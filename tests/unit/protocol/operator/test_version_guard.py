@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.kinds import Setting
+from parkingd.core.events.kinds import Enter, Event, Exit, Setting
 from parkingd.core.events.terms import Terms
+from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.lot.levels import level_key
 from parkingd.protocol.api.commands import (
     Command,
@@ -17,6 +18,7 @@ from parkingd.protocol.api.commands import (
     SetTimetable,
 )
 from parkingd.protocol.api.outcomes import Change, Failure, Outcome
+from parkingd.protocol.replica.replica import head_after
 from tests.support.ruled_lots import enter
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until
@@ -122,3 +124,12 @@ def test_a_node_of_the_mode_strong_denies_cars_under_the_mark_of_a_later_version
     (a,) = Stage().found("a", admission="strong")
     _write(a, "admission", "strong+level7")
     assert enter(a, "AB1", 1).warnings == ("unknown_admission_mode",)
+
+
+def test_the_head_of_the_agreed_log_omits_groups_as_version_0_5_0_does() -> None:
+    entry, exit_ = Enter("AB1", 1, None), Exit("AB1", 1, None)
+    heads = {
+        head_after(EMPTY, *(Event(AGREED, 1, 1, it) for it in bodies))
+        for bodies in ((entry, exit_), (entry._replace(later=("", "a")), exit_._replace(group="a")))
+    }
+    assert len(heads) == 1
