@@ -135,7 +135,7 @@ class Site:
             box.ask(ForgetPlate(plate), Change)
 
 
-@pytest.mark.parametrize("seed", (0, 40))
+@pytest.mark.parametrize("seed", [0, 40])
 def test_every_node_reports_the_real_stays_of_any_period(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
