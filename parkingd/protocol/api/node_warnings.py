@@ -356,7 +356,7 @@ class WarningKind(Enum):
     TIMETABLE_SUSPENDED = (_WARNING, "clocks",
         "this node does not trust its clock, so no gate opens by the timetable",
         "Let the machine reach a time server, or [set its clock](office/gates.md#a-wrong-clock). "
-        "Known plates are still admitted, and `parkingd-ctl gate open N` opens a gate.",
+        "Known plates are still admitted, and a gate can be held open without an end.",
         "The clock is set, or a member with a correct clock is reached.",
         "the timetable applies again")
     CLOCK_SKEW = (_QUIET, "clocks",

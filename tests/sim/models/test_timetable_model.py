@@ -7,7 +7,7 @@ import pytest
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.effects import Pulse
 from parkingd.protocol.lanes.pulses import HOLD_MS
-from tests.sim.models.test_gate_model import REASONS, SITES, STEPS, Entrance
+from tests.sim.models.gate_reference import REASONS, SITES, STEPS, Entrance
 from tests.sim.models.timetable_reference import STEP_MS, Hours, Rules, wall_ms
 from tests.support.nights import switch_on
 from tests.unit.protocol.lanes.site import IN, message

@@ -92,6 +92,8 @@ def _calls() -> Iterator[tuple[str, tuple[object, ...], dict[str, object]]]:
     for name, value in SETTING_VALUES.items():
         yield "set", (name, value), {}
     yield "set", ("spaces", 5), {"group": "season"}
+    yield "set", ("limit", 5), {"group": "season"}
+    yield "set_timetable", (1, "open"), {"hours": "6-19"}
     yield "wait", ("ready",), {}
     yield "export", (), {"log": True}
     by_name = {

@@ -89,6 +89,8 @@ WARNING_NOT_SYNCED: Final = "not_synced"
 OVERDUE_MS: Final = 24 * 3600 * 1000
 """An exit mark that outlives its retention by this long is waiting for a member."""
 
+_HOLD_WARNINGS: Final = {OPEN: WarningKind.GATE_HELD_OPEN, CLOSED: WarningKind.GATE_CLOSED}
+
 
 class Reservations(Protocol):
     """What the reports need of `admission.fair_shares`."""
@@ -423,11 +425,10 @@ class Reports:
         if count := len(state.stays.conflicts):
             words = "plate is" if count == 1 else "plates are"
             yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)
-        for mode, kind in ((OPEN, WarningKind.GATE_HELD_OPEN), (CLOSED, WarningKind.GATE_CLOSED)):
-            for row in rows:
-                if row.mode == mode and row.mode_source == PERSON:
-                    reason = f": {row.mode_reason}" if row.mode_reason else ""
-                    yield kind.of(gate=row.gate, note=record.until_text(row.mode_until) + reason)
+        for row in rows:
+            if row.mode_source == PERSON and (kind := _HOLD_WARNINGS.get(row.mode)):
+                reason = f": {row.mode_reason}" if row.mode_reason else ""
+                yield kind.of(gate=row.gate, note=record.until_text(row.mode_until) + reason)
         if not shared.knows_admission:
             version = shared.settings.version
             yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)

@@ -10,6 +10,7 @@ from parkingd.protocol.api.effects import CheckSign, SignOrder
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.devices.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
 from tests.support.scripted import Box, Stage
+from tests.support.timetables import MONDAY, leap, set_hours
 from tests.unit.protocol.devices.settings import apply
 
 FILE = """
@@ -128,3 +129,14 @@ def test_a_sign_shows_no_space_while_every_entrance_is_closed() -> None:
     for gate, mode, shown in ((1, "closed", 2), (2, "closed", 0), (1, "open", 2)):
         box.submit(SetMode(gate, mode, None))
         assert street.writes("street", 3_000)[-1][1] == shown
+
+
+@pytest.mark.slow
+def test_a_sign_shows_no_space_in_the_closed_hours():
+    street = Street()
+    box = street.boxes[0]
+    for gate in (1, 2, 3, 4):
+        set_hours(box, "closed", "22-6", gate)
+    leap(box, MONDAY + "21:59:43")
+    assert {free for _, free in street.writes("street", 11_000)} == {2}
+    assert street.writes("street", 3_000)[-1][1] == 0

@@ -10,40 +10,19 @@ from parkingd.core.events.terms import Terms
 from parkingd.core.lot.modes import ADMISSION, Modes
 from parkingd.core.lot.timetables import SiteTime, Timetable, Weekly
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import SetMode, SetTimetable
 from parkingd.protocol.api.facts import ClockSet
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.system import clock as clocks
-from tests.sim.models.entrances import Entrances
 from tests.sim.models.timetable_reference import wall_ms
 from tests.support.nights import switch_on
 from tests.support.scripted import Stage
-from tests.support.spare_machines import connect, spare
-from tests.support.watching import rows, status, warns
-from tests.unit.protocol.cluster.lifecycle.test_merging import car_park
-from tests.unit.protocol.devices.test_signs import Street
+from tests.support.timetables import BERLIN, HOUR_MS, MONDAY, do, leap, set_hours
+from tests.support.watching import rows, warns
 from tests.unit.protocol.health.car_park import A, B, CarPark
 from tests.unit.protocol.lanes.relay import lane
 from tests.unit.protocol.lanes.site import YARD, Site
 
 pytestmark = pytest.mark.slow
-
-BERLIN = "Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3"
-HOUR_MS = 3_600_000
-MONDAY = "2027-01-04T"
-
-
-def leap(box, time, settle_ms=5_000):
-    box.stage.mono_ms += wall_ms(time) - (box.now.wall_ms - box.skew_ms)
-    box.stage.pass_ms(settle_ms)
-
-
-def do(box, verb, **args):
-    return Entrances(box).http(verb, **args)
-
-
-def set_hours(box, mode, hours, gate=1):
-    return do(box, "set_timetable", gate=gate, mode=mode, hours=hours, zone=BERLIN)
 
 
 def reasons(box, *plates):
@@ -273,35 +252,6 @@ def test_a_new_time_zone_says_that_the_hours_keep_theirs():
     set_hours(box, "open", "7-19")
     assert do(box, "set_time_zone", time_zone="Europe/Paris")["warnings"] == []
     assert "keep another" in do(box, "set_time_zone", time_zone="Europe/London")["warnings"][0]
-
-
-def test_a_spare_machine_brings_no_timetable_and_ends_no_hold():
-    stage = Stage()
-    boxes = car_park(stage)
-    set_hours(boxes[0], "closed", "0-24", gate=3)
-    do(boxes[0], "set_mode", gate=4, mode="open", for_s=3_600)
-    before = [(it.mode, it.mode_until, it.timetable) for it in rows(boxes[0]).values()]
-    tried = (
-        SetTimetable(1, "open", Terms(zone=BERLIN), None),
-        SetTimetable(3, "closed", None, None),
-        SetMode(4, "closed", None, for_s=600),
-    )
-    boxes.append(spare(stage, "spare", 90, *tried))
-    connect(stage)
-    stage.pass_ms(10_000)
-    for box in boxes:
-        assert [(it.mode, it.mode_until, it.timetable) for it in rows(box).values()] == before
-    assert len({status(box).root for box in boxes}) == 1
-
-
-def test_a_sign_shows_no_space_in_the_closed_hours():
-    street = Street()
-    box = street.boxes[0]
-    for gate in (1, 2, 3, 4):
-        set_hours(box, "closed", "22-6", gate)
-    leap(box, MONDAY + "21:59:43")
-    assert {free for _, free in street.writes("street", 11_000)} == {2}
-    assert street.writes("street", 3_000)[-1][1] == 0
 
 
 def test_a_loop_beside_a_camera_opens_only_in_the_hours_of_visitors():

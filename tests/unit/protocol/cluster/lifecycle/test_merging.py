@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.events.terms import Terms
 from parkingd.core.lot.timetables import SiteTime
-from parkingd.protocol.api.commands import SetMode, SetSpaces
+from parkingd.protocol.api.commands import SetMode, SetSpaces, SetTimetable
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
@@ -13,7 +14,8 @@ from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
 from tests.sim.engine.disk import Image
 from tests.support.scripted import Box, Stage
 from tests.support.spare_machines import connect, spare
-from tests.support.watching import status, warnings, warns
+from tests.support.timetables import BERLIN, do, set_hours
+from tests.support.watching import rows, status, warnings, warns
 
 LANES = ("lane-1", "lane-2", "lane-3")
 
@@ -237,3 +239,23 @@ def test_a_replacement_that_joins_the_other_lot_adds_no_weight_to_it() -> None:
     connect(stage)
     stage.pass_ms(10_000)
     assert {settings(box)[0] for box in stage.boxes.values()} == {400}
+
+
+@pytest.mark.slow
+def test_a_spare_machine_brings_no_timetable_and_ends_no_hold():
+    stage = Stage()
+    boxes = car_park(stage)
+    set_hours(boxes[0], "closed", "0-24", gate=3)
+    do(boxes[0], "set_mode", gate=4, mode="open", for_s=3_600)
+    before = [(it.mode, it.mode_until, it.timetable) for it in rows(boxes[0]).values()]
+    tried = (
+        SetTimetable(1, "open", Terms(zone=BERLIN), None),
+        SetTimetable(3, "closed", None, None),
+        SetMode(4, "closed", None, for_s=600),
+    )
+    boxes.append(spare(stage, "spare", 90, *tried))
+    connect(stage)
+    stage.pass_ms(10_000)
+    for box in boxes:
+        assert [(it.mode, it.mode_until, it.timetable) for it in rows(box).values()] == before
+    assert len({status(box).root for box in boxes}) == 1
