@@ -62,10 +62,12 @@ def is_last_place_drafted(
 
 
 def _positions(state: LotState, car: PendingEnter, now_ms: int) -> Iterator[tuple[Quota, int]]:
-    """Each quota of a car that is no visitor, with the number of cars that are ahead of it."""
-    if car.listed is not None and (state.metadata.limits or state.plate_list.shared_count):
+    """Each quota that has a place for this car, with the number of cars that are ahead of it."""
+    if (car.listed or car.lapse) and (state.metadata.limits or state.plate_list.shared_count):
         for quota in _quotas(state, car.key, now_ms):
-            yield quota, state.quota_queue(quota.key, now_ms).ahead_of(car.key)
+            ahead = state.quota_queue(quota.key, now_ms).ahead_of(car.key)
+            if ahead < quota.places:
+                yield quota, ahead
 
 
 def _quotas(state: LotState, plate: str, now_ms: int) -> list[Quota]:

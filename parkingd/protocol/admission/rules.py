@@ -53,7 +53,9 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) 
         refusal = car.lapse or _unlisted(state, car.key)
         # Without the true time, nobody can tell whether a holder comes within the ticket's hours.
         may_be_on_time = not time.is_trusted and refusal.reason is Denial.UNKNOWN_PLATE
-        return None if may_be_on_time and state.rights_of(car.key, time.ms).has_ticket else refusal
+        if may_be_on_time and (rights := state.rights_of(car.key, time.ms)).has_ticket:
+            return quota_refusal(state, car.key, rights, now_ms, car.waiting)
+        return refusal
     return None
 
 

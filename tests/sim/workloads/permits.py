@@ -273,6 +273,8 @@ class _Model:
             return {"plate_denied"}
         if rule == "all":
             return by_space
+        if entry is not None and not self._is_clock_trusted:  # Its hours do not count.
+            is_valid = entry.access != ACCESS_DENIED and _is_running(entry, at_ms)
         if entry is None or not is_valid:
             return {"unknown_plate"}
         others = [

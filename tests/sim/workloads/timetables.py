@@ -56,10 +56,11 @@ class Reference(NamedTuple):
         """``open``, ``closed``, or whom the gate admits: ``known`` or ``all``."""
         hold, _, end = self._text(f"gate{gate}").partition("_")
         is_held = self.at_ms < int(end) if end else hold in ("open", "closed")
-        if is_held and (self.is_trusted or not end or hold != "open"):
+        if is_held and (self.is_trusted or not end):
             return self._admitted() if hold == "auto" else hold
         if not self.is_trusted:
-            return "known" if "|" in self._text(f"closed{gate}") else self._admitted()
+            may_be_closed = "|" in self._text(f"closed{gate}") or (is_held and hold == "closed")
+            return "known" if may_be_closed else self._admitted()
         modes = (mode for mode in ("closed", "open") if self._applies(f"{mode}{gate}"))
         return next(modes, self._admitted())
 

@@ -14,6 +14,7 @@ from parkingd.protocol.api.commands import (
     ListPlates,
     ReadLot,
     SetLimit,
+    SetRule,
 )
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Change, Decision, Failure, ImportResult, Lot
@@ -130,6 +131,17 @@ def test_a_car_keeps_its_place_outside_its_hours_until_its_ticket_ends():
     assert lot.reasons(B) == [FULL]
     lot.after(hours=5)
     assert lot.reasons(B) == [OK]
+
+
+def test_the_limit_holds_while_an_unset_clock_excuses_the_hours_of_tickets():
+    (box,) = Stage().found("a", is_clock_unset=True)
+    hour = (box.now.wall_ms // HOUR_MS + 12) % 24
+    hours = Terms(hours=f"{hour:02}:00-{hour:02}:30", zone="UTC UTC0")
+    for plate in (A, B):
+        put(box, plate, hours, group="acme")
+    box.ask(SetRule("admit", "known", None, terms=hours), Change)
+    box.ask(SetLimit("acme", 1, None), Change)
+    assert [enter(box, it).reason for it in (A, B)] == [OK, FULL]
 
 
 def test_the_places_follow_changes_of_the_list():
