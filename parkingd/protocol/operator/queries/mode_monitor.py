@@ -1,18 +1,20 @@
 """Reports what the time does to the modes: a journal line for each change, and a warning while the
 timetables are suspended. No decision depends on this module.
 
-Every node writes the line of a change, under a dot that follows from its time and its gate. So the
-shared journal and MQTT have the line once, also after a partition or a failover. A node that was
-down writes the lines that it has missed, back to the last change of the gate's registers.
+Every node writes the line of a change, under a dot that follows from its content. So the shared
+journal and MQTT have the line once, also after a partition or a failover. Partitioned nodes with
+different timetables write different lines. A node that was down writes the lines that it has
+missed, back to the last change of the gate's registers.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import product
 from typing import Final
 
 from parkingd.core.lot.modes import keys_of_timetable
-from parkingd.core.lot.registers import GATES_MAX
+from parkingd.core.lot.registers import ALL, GATES_MAX, KNOWN, MODES
 from parkingd.core.lot.timetables import CLOCK, TIMETABLE, ModeChange
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
@@ -23,7 +25,12 @@ from parkingd.protocol.replica.saved_values import META_MODES_REPORTED
 from parkingd.protocol.values.lines import Occurrence
 
 TIMETABLE_ORIGIN: Final[ReplicaId] = int.from_bytes(b"\0timeta\0", "big")
-"""The origin in the dots of these lines. It has no events."""
+"""The first of the origins in the dots of these lines. They have no events."""
+
+_VALUES: Final = (*MODES, ALL, KNOWN)
+_HOLD_ENDED: Final = "hold_ended"
+_CONTENTS: Final = tuple(product((TIMETABLE, _HOLD_ENDED), _VALUES, _VALUES))
+"""Each (reason, old, new). Its index is added to the origin, so the order must stay."""
 
 MISSED_MS_MAX: Final = 7 * DAY_MS
 """No line is written for a change that is older than this."""
@@ -79,14 +86,16 @@ class ModeMonitor:
 
 
 def _line(gate: int, change: ModeChange) -> Occurrence:
+    reason = TIMETABLE if change.old.source == TIMETABLE else _HOLD_ENDED
+    content = _CONTENTS.index((reason, change.old.value, change.new.value))
     return Occurrence(
         seq=0,
         at_ms=change.at_ms,
         type="mode_changed",
         gate=gate or None,
         member=f"({TIMETABLE})",
-        replica=TIMETABLE_ORIGIN,
+        replica=TIMETABLE_ORIGIN + content,
         event=change.at_ms // 1_000 * (GATES_MAX + 1) + gate,
-        reason=TIMETABLE if change.old.source == TIMETABLE else "hold_ended",
+        reason=reason,
         detail=(("old", change.old.value), ("new", change.new.value)),
     )

@@ -118,6 +118,16 @@ def test_a_hold_ends_without_the_node_that_took_it_and_only_the_pulses_stop():
     assert [it.reason for it in b.lines("mode_changed")] == ["hold_ended"]
 
 
+def test_different_changes_in_a_partition_have_different_dots():
+    _, (a, b) = yard("a", "b")
+    leap(a, MONDAY + "18:59")
+    a.stage.partition("a")
+    set_hours(b, "closed", "19-7")
+    a.stage.pass_ms(60_000)
+    (at_a,), (at_b,) = a.lines("mode_changed"), b.lines("mode_changed")
+    assert (at_a.replica, at_a.event) != (at_b.replica, at_b.event)
+
+
 def test_a_retry_does_not_prolong_a_hold_and_a_past_end_is_refused():
     _, (box,) = yard("a")
     end = "2027-01-04T11:30:00Z"
