@@ -90,6 +90,9 @@ class Company:
         self._listed: set[str] = set()
         self._admits_known = False
         self._limit = len(PLATES)
+        self._queue: list[str] = []
+        self._returning = ""
+        """A car with a place whose missed exit the last event has settled."""
         self.is_full = [False]
         """For each position of the log: whether the group has reached its limit."""
 
@@ -111,8 +114,12 @@ class Company:
                 self._admits_known = True
             case Setting(key=key, value=str(value)) if key.startswith("limit"):
                 self._limit = int(value.split()[0])
-            case Enter(plate=plate) if plate in COMPANY:
+            case Enter(plate=plate) if plate in COMPANY and plate != self._returning:
                 assert len(inside & COMPANY) <= self._limit, f"{plate} exceeds the limit"
+        removed = body.plate if isinstance(body, Removal) and body.covers else ""
+        self._returning = removed if removed in self._queue[: self._limit] else ""
+        self._queue = [it for it in self._queue if it in inside]
+        self._queue += (inside & COMPANY).difference(self._queue)
         self.is_full.append(len(inside & COMPANY) >= self._limit)
 
 

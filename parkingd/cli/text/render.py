@@ -566,8 +566,8 @@ def _object_text(value: object) -> str:
             return f"line {line}: {reason}"
         case {"version": version, "nodes": nodes}:
             return f"{version} ({', '.join(nodes)})"
-        case {"limit": _, "beyond": _}:
-            return _limits([dict(value)])
+        case dict({"limit": _, "beyond": _}):
+            return _limits([value])
         case {"key": key, "old": old, "new": new}:
             return f"{key}: {old} -> {new}"
         case _:

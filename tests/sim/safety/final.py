@@ -99,10 +99,7 @@ def misassigned_gates(cluster: Cluster, lists: dict[str, GateList]) -> str | Non
         for row, same in zip(lists[name].items, first.items, strict=False):
             if row.state != "served" or row.claims != (row.owner,):
                 return f"{name} shows gate {row.gate} as {row.state}: {row.claims}"
-            # After a storm, a time on its disk may make a node distrust a correct clock for a day.
-            is_suspended = "clock" in (row.mode_source, same.mode_source)
-            is_same_claim = (row.owner, row.epoch) == (same.owner, same.epoch)
-            if row != same and not (cluster.options.is_storm and is_suspended and is_same_claim):
+            if row != same:
                 return f"{name} shows {row}, {names[0]} {same}"
         if len(lists[name].items) != len(first.items):
             return f"{name} shows {len(lists[name].items)} gates, {names[0]} {len(first.items)}"

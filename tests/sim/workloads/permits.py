@@ -216,6 +216,7 @@ class _Model:
         self._history = history = workload.cluster.checkers.history
         cluster = workload.cluster
         time = machine.node._shared.site_time(machine.clock.now(cluster.time_ms))
+        self._earliest_ms = time.ms
         self._is_clock_trusted = time.is_trusted or cluster.options.tier is Tier.EXACT
         self._entries: dict[str, list[Listing]] = {}
         self._settings: dict[str, int | str] = {}
@@ -265,7 +266,8 @@ class _Model:
         by_space = {"ok", "full"}
         entries = {key: _period_at(it, at_ms) for key, it in self._entries.items()}
         entry = entries.get(plate)
-        rule = Reference(self._settings, at_ms, self._is_clock_trusted).rule_at(self._line.gate)
+        site_ms = at_ms if self._is_clock_trusted else self._earliest_ms
+        rule = Reference(self._settings, site_ms, self._is_clock_trusted).rule_at(self._line.gate)
         if rule in ("open", "closed"):
             return {"ok" if rule == "open" else "gate_closed"}
         is_valid = entry is not None and _applies(entry, at_ms)
@@ -273,8 +275,9 @@ class _Model:
             return {"plate_denied"}
         if rule == "all":
             return by_space
-        if entry is not None and not self._is_clock_trusted:  # Its hours do not count.
-            is_valid = entry.access != ACCESS_DENIED and _is_running(entry, at_ms)
+        if entry is not None and not is_valid and not self._is_clock_trusted:
+            entry = _period_at(self._entries[plate], site_ms)  # Its hours do not count.
+            is_valid = entry.access != ACCESS_DENIED and _is_running(entry, site_ms)
         if entry is None or not is_valid:
             return {"unknown_plate"}
         others = [

@@ -134,7 +134,7 @@ def test_a_car_keeps_its_place_outside_its_hours_until_its_ticket_ends():
 
 
 def test_the_limit_holds_while_an_unset_clock_excuses_the_hours_of_tickets():
-    (box,) = Stage().found("a", is_clock_unset=True)
+    (box,) = Stage().found("a", is_clock_set=False)
     hour = (box.now.wall_ms // HOUR_MS + 12) % 24
     hours = Terms(hours=f"{hour:02}:00-{hour:02}:30", zone="UTC UTC0")
     for plate in (A, B):
