@@ -338,6 +338,10 @@ class WarningKind(Enum):
         "Stop that node, and upgrade it. Until then its cars are missing here, and its lanes "
         "either admit no car or decide alone, as in a partition.",
         "That node is upgraded, or has been stopped for 15 s.")
+    MEMBER_NEEDS_UPGRADE = (_QUIET, "versions",
+        "{name} serves no gate, because its version {version} knows no timetables or limits",
+        "Upgrade that node. Until then it admits no car by itself.",
+        "That node is upgraded, or stops.")
     UNKNOWN_EVENTS = (_QUIET, "versions",
         "the record has {count} {events} from a version newer than {version}: this node stores "
         "and forwards such events, but cannot apply them",
@@ -352,7 +356,7 @@ class WarningKind(Enum):
     TIMETABLE_SUSPENDED = (_WARNING, "clocks",
         "this node does not trust its clock, so no gate opens by the timetable",
         "Let the machine reach a time server, or [set its clock](office/gates.md#a-wrong-clock). "
-        "Known plates are still admitted, and `parkingd-ctl gate open N` opens a gate.",
+        "Known plates are still admitted, and a gate can be held open without an end.",
         "The clock is set, or a member with a correct clock is reached.",
         "the timetable applies again")
     CLOCK_SKEW = (_QUIET, "clocks",

@@ -52,12 +52,15 @@ from parkingd.core.events.kinds import (
     Seal,
     Setting,
     Unknown,
+    group_in,
 )
 from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, Stay, effect_dot
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
-from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
-from parkingd.core.lot.modes import mode_details
+from parkingd.core.lot.metadata import FOUNDING_KEYS, is_guard, is_known_register, stored_value
+from parkingd.core.lot.modes import (
+    mode_details,
+)
 from parkingd.core.lot.registers import (
     ACTION,
     HELD_KEYS,
@@ -83,6 +86,7 @@ from parkingd.protocol.values.lines import (
     AHEAD,
     COUNT,
     DENIAL_SUMMARY,
+    GROUP,
     LOCAL,
     MOVED_TO,
     READ_AS,
@@ -413,8 +417,8 @@ class Journal:
             detail = tuple(
                 [(key, value) for key, value in detail if _unless_erased(value) == value]
             )
-        if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
-            detail += _text(body.raw, plate)
+        if isinstance(body, _EVENTS_WITH_TEXT):
+            detail += _car_detail(body, plate)
         if at_ms > latest_ms:
             at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
         name = state.metadata.name_of(origin)
@@ -536,7 +540,7 @@ class Journal:
         for event in metadata.events.values():
             if isinstance(event.body, Setting) and not is_early:
                 self._settings[event.body.key] = _SettingWrite(
-                    event.time, event.origin, event.body.value
+                    event.time, event.origin, stored_value(event.body)
                 )
 
     def _excess(self) -> int:
@@ -677,6 +681,13 @@ def _text(text: str | None, plate: str | None) -> Detail:
     return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
 
 
+def _car_detail(body: Enter | Exit | Correction, plate: str | None) -> Detail:
+    """The details for the plate as it was given, and for the car's group."""
+    detail = () if body.raw is None else _text(body.raw, plate)
+    group = body.group if isinstance(body, Exit) else group_in(body.later)
+    return (*detail, (GROUP, group)) if group else detail
+
+
 def _reason_of(body: Body) -> str | None:
     return body.reason if isinstance(body, _EVENTS_WITH_REASON) and body.reason else None
 
@@ -699,7 +710,9 @@ def _has_no_line(body: Body) -> bool:
         return body.is_bookkeeping
     if isinstance(body, Listing):
         return is_erased(body.plate)
-    return isinstance(body, Setting) and not is_known_register(body.key, body.value)
+    return isinstance(body, Setting) and (
+        is_guard(body) or not is_known_register(body.key, body.value)
+    )
 
 
 def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - one arm per kind

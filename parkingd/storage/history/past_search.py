@@ -5,10 +5,11 @@ from __future__ import annotations
 import sqlite3
 from typing import Final
 
+from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.protocol.api.event_types import RECOUNTED
 from parkingd.protocol.context.journal import MORE
 from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, Line, stored_verdict
-from parkingd.protocol.values.lines import AHEAD, MOVED, Occurrence
+from parkingd.protocol.values.lines import AHEAD, GROUP, MOVED, Occurrence
 from parkingd.protocol.values.past import PastSlice, ReadPast
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import journal_table
@@ -21,6 +22,10 @@ FOUND_MAX: Final = 500
 
 _KEY: Final = ("at_ms", "replica", NUMBER)
 _HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
+
+_IS_GUARD: Final = f"""(reason IS '{GUARD_REASON}' AND type = 'setting'
+    AND json_extract(detail, '$.by') IS NULL)"""
+"""Only version 0.5.0 writes such a line, but every node copies it."""
 
 _LET_IN_GATE: Final = """CASE WHEN type = 'action' AND json_extract(detail, '$.verb') = 'let_in'
     THEN CAST(substr(json_extract(detail, '$.name'), length('gate ')) AS INTEGER) END"""
@@ -41,7 +46,7 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     is_back = query.is_newest_first
     beyond, direction = ("<", "DESC") if is_back else (">", "ASC")
     conditions, parameters = journal_table.filter_conditions(connection, query.filter)
-    conditions.append(f"NOT {IS_REPEAT}")
+    conditions.append(f"NOT {IS_REPEAT} AND NOT {_IS_GUARD}")
     if query.only_copies:
         conditions.append("+seq < 0")
     if query.gate is not None:
@@ -89,7 +94,8 @@ def _key(line: Line) -> tuple[int, int, int]:
 def shown(line: Line) -> Occurrence:
     """The line without the details that differ between nodes."""
     if line.plate is None and line.type in JUDGED_TYPES:
-        line = line._replace(request="")  # An event that arrived after an erasure still has it.
+        # An event that arrived after an erasure still has its request id, and may lack its group.
+        return occurrence_of(line._replace(request=""), 0, (*_HIDDEN, MORE, GROUP))
     if line.type == RECOUNTED and (verdict := stored_verdict(line)) is not None:
         return occurrence_of(line._replace(detail=line.detail | {MORE: verdict.more}), 0, _HIDDEN)
     return occurrence_of(line, 0, (*_HIDDEN, MORE))
