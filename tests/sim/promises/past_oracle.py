@@ -68,12 +68,17 @@ class StoredLine(NamedTuple):
 def stored_lines(machine: Machine) -> list[StoredLine]:
     """The shared lines of this machine, read without the store's code."""
     sql = (
-        "SELECT seq, at_ms, plate, replica, ifnull(event, -seq), detail"
-        f" FROM journal WHERE event IS NOT NULL OR type IN {DENIALS}"
+        "SELECT seq, at_ms, plate, replica, ifnull(event, -seq), detail, type"
+        f" FROM journal WHERE event IS NOT NULL OR type IN {DENIALS} ORDER BY seq"
     )
     lines = []
+    copied_changes = set()
     for row in machine.disk.history.connection.execute(sql):
-        seq, at_ms, plate, replica, number, text = row
+        seq, at_ms, plate, replica, number, text, type_ = row
+        if type_ == "mode_changed" and seq < 0:
+            copied_changes.add((replica, number))
+        elif (replica, number) in copied_changes:
+            continue  # Every node writes this line, perhaps after its copy. Readers get only one.
         detail = json.loads(text)
         if LOCAL not in detail:
             identity = _identity(replica & REPLICA_MAX, number, at_ms - detail.get(MOVED, 0))
