@@ -115,13 +115,9 @@ class Week:
 
 
 @pytest.fixture
-def clocks(monkeypatch, tmp_path):
-    for name in ("time", "time_ns", "clock_gettime_ns"):
-        monkeypatch.setattr(time, name, getattr(time, name))
-    monkeypatch.setattr(clock, "read_now", clock.read_now)
-    yield LeapingClock(tmp_path / "clock")
-    with (tmp_path / "clock").open("r+b") as offset:  # A module may have imported a leaping clock.
-        offset.write(bytes(8))
+def clocks(tmp_path):
+    with closing(LeapingClock(tmp_path / "clock")) as leaping:
+        yield leaping
 
 
 def test_every_car_of_a_week_meets_the_timetable_although_a_node_is_killed(

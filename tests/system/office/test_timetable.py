@@ -7,8 +7,8 @@ date and time zone than the car park.
 from __future__ import annotations
 
 import shutil
-import time
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -17,7 +17,6 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from parkingd.system import clock
 from tests import ROOT
 from tests.support.harness import Cluster, Daemon
 from tests.system.office.attended_lot import PASSWORD, office_url
@@ -60,16 +59,13 @@ class Site:
 
 
 @pytest.fixture
-def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Site]:
+def site(tmp_path: Path) -> Iterator[Site]:
     """It is Friday, 17:00."""
-    for name in ("time", "time_ns", "clock_gettime_ns"):  # Restored after the test.
-        monkeypatch.setattr(time, name, getattr(time, name))
-    monkeypatch.setattr(clock, "read_now", clock.read_now)
     today = datetime.now(ZoneInfo(ZONE)).replace(hour=0, minute=0, second=0, microsecond=0)
     friday = today + timedelta(days=11 - today.weekday())
     leaping = LeapingClock(tmp_path / "clock")
     leaping.leap_to(int(friday.replace(hour=17).timestamp() * 1000))
-    with Cluster(tmp_path) as cluster, Desk() as desk:
+    with closing(leaping), Cluster(tmp_path) as cluster, Desk() as desk:
         node = cluster.start(
             "lane",
             "--office",

@@ -29,6 +29,7 @@ class LeapingClock:
         with path.open("a+b") as file:
             file.truncate(8)
             self._offset_ns = offset_ns = memoryview(mmap.mmap(file.fileno(), 8)).cast("q")
+        self._real = time.time, time.time_ns, time.clock_gettime_ns, clock.read_now
         wall_ns, gettime_ns = time.time_ns, time.clock_gettime_ns
 
         def read_now() -> Now:
@@ -40,6 +41,11 @@ class LeapingClock:
         time.time = lambda: time.time_ns() / 10**9
         time.clock_gettime_ns = lambda id_: gettime_ns(id_) + offset_ns[0]
         clock.read_now = read_now
+
+    def close(self) -> None:
+        """Restore the real clocks, also for modules that have imported a leaping one."""
+        self._offset_ns[0] = 0
+        time.time, time.time_ns, time.clock_gettime_ns, clock.read_now = self._real
 
     def leap_to(self, wall_ms: int, *, may_be_late: bool = False) -> None:
         """Move the clocks of all processes forward to this wall time."""
