@@ -10,7 +10,7 @@ from pathlib import Path
 
 from parkingd.control.server import ControlServer
 from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.groups import GroupRow, LimitRow
 from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.commands import (
     ApplyDevices,
@@ -335,6 +335,7 @@ _LOT = Lot(
     conflicts=(),
     gate_names=((1, "Nord 1"),),
     groups=(GroupRow("season", 80, 1),),
+    limits=(LimitRow("season", 90, 1, 0),),
     free_for_all=20,
 )
 _REPLICAS = ReplicaList(
