@@ -6,7 +6,7 @@ The node and the preview of an import share these warnings.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import dropwhile, islice
+from itertools import dropwhile, islice, pairwise
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import Ticket, effective, losses, with_renewals
@@ -126,7 +126,8 @@ def _keeps_earlier(write: PlateWrite, now_ms: int) -> bool:
     first = write.after[0]
     if not write.before or start_ms <= max(now_ms, first.start):
         return False
-    is_extension = any(it.end == start_ms for it in with_renewals(write.after)[:-1])
+    renewals = pairwise(with_renewals(write.after))
+    is_extension = any(period.end == renewal.start == start_ms for period, renewal in renewals)
     return not (write.merges and is_extension)
 
 
