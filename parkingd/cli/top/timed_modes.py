@@ -14,7 +14,7 @@ from parkingd.cli.top.ui import Ui
 from parkingd.core.lot.timetables import PERSON
 from parkingd.core.time.zones import DAY_MS
 
-LINES_MAX: Final = 2
+LINES_MAX: Final = 3
 SOON_MS: Final = 6 * DAY_MS
 """Within this time, the weekday identifies a day."""
 

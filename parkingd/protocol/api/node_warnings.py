@@ -403,11 +403,11 @@ class WarningKind(Enum):
         "One node serves the gate.")
     GATE_HELD_OPEN = (_QUIET, "lot",
         "gate {gate} is held open{note}",
-        "The gate admits cars into a full car park until you run `parkingd-ctl gate auto {gate}`.",
+        "The gate admits cars into a full car park. `parkingd-ctl gate auto {gate}` ends that now.",
         "The gate is no longer held open.")
     GATE_CLOSED = (_QUIET, "lot",
         "gate {gate} is closed{note}",
-        "The gate admits no car until you run `parkingd-ctl gate auto {gate}`.",
+        "The gate admits no car. `parkingd-ctl gate auto {gate}` ends that now.",
         "The gate is no longer closed.")
     CONFIGURATION_DIFFERS = (_QUIET, "lot",
         "{key} is {value} in the lot and {own} in this configuration",

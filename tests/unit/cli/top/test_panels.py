@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 
@@ -381,6 +382,23 @@ def test_a_gate_held_open_or_closed_shows_its_mode(size: Size) -> None:
     assert any("1 served closed gary" in each for each in lines)
     assert any("2 served open larry" in each for each in lines)
     assert "2 served open" not in text(model, size, Ui(filters={Panel.GATES: "closed"}))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [Size(60, 18), SMALL, Size(120, 36)], ids=str)
+def test_many_timetables_leave_room_for_the_panels(size: Size) -> None:
+    gates = tuple(
+        replace(
+            it,
+            mode="open",
+            mode_source="timetable",
+            mode_until=datetime(2099, 1, it.gate, tzinfo=UTC),
+        )
+        for it in quiet().gates
+    )
+    shown = text(replace(quiet(), gates=gates), size)
+    assert "gate 1 open by the timetable until" in shown
+    assert ("held" in shown, "Events" in shown, shown.count("\n") + 1) == (False, True, size.height)
 
 
 @pytest.mark.parametrize(("percent", "column"), [(90, 45), (50, 25), (0, 0), (100, 48)])
