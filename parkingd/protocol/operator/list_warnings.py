@@ -141,7 +141,9 @@ def _kept_later(write: PlateWrite, now_ms: int) -> Iterator[Ticket]:
     unmentioned = {it.start for it in write.before} - {it.start for it in write.rows}
     given_end_ms = max((it.end for it in write.rows), default=None)
     from_end = list(dropwhile(lambda it: it.end != given_end_ms, write.after))
-    renewals = with_renewals(from_end)[1:] if from_end else []
+    renewals = (
+        [it for it in with_renewals(from_end) if it.end > from_end[0].end] if from_end else []
+    )
     for it in write.after:
         is_kept = it.start > now_ms and it.start in unmentioned and not it.is_denied
         if is_kept and (
