@@ -41,10 +41,10 @@ SETTING_TABLE: Final[Table] = (
     ("SETTING", "VALUES", "DEFAULT", "MEANING"),
     ("spaces", f"1 to {registers.SPACES_MAX}", str(registers.DEFAULT_SPACES),
      "the number of spaces"),
-    (_LIMIT, "cars, or none", registers.NO_LIMIT,
-     "how many cars of a --group may use their tickets at once; further cars are visitors"),
     ("inside", f"0 to {registers.SPACES_MAX}", "-",
      "the number of cars after a count by hand; the recorded plates stay"),
+    (_LIMIT, "cars, or none", registers.NO_LIMIT,
+     "how many cars of a --group may use their tickets at once; further cars are visitors"),
     ("gates", f"1 to {registers.GATES_MAX}", str(registers.DEFAULT_GATES), "the number of gates"),
     (GATE_NAME, "GATE NAME", "''", "the name of a gate, for people and imported files"),
     ("almost-full", "1 to 100", str(registers.DEFAULT_THRESHOLDS.almost_full),
@@ -227,7 +227,7 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
     _add_weekly(
         parser,
         "set the gate's weekly open or closed hours instead of its mode: 6-19, 22-6 or"
-        " 7-9,16:30-18; none removes them; default with --days: all day",
+        " 7-9,16:30-18; none removes them; default: all day, if --days is given",
     )
     parser.add_argument(
         "--if-current",

@@ -139,7 +139,8 @@ class Session:
         self.err: TextIO = sys.stderr
         self._environ = environ
         self._client: ControlClient | None = None
-        self.timeout_s = timeout_s(args.timeout, environ, LONGER_TIMEOUTS_S.get(command, TIMEOUT_S))
+        verb = "group_report" if command == "report" and args.by == "group" else command
+        self.timeout_s = timeout_s(args.timeout, environ, LONGER_TIMEOUTS_S.get(verb, TIMEOUT_S))
         self.output = _output(args, environ, self.out.isatty())
         self._until_s: float | None = None
         """When the timeout ends, by `time.monotonic`; None: it starts with the next request."""

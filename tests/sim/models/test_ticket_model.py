@@ -338,7 +338,10 @@ def play(seed, folder):
         manager.check()
 
 
-@pytest.mark.parametrize("seed", range(8))
+ONCE_FAILED = [pytest.param(it, marks=pytest.mark.slow) for it in (60, 190)]
+
+
+@pytest.mark.parametrize("seed", [*range(8), *ONCE_FAILED])
 def test_every_reader_agrees_with_the_calendar(seed, tmp_path):
     play(seed, tmp_path)
 

@@ -258,6 +258,7 @@ LATER_BODIES: dict[str, ev.Body] = {
         "AB12", 2, None, ((REPLICA, 4),), (), ev.MATCHED_EXACT, WALL_MS, None, ev.FLAG_REDATED
     ),
     "event/Exit/by": ev.Exit("AB12", 2, None, by="north"),
+    "event/Exit/group": ev.Exit("AB12", 2, None, group="season"),
     "event/Removal/by": ev.Removal("AB12", CAUSE, by="anna"),
     "event/Listing/by": ev.Listing("AB12", ev.ACCESS_ALLOWED, by="anna"),
     "event/Setting/secret": ev.Setting("pABCDEFGHIJKLM", 1, None, by="anna", secret="a hash"),

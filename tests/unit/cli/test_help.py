@@ -155,7 +155,7 @@ def test_the_help_of_set_is_a_table() -> None:
 
 def test_the_table_of_set_has_the_values_that_the_daemon_accepts() -> None:
     for name, values, _, _ in reference.settings(SETTING_TABLE):
-        if name == "gate-name":
+        if name in ("gate-name", "limit"):  # Their first argument is not the value.
             continue
         match VERBS[setting_of(name, 1, None)[0]].arguments[0].type:
             case Number(low, high):

@@ -65,6 +65,7 @@ def as_json(value: Any) -> Any:
         optional = ("text", "settle", "majority", "skipped_rows", "entered_again", "barrier")
         optional += ("probably_gone", "state", "is_inside", "remark", "remarks")
         optional += ("parts",) if isinstance(value, answers.ListedPlate) else ()
+        optional += ("source", "until") if isinstance(value, answers.Setting) else ()
         return {
             name: as_json(each)
             for name, each in found.items()

@@ -234,6 +234,10 @@ def test_items_have_the_fields_of_the_contract() -> None:
         "mode": "auto",
         "mode_reason": "",
         "name": "Nord 1",
+        "mode_source": None,
+        "mode_until": None,
+        "mode_next": None,
+        "timetable": [],
     }
     assert first(ReadSettings()) == {
         "key": "spaces",

@@ -181,7 +181,7 @@ def test_a_snapshot_brings_unknown_events_in_chunks_that_fit_into_frames() -> No
 def test_an_unknown_field_of_an_entry_survives_correction_and_snapshot() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    later = (42, "height", (1, None))
+    later = ("", "", 42, "height", (1, None))  # After the author and the group.
     a.node._shared.replica.mint(Enter("KA1", 1, None, later=later), a.now.wall_ms)
     a.tick()
     a.ask(Correct("KA1", "KA2", None), Change)
