@@ -66,6 +66,19 @@ def test_the_sensors_show_the_signs_the_verdict_and_a_plate_only_while_it_is_wan
     until_shown(gate_2_last_decision="admitted", gate_2_last_plate=None)
 
 
+def test_the_sensors_show_the_mode_in_effect(
+    cluster: Cluster, broker: Mosquitto, home: HomeAssistant
+) -> None:
+    node = cluster.start("ann")
+    broker.apply(node, DISCOVERY)
+    home.until_states(SENSOR, gate_1_mode="auto", admits="all")
+    node.read("gate", "close", 1, "--for", "3s")
+    node.read("gate", "open", 1, "--hours", "0-24")
+    node.read("set", "admit", "known")
+    home.until_states(SENSOR, gate_1_mode="open", gate_1="served", admits="known")
+    assert home.get(f"states/{SENSOR}gate_1_mode")["attributes"]["mode_source"] == "timetable"
+
+
 def test_each_car_is_one_command_and_at_least_one_while_nodes_are_killed(
     cluster: Cluster, broker: Mosquitto, home: HomeAssistant
 ) -> None:
