@@ -12,6 +12,7 @@ from parkingd.core.lot.timetables import SiteTime, Timetable, Weekly
 from parkingd.errors import UsageError
 from parkingd.protocol.api.facts import ClockSet
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.wire.messages import Delta, PullReply
 from parkingd.system import clock as clocks
 from tests.sim.models.timetable_reference import wall_ms
 from tests.support.nights import switch_on
@@ -150,7 +151,10 @@ def test_a_returning_node_reports_no_change_of_hours_that_were_replaced_meanwhil
     b.stop()
     set_hours(a, "open", "7-20")
     leap(a, MONDAY + "21:00")
-    switch_on([b], 8_000)
+    a.stage.holds = (PullReply, Delta)
+    switch_on([b], 2_500)
+    a.stage.release()
+    a.stage.pass_ms(8_000)
     assert [it.at_ms for it in b.lines("mode_changed")] == [wall_ms(MONDAY + "20:00")]
 
 
@@ -237,6 +241,18 @@ def test_the_system_says_whether_the_clock_is_set(tmp_path, files, hardware_behi
         (hardware := tmp_path / "sys/class/rtc/rtc0").mkdir(parents=True)
         (hardware / "since_epoch").write_text(f"{clocks.wall_ms() // 1_000 - hardware_behind_s}\n")
     assert clocks.is_clock_set(tmp_path) is is_set
+
+
+def test_the_last_node_follows_its_time_server_instead_of_the_time_that_two_had_lost():
+    _, (a, b) = yard("a", "b")
+    cut_power((a, b), "2027-01-05T08:00", -9 * HOUR_MS, -9 * HOUR_MS, is_unset=True)
+    a.stage.pass_ms(10_000)
+    b.kill()
+    a.stage.pass_ms(10_000)
+    a.skew_ms = 0
+    a.observe(ClockSet())
+    a.stage.pass_ms(2_000)
+    assert (rows(a)[1].mode, is_suspended(a)) == ("open", False)
 
 
 def test_clocks_that_agree_on_an_old_year_bring_back_no_ended_closure():
