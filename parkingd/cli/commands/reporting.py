@@ -53,9 +53,6 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
     period = {"since_ms": since_ms, "until_ms": until_ms}
     found = session.call("group_report", {key: it for key, it in period.items() if it is not None})
     if isinstance(found, Trouble):
-        if found.reason.endswith(" verb 'group_report'"):
-            reason = "the report by group needs version 0.6.0 or later at this node"
-            found = found._replace(reason=reason, hint="ask an upgraded node")
         return session.fail(found)
     if known := found["known_since"]:
         text = f"the numbers begin with the journal, at {local_time(known)}"

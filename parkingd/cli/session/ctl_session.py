@@ -369,6 +369,9 @@ class Session:
             hint = self._retry_hint()
         if trouble.code == "usage":
             reason = _VERB.sub("", reason)
+            if trouble.node and reason.startswith(("unknown verb ", "unknown argument ")):
+                reason = f"this command needs a newer version on {trouble.node}: {reason}"
+                hint = "upgrade that node"
             hint = hint or f"see {PROGRAM} {self._command} --help"
         if not hint and trouble.code in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
             hint = for_service(_DEFAULT_HINTS[trouble.code], RESTART)

@@ -51,6 +51,8 @@ def test_the_settings_wait_for_the_upgrade_and_then_close_the_way_back(
     for words in SETTINGS:
         error = gary.ctl(*words).error
         assert (error["code"], "on diane:" in error["reason"]) == ("old_member", True)
+    for words in (*SETTINGS, ("report", "--by", "group")):
+        assert "needs a newer version on diane:" in old.ctl(*words).error["reason"]
     gary.read("list", "add", "AB1", "--group", "acme")
     for verb in ("track", "exit", "track"):
         gary.read(verb, "AB1", 1 + (verb == "exit"))
