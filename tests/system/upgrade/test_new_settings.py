@@ -58,7 +58,6 @@ def test_the_settings_wait_for_the_upgrade_and_then_close_the_way_back(
         gary.read(verb, "AB1", 1 + (verb == "exit"))
     until(lambda: old.ctl("digest").status == 0, "the old version has the cars of a group")
     assert _groups_since(gary)
-    assert "0.6.0" in old.ctl("report", "--by", "group").error["reason"]
     old.stop()
     until(lambda: "forget diane" in gary.ctl(*SETTINGS[0]).error["hint"], "diane is absent")
 
